@@ -57,6 +57,17 @@ public interface ILockAdministration
     }
 
     /// <summary>
+    /// Shows who waits for whom: the callers that hold locks and have waited for another one for longer than their
+    /// <see cref="DeadlockOptions.SearchAfter"/>. For waiters that hold nothing, see <see cref="LockInfo.Queue"/>.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The waits, the longest first. At most <see cref="MaxPageSize"/>.</returns>
+    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    /// <exception cref="NotSupportedException">The provider does not support this method.</exception>
+    ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not know which locks its waiters hold.");
+
+    /// <summary>
     /// Takes a lock away from all of its holders and gives it to the next waiter. Holders get a message, and their leases
     /// are lost. Detached leases are found to have ended when they are used next. The holders' code continues to run:
     /// only the fencing token lets a resource refuse its writes.

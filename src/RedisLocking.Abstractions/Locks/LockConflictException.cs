@@ -1,7 +1,7 @@
 namespace RedisLocking;
 
 /// <summary>Another caller holds the lock, or held it for the whole time that this caller was willing to wait.</summary>
-public sealed class LockConflictException : LockException
+public class LockConflictException : LockException
 {
     /// <summary>Creates the exception.</summary>
     /// <param name="name">The lock.</param>
@@ -10,6 +10,11 @@ public sealed class LockConflictException : LockException
     public LockConflictException(LockName name, TimeSpan waited, TimeSpan? retryAfter = null)
         : base(name, waited > TimeSpan.Zero ? $"Lock '{name}' is held by somebody else; waited {waited.TotalSeconds:0.###} s for it." : $"Lock '{name}' is held by somebody else.", null)
         => RetryAfter = retryAfter;
+
+    private protected LockConflictException(string message, LockName name)
+        : base(name, message, null)
+    {
+    }
 
     /// <summary>When to try again: after 1 second, or sooner if the holder's lease must end sooner. Null if there is no hint.</summary>
     public TimeSpan? RetryAfter { get; }
