@@ -1,3 +1,5 @@
+using RedisLocking.Flows;
+
 namespace RedisLocking;
 
 /// <summary>Default options for the leases of an <see cref="InMemoryLockProvider"/>. A lock's own <see cref="LeaseOptions"/> override them.</summary>
@@ -13,6 +15,10 @@ public sealed class InMemoryLockOptions
     /// <summary>How long a caller may hold a lock. After that the lease is lost, and the next waiter gets the lock.</summary>
     /// <value>100 ms or more. Default: null, which means no limit. Ignored if <see cref="LeaseOptions.MaxHold"/> is set.</value>
     public TimeSpan? MaxHold { get; set; }
+
+    /// <summary>How deadlocks are found and prevented.</summary>
+    /// <value>By default, a caller that holds locks searches for a deadlock after it has waited for 1 s.</value>
+    public DeadlockOptions Deadlocks { get; set; } = new();
 
     /// <summary>
     /// Whether to help developers find mistakes with locks. <see cref="LockHeldByFlowException"/> then says where the
@@ -30,6 +36,6 @@ public sealed class InMemoryLockOptions
             return $"{nameof(InMemoryLockOptions)}.{nameof(Ttl)} must be between 100 ms and 24 h; it is {Ttl}.";
         if (MaxHold < LeaseOptions.MinTtl)
             return $"{nameof(InMemoryLockOptions)}.{nameof(MaxHold)} must be at least 100 ms; it is {MaxHold}.";
-        return null;
+        return DeadlockOptionsRules.FindMistake(Deadlocks) is { } mistake ? $"{nameof(InMemoryLockOptions)}.{mistake}" : null;
     }
 }

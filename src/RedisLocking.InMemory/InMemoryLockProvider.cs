@@ -6,6 +6,7 @@ using RedisLocking.DetachedLeases;
 using RedisLocking.Development;
 using RedisLocking.Diagnostics;
 using RedisLocking.Elections;
+using RedisLocking.Flows;
 using RedisLocking.Idempotency;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
@@ -27,7 +28,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IDisposable, IAsyncDis
     /// <param name="options">The options. They are read only once, in this call. Null uses the defaults.</param>
     /// <param name="timeProvider">The clock for waits, <see cref="InMemoryLockOptions.MaxHold"/> and tokens. Null uses the system clock.</param>
     /// <param name="loggerFactory">
-    /// Creates the logger for the warnings of <see cref="InMemoryLockOptions.DevelopmentHelp"/>, with the category
+    /// Creates the logger for the warnings about deadlocks, with the category
     /// <c>RedisLocking.InMemory</c>. Null logs nothing.
     /// </param>
     /// <exception cref="ArgumentException">An option is out of range. The message names it.</exception>
@@ -37,10 +38,11 @@ public sealed class InMemoryLockProvider : ILockProvider, IDisposable, IAsyncDis
         if (options.FindMistake() is { } mistake)
             throw new ArgumentException(mistake, nameof(options));
 
+        var logger = loggerFactory?.CreateLogger(LockLog.Category) ?? NullLogger.Instance;
         _defaults = LeaseTerms.Of(options.Ttl, options.MaxHold);
         _table = new LockTable(new LeaseSource(timeProvider ?? TimeProvider.System))
         {
-            Watch = options.DevelopmentHelp == true ? WatchFor(loggerFactory) : null,
+            Rules = new FlowRules(options.Deadlocks, logger, options.DevelopmentHelp == true ? new FlowWatch(logger.OppositeOrders) : null),
         };
         Administration = new InMemoryAdministration(_table);
         Answers = new InMemoryAnswerStore(timeProvider ?? TimeProvider.System);
@@ -116,12 +118,6 @@ public sealed class InMemoryLockProvider : ILockProvider, IDisposable, IAsyncDis
     }
 
     private InMemoryDetachedLease Attach(DetachedGrant grant) => grant.IsLeadership ? new InMemoryDetachedLeadership(grant, _table) : new InMemoryDetachedLease(grant, _table);
-
-    private static FlowWatch WatchFor(ILoggerFactory? loggerFactory)
-    {
-        var logger = loggerFactory?.CreateLogger(LockLog.Category) ?? NullLogger.Instance;
-        return new FlowWatch((held, asked, site, otherSite) => logger.OppositeOrders(held, asked, site, otherSite));
-    }
 
     private InMemoryLock Lock(LockName name, LockRequest request, LeaseOptions? options)
     {

@@ -62,6 +62,14 @@ public sealed partial class TestLocks
     /// <summary>Same as <see cref="LoseWhenGranted(LockName)"/>, for all locks.</summary>
     public IDisposable LoseWhenGranted() => _store.Faults.Add(new LossFault(null, _store.Faults));
 
+    /// <summary>
+    /// Simulates a deadlock: another caller holds the lock, as with <see cref="Hold(LockName)"/>, and each request that
+    /// would wait for it is the victim at once. It throws <see cref="LockDeadlockException"/> or returns null.
+    /// </summary>
+    /// <param name="name">The lock. Campaigns of an election are never victims, so they only wait.</param>
+    /// <returns>Dispose it to release the lock.</returns>
+    public IDisposable Deadlock(LockName name) => _store.Faults.Add(new HoldFault(Checked(name), _store.Faults) { IsDeadlock = true });
+
     /// <summary>Simulates a slow store: acquiring and releasing the lock take this long, by the clock of this object.</summary>
     /// <param name="name">The lock.</param>
     /// <param name="delay">0 or more. It counts towards the wait for the lock.</param>

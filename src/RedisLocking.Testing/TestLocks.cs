@@ -1,4 +1,7 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.DetachedLeases;
+using RedisLocking.Flows;
 using RedisLocking.MultiLocks;
 using RedisLocking.Testing.Administration;
 using RedisLocking.Testing.Elections;
@@ -26,8 +29,21 @@ public sealed partial class TestLocks : ILockProvider, IDisposable, IAsyncDispos
     /// Null uses the system clock.
     /// </param>
     public TestLocks(TimeProvider? timeProvider = null)
+        : this(timeProvider, new DeadlockOptions())
     {
-        _store = new TestStore(timeProvider ?? TimeProvider.System);
+    }
+
+    /// <summary>Creates a provider with the application's rules about deadlocks, so that tests find code that breaks them.</summary>
+    /// <param name="timeProvider">The clock. Null uses the system clock.</param>
+    /// <param name="deadlocks">How deadlocks are found and prevented.</param>
+    /// <param name="loggerFactory">Creates the logger for the warnings about deadlocks. Null logs nothing.</param>
+    /// <exception cref="ArgumentException">An option is out of range. The message names it.</exception>
+    public TestLocks(TimeProvider? timeProvider, DeadlockOptions deadlocks, ILoggerFactory? loggerFactory = null)
+    {
+        if (DeadlockOptionsRules.FindMistake(deadlocks) is { } mistake)
+            throw new ArgumentException(mistake, nameof(deadlocks));
+
+        _store = new TestStore(timeProvider ?? TimeProvider.System, deadlocks, loggerFactory ?? NullLoggerFactory.Instance);
         Administration = new TestAdministration(_store);
         Answers = new TestAnswerStore(_store);
     }

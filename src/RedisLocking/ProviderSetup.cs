@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Connections;
 using RedisLocking.Development;
 using RedisLocking.Diagnostics;
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;
@@ -29,6 +30,6 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     {
         Connection = connection,
         Traces = connection is null ? null : new HolderTraces(connection, Clock),
-        Watch = options.DevelopmentHelp == true ? new FlowWatch((held, asked, site, otherSite) => Logger.OppositeOrders(held, asked, site, otherSite)) : null,
+        Rules = new FlowRules(options.Deadlocks, Logger, options.DevelopmentHelp == true ? new FlowWatch(Logger.OppositeOrders) : null),
     };
 }

@@ -4,6 +4,7 @@ using RedisLocking.Administration;
 using RedisLocking.Configuration;
 using RedisLocking.Connections;
 using RedisLocking.Contention;
+using RedisLocking.Deadlocks;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Diagnostics;
 using RedisLocking.Elections;
@@ -106,6 +107,7 @@ public sealed class RedisLockProvider : ILockProvider, IAsyncDisposable, IDispos
         _services = new ContentionServices(_host, ids, _wake, _sweeper, options.LocalPassBudget)
         {
             Acks = _acks,
+            Deadlocks = new DeadlockDetector([new ReportStore(runner, options.OperationDeadline)], _host, ids.Random),
             Detacher = new LeaseDetacher(_host, _sweeper, _acks, options.RestartHoldOff, Attach),
         };
         _table = new LockTable(_services);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using RedisLocking.Configuration;
 using RedisLocking.Connections;
 using RedisLocking.Contention;
+using RedisLocking.Deadlocks;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.MultiLocks;
@@ -64,7 +65,9 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IAsyncDisposable, I
         foreach (var server in _servers)
             _freed.ListenOn(server.Connection);
         _admission = new ServerRejoin(_servers, clock, _options.HoldOff);
-        _services = new ContentionServices(_host, new LeaseIds(clock.Provider), _freed, _sweeper, _options.LocalPassBudget);
+        var ids = new LeaseIds(clock.Provider);
+        var reports = _servers.OrderBy(server => server.Name, StringComparer.Ordinal).Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
+        _services = new ContentionServices(_host, ids, _freed, _sweeper, _options.LocalPassBudget) { Deadlocks = new DeadlockDetector([.. reports], _host, ids.Random) };
         _table = new LockTable(_services);
         _mutex = new QuorumKind(new QuorumStore(_servers, clock, _freed, _admission, _options.OperationDeadline), _services);
     }

@@ -1,6 +1,6 @@
 using RedisLocking.Development;
+using RedisLocking.Flows;
 using RedisLocking.Leases;
-using CallSites = System.Runtime.CompilerServices.ConditionalWeakTable<RedisLocking.Leases.LockLease, string>;
 
 namespace RedisLocking.Locks;
 
@@ -8,18 +8,18 @@ namespace RedisLocking.Locks;
 /// <remarks>The methods are not async, because an extra async frame per wait would take more memory than the waiter itself.</remarks>
 internal abstract class DistributedLock : IDistributedLock
 {
-    private static readonly LockLeaseAccessor Flow = new();
-
-    // Where the application requested each lease. Filled only for <see cref="Watch"/>, because a field in every lease
-    // would take memory at other times.
-    private static readonly CallSites Sites = [];
-
     protected DistributedLock(LockName name) => Name = name;
 
     public LockName Name { get; }
 
-    /// <summary>Reports lock orders that can deadlock. Null unless the provider's DevelopmentHelp is on.</summary>
-    public virtual FlowWatch? Watch => null;
+    /// <summary>The names of the single locks, in the order in which they are taken.</summary>
+    public virtual IEnumerable<LockName> Names => [Name];
+
+    /// <summary>The rules of the lock's provider.</summary>
+    public abstract FlowRules Rules { get; }
+
+    /// <summary>Whether a holder of this lock may have to wait for itself if it requests the lock again. False for a semaphore.</summary>
+    protected virtual bool ExcludesItself => true;
 
     public ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
         Acquire(wait, OnConflict.ReturnNull, cancellationToken);
@@ -35,25 +35,24 @@ internal abstract class DistributedLock : IDistributedLock
             : AcquireDetachedCoreAsync(wait, cancellationToken);
     }
 
-    /// <summary>
-    /// Throws if the current async flow already holds this lock, because it would wait for itself. If the flow holds
-    /// nothing, this costs one look-up.
-    /// </summary>
-    /// <exception cref="LockHeldByFlowException">The current async flow holds this lock.</exception>
-    public virtual void ThrowIfHeldByFlow()
+    /// <summary>Acquires one of several locks. The request for all of them has been checked already.</summary>
+    public ValueTask<ILockLease> AcquirePartAsync(TimeSpan wait, CancellationToken cancellationToken) =>
+        AcquireUnchecked(wait, OnConflict.Throw, cancellationToken)!;
+
+    /// <summary>Whether the lease is for this lock, or for one of its parts.</summary>
+    public virtual bool IsLockOf(LockLease lease) => lease.Name == Name && lease.Rules == Rules;
+
+    /// <summary>Checks that the current async flow does not hold this lock already.</summary>
+    /// <exception cref="LockHeldByFlowException">The flow would wait for itself.</exception>
+    public virtual void CheckRecursion(TimeSpan wait)
     {
-        if (Flow.Find(Name) is LockLease held && Excludes(held) && held.IsLive)
-            throw new LockHeldByFlowException(Name, Watch is null ? null : $"It was taken at {(Sites.TryGetValue(held, out var site) ? site : "framework code")} and requested again at {CallSite.Here()}.");
+        if (ExcludesItself)
+            Rules.CheckRecursion(this, wait);
     }
 
-    /// <summary>Reports to the watch that a caller will wait for this lock.</summary>
-    public virtual void Report(FlowWatch watch, string site) => watch.Asks(Name, site);
-
-    /// <summary>
-    /// Whether this lock cannot be granted while the current flow holds this lease. True if both belong to one provider
-    /// and the lock is not a semaphore.
-    /// </summary>
-    protected virtual bool Excludes(LockLease held) => false;
+    /// <summary>Acquires the lock, and adds the lease to the caller's flow. This method and its callers must not be async.</summary>
+    protected virtual ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
+        Rules.AddEntry(this).CompleteAsync(AcquireCoreAsync(wait, onConflict, cancellationToken));
 
     /// <summary>Acquires the lock. <paramref name="wait"/> is 0 or more, or infinite. Returns null on a conflict if the caller asked for that.</summary>
     protected abstract ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken);
@@ -61,7 +60,7 @@ internal abstract class DistributedLock : IDistributedLock
     /// <summary>Acquires the lock as a detached lease. Returns null on a conflict.</summary>
     protected virtual async ValueTask<LeaseHandle?> AcquireDetachedCoreAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        if (await AcquireCoreAsync(wait, OnConflict.ReturnNull, cancellationToken).ConfigureAwait(false) is not { } lease)
+        if (await AcquireUnchecked(wait, OnConflict.ReturnNull, cancellationToken).ConfigureAwait(false) is not { } lease)
             return null;
         await using (lease.ConfigureAwait(false))
         {
@@ -74,32 +73,26 @@ internal abstract class DistributedLock : IDistributedLock
     {
         if (wait < TimeSpan.Zero && wait != Timeout.InfiniteTimeSpan)
             throw new ArgumentOutOfRangeException(nameof(wait), wait, $"The wait for lock '{Name}' must be 0 or more, or Timeout.InfiniteTimeSpan.");
-        ThrowIfHeldByFlow();
+        CheckRecursion(wait);
+        Rules.CheckOrder(this, wait);
     }
 
     private ValueTask<ILockLease?> Acquire(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         ThrowIfRefused(wait);
-        if (cancellationToken.IsCancellationRequested)
-            return ValueTask.FromCanceled<ILockLease?>(cancellationToken);
-        return Watch is { } watch
-            ? AcquireWatchedAsync(watch, wait, onConflict, cancellationToken)
-            : AcquireCoreAsync(wait, onConflict, cancellationToken);
-    }
+        if (Rules.Watch is not { } watch)
+            return AcquireUnchecked(wait, onConflict, cancellationToken);
 
-    private async ValueTask<ILockLease?> AcquireWatchedAsync(FlowWatch watch, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
-    {
         var site = CallSite.Here();
         if (wait != TimeSpan.Zero) // Without a wait there is no deadlock.
-            Report(watch, site);
+            watch.RecordRequest(FlowLeases.Of(Rules), Names, site);
+        return watch.RecordGrantAsync(AcquireUnchecked(wait, onConflict, cancellationToken), site);
+    }
 
-        var lease = await AcquireCoreAsync(wait, onConflict, cancellationToken).ConfigureAwait(false);
-        foreach (var part in lease is null ? [] : lease.Parts is { Count: > 0 } parts ? parts : [lease])
-        {
-            if (part is LockLease own)
-                Sites.AddOrUpdate(own, site);
-        }
-
-        return lease;
+    private ValueTask<ILockLease?> AcquireUnchecked(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled<ILockLease?>(cancellationToken);
+        return Rules.TracksLeases ? AcquireInFlowAsync(wait, onConflict, cancellationToken) : AcquireCoreAsync(wait, onConflict, cancellationToken);
     }
 }

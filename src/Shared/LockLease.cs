@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using RedisLocking.DetachedLeases;
+using RedisLocking.Flows;
 
 namespace RedisLocking.Leases;
 
@@ -21,6 +22,9 @@ internal abstract class LockLease : ILockLease, IDetachable
     public abstract LockName Name { get; }
 
     public abstract string LeaseId { get; }
+
+    /// <summary>The rules of the provider that granted the lease.</summary>
+    public abstract FlowRules Rules { get; }
 
     public FencingToken FencingToken { get; }
 
@@ -44,7 +48,7 @@ internal abstract class LockLease : ILockLease, IDetachable
     }
 
     /// <summary>Whether the lease was not released, lost, detached or replaced.</summary>
-    protected bool IsHeld => Volatile.Read(ref _state) == Held;
+    public bool IsHeld => Volatile.Read(ref _state) == Held;
 
     /// <summary>Whether a writer's lease has replaced this lease.</summary>
     protected bool WasUpgraded => Volatile.Read(ref _state) == IsUpgraded;

@@ -1,7 +1,7 @@
 namespace RedisLocking.Locks;
 
 /// <summary>What a caller gets if another caller holds the lock.</summary>
-internal enum OnConflict
+internal enum OnConflict : byte
 {
     ReturnNull,
     Throw,

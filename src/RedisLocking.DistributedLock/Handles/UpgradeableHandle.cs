@@ -81,11 +81,8 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
 
     private async ValueTask OrThrowAsync(ValueTask<bool> upgrade, TimeSpan timeout)
     {
-        if (await upgrade.ConfigureAwait(false))
-            return;
-        throw timeout == Timeout.InfiniteTimeSpan
-            ? new DeadlockException($"Another reader of lock '{_current.Name}' already waits to become the writer, so both would wait for each other.")
-            : Acquisition.TimedOut(_current.Name, timeout);
+        if (!await upgrade.ConfigureAwait(false))
+            throw Acquisition.NotAcquired(_current.Name, timeout);
     }
 
     private void PassOnLoss(ILockLease lease) =>

@@ -29,8 +29,10 @@ internal static class Acquisition
         return HandleOrThrowAsync(one, wait, cancellationToken);
     }
 
-    public static TimeoutException TimedOut(LockName name, TimeSpan timeout) =>
-        new($"Lock '{name}' was held by somebody else for all of the timeout of {timeout.TotalSeconds:0.###} s.");
+    /// <summary>The exception for a wait that has ended without the lock. Only a deadlock ends a wait without a timeout.</summary>
+    public static Exception NotAcquired(LockName name, TimeSpan timeout) => timeout == Timeout.InfiniteTimeSpan
+        ? new DeadlockException($"This caller and a holder of lock '{name}' would wait for each other.")
+        : new TimeoutException($"Lock '{name}' was held by somebody else for all of the timeout of {timeout.TotalSeconds:0.###} s.");
 
     public static void ThrowIfOutOfRange(TimeSpan timeout)
     {
@@ -53,5 +55,5 @@ internal static class Acquisition
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private static async ValueTask<IDistributedSynchronizationHandle> HandleOrThrowAsync(IDistributedLock one, TimeSpan timeout, CancellationToken cancellationToken) =>
-        await HandleAsync(one, timeout, cancellationToken).ConfigureAwait(false) ?? throw TimedOut(one.Name, timeout);
+        await HandleAsync(one, timeout, cancellationToken).ConfigureAwait(false) ?? throw NotAcquired(one.Name, timeout);
 }

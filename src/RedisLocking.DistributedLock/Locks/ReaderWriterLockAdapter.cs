@@ -110,5 +110,5 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
     }
 
     private async ValueTask<IDistributedLockUpgradeableHandle> OrThrowAsync(ValueTask<IDistributedLockUpgradeableHandle?> acquire, TimeSpan timeout) =>
-        await acquire.ConfigureAwait(false) ?? throw Acquisition.TimedOut(_readers.Name, timeout);
+        await acquire.ConfigureAwait(false) ?? throw Acquisition.NotAcquired(_readers.Name, timeout);
 }

@@ -1,4 +1,5 @@
 using RedisLocking.Contention;
+using RedisLocking.Deadlocks;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Administration;
@@ -21,6 +22,12 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         ArgumentOutOfRangeException.ThrowIfGreaterThan(size, ILockAdministration.MaxPageSize);
         var after = PageCursor.Read(cursor);
         return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<LockPage>(cancellationToken) : new ValueTask<LockPage>(List(prefix, after, size));
+    }
+
+    public async ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        return await WaitListing.CreateAsync(table.GetLongWaits(), table.Now, this, cancellationToken).ConfigureAwait(false);
     }
 
     public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) => Force(name, leaseId: null, cancellationToken);

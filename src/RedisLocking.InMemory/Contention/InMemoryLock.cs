@@ -1,4 +1,4 @@
-using RedisLocking.Development;
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
 
@@ -13,10 +13,9 @@ internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerm
 
     public bool IsOf(LockTable other) => table == other;
 
-    public override FlowWatch? Watch => table.Watch;
+    public override FlowRules Rules => table.Rules;
 
-    protected override bool Excludes(LockLease held) =>
-        request.Kind != LockKind.Semaphore && held is InMemoryLease own && own.IsOf(table);
+    protected override bool ExcludesItself => request.Kind != LockKind.Semaphore;
 
     protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {

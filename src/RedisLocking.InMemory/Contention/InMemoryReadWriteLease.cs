@@ -1,3 +1,4 @@
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
@@ -10,18 +11,19 @@ internal sealed class InMemoryReadWriteLease(LockMode mode, LeaseGrant grant, Lo
     public ValueTask<ILockLease?> TryUpgradeAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckUpgrade(this, wait);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : UpgradeAsync(wait, cancellationToken);
+        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : FlowEntry.Add().CompleteAsync(UpgradeAsync(wait, cancellationToken));
     }
 
     public ValueTask<ILockLease> DowngradeAsync(CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckDowngrade(this);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease>(cancellationToken) : DowngradeNow();
+        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease>(cancellationToken) : FlowEntry.Add().CompleteAsync(DowngradeNow());
     }
 
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         ThrowIfLost();
+        FlowLeases.Lend(this);
         return await table.UpgradeAsync(this, wait, cancellationToken).ConfigureAwait(false);
     }
 

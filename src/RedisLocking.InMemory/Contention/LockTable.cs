@@ -1,6 +1,6 @@
 using RedisLocking.DetachedLeases;
-using RedisLocking.Development;
 using RedisLocking.Elections;
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
 
@@ -23,8 +23,7 @@ internal sealed partial class LockTable : ILeaseTable
 
     public LockTable(LeaseSource leases) => _leases = leases;
 
-    /// <summary>Reports lock orders that can deadlock. Null unless <see cref="InMemoryLockOptions.DevelopmentHelp"/> is on.</summary>
-    public FlowWatch? Watch { get; init; }
+    public required FlowRules Rules { get; init; }
 
     public TimeProvider Time => _leases.Time;
 
@@ -47,6 +46,7 @@ internal sealed partial class LockTable : ILeaseTable
     {
         using var timeout = wait == Timeout.InfiniteTimeSpan ? null : new Alarm(Time, Time.GetTimestamp(), wait, () => TimeOut(waiter));
         timeout?.Start();
+        using var search = StartSearchTimer(waiter, wait, onConflict);
         using var cancellation = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), null);
         return (await waiter.Outcome.ConfigureAwait(false)).ToLease(waiter.Name, wait, onConflict);
     }

@@ -36,6 +36,8 @@ internal sealed class LockWaiter
 
     public Task<LockAttempt> Outcome => _outcome.Task;
 
+    public bool IsQueued_NeedsGate() => _place.List is not null;
+
     public void Join_NeedsGate(LinkedList<LockWaiter> queue) => queue.AddLast(_place);
 
     public void JoinAtHead_NeedsGate(LinkedList<LockWaiter> queue) => queue.AddFirst(_place);

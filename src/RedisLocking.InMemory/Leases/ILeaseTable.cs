@@ -1,10 +1,13 @@
 using RedisLocking.DetachedLeases;
+using RedisLocking.Flows;
 
 namespace RedisLocking.Leases;
 
 /// <summary>The lock table, as a lease sees it.</summary>
 internal interface ILeaseTable
 {
+    FlowRules Rules { get; }
+
     /// <summary>Releases the lock. Returns false if the lease no longer holds it.</summary>
     bool EndHold(InMemoryLease lease);
 

@@ -1,4 +1,5 @@
 using RedisLocking.DetachedLeases;
+using RedisLocking.Flows;
 
 namespace RedisLocking.Leases;
 
@@ -55,8 +56,7 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
     /// <summary>The table that has the lease.</summary>
     public ILeaseTable Table => _table;
 
-    /// <summary>Whether the lease belongs to this table.</summary>
-    public bool IsOf(ILeaseTable table) => _table == table;
+    public override FlowRules Rules => _table.Rules;
 
     /// <summary>Ends the lease after an upgrade or a downgrade.</summary>
     public void EndReplaced(InMemoryLease next)

@@ -18,7 +18,7 @@ internal static class GuardLeases
     public static ILeaseTable TableOf(IReadOnlyCollection<InMemoryLease> leases)
     {
         var first = leases.First();
-        return leases.FirstOrDefault(lease => !lease.IsOf(first.Table)) is { } other
+        return leases.FirstOrDefault(lease => lease.Table != first.Table) is { } other
             ? throw new ArgumentException($"The leases of '{first.Name}' and '{other.Name}' belong to two providers. A transaction can depend only on leases of one provider.", "request")
             : first.Table;
     }

@@ -23,6 +23,12 @@ internal sealed class TestAdministration(TestStore store) : ILockAdministration
         return await Inside.ListAsync(prefix, cursor, size, cancellationToken).ConfigureAwait(false);
     }
 
+    public async ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default)
+    {
+        await ReachAsync(AllLocks, cancellationToken).ConfigureAwait(false);
+        return await Inside.ListWaitsAsync(cancellationToken).ConfigureAwait(false);
+    }
+
     public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) =>
         ForceAsync(name, () => Inside.ForceReleaseAsync(name, cancellationToken), cancellationToken);
 

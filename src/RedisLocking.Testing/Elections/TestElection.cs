@@ -52,7 +52,10 @@ internal sealed class TestElection(LockName name, Func<IElection> newInside, Tim
         (LockLease?)await CandidateFor(value).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
 
     private TestLock CandidateFor(string value) => new(
-        new CandidateLock(Name, newInside, value), new CandidateLock(Name, () => store.Inside.Election(Name), OtherLeader), maxHold, isSemaphore: false, store, session);
+        new CandidateLock(Name, newInside, value), new CandidateLock(Name, () => store.Inside.Election(Name), OtherLeader), maxHold, isSemaphore: false, store, session)
+    {
+        IsCampaign = true,
+    };
 
     private async ValueTask ReachAsync(CancellationToken cancellationToken)
     {

@@ -10,6 +10,16 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
     private readonly Lock _gate = new();
     private List<ILockLease>? _leases = [];
 
+    /// <summary>Whether the simulated holder waits for the code under test, which is the victim.</summary>
+    public bool IsDeadlock { get; init; }
+
+    public static LockDeadlockException DeadlockOf(LockName name)
+    {
+        return new([Wait(name, "another lock"), Wait("another lock", name)]);
+
+        static LockWait Wait(LockName wanted, LockName held) => new(wanted, [held], Owner: null, Environment.MachineName, Environment.ProcessId, TimeSpan.Zero);
+    }
+
     /// <summary>Takes a lock if it is free. For a semaphore, takes all free permits.</summary>
     /// <param name="excluding">A lock that excludes the one that the code under test will request.</param>
     public async ValueTask TakeAsync(IDistributedLock excluding)

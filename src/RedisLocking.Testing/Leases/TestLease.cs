@@ -1,4 +1,5 @@
 using RedisLocking.DetachedLeases;
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Testing.Leases;
@@ -32,7 +33,10 @@ internal class TestLease : LockLease, ITestHold
 
     protected override string WhyLost => _whyLost!;
 
-    public bool IsOf(TestStore store) => _store == store;
+    public override FlowRules Rules => _store.Rules;
+
+    /// <summary>The lease of the in-memory provider.</summary>
+    public ILockLease Inside => _granted;
 
     /// <summary>Called once, before the code under test gets the lease.</summary>
     public void StartMaxHold()

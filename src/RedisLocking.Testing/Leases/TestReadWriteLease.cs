@@ -1,3 +1,4 @@
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Testing.Faults;
 
@@ -13,13 +14,13 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
     public ValueTask<ILockLease?> TryUpgradeAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckUpgrade(this, wait);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : UpgradeAsync(wait, cancellationToken);
+        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : FlowEntry.Add().CompleteAsync(UpgradeAsync(wait, cancellationToken));
     }
 
     public ValueTask<ILockLease> DowngradeAsync(CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckDowngrade(this);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease>(cancellationToken) : DowngradeCoreAsync(cancellationToken);
+        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease>(cancellationToken) : FlowEntry.Add().CompleteAsync(DowngradeCoreAsync(cancellationToken));
     }
 
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
@@ -27,8 +28,12 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
         ThrowIfLost();
         await _store.ReachOrRecordAsync([Name], FencingToken, cancellationToken).ConfigureAwait(false);
         if (_store.Faults.Find<HoldFault>(Name) is { } otherHolder)
+        {
             await otherHolder.ReadAsync(_store.Inside.ReadLock(Name)).ConfigureAwait(false);
+            wait = otherHolder.IsDeadlock ? TimeSpan.Zero : wait;
+        }
 
+        _store.LendInnerLeases();
         if (await granted.TryUpgradeAsync(wait, cancellationToken).ConfigureAwait(false) is { } writer)
             return await ExchangeAsync(writer, LockMode.Write).ConfigureAwait(false);
 

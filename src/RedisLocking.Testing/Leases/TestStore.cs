@@ -1,18 +1,23 @@
+using Microsoft.Extensions.Logging;
 using RedisLocking.DetachedLeases;
+using RedisLocking.Flows;
 using RedisLocking.Testing.Faults;
 using RedisLocking.Testing.History;
 
 namespace RedisLocking.Testing.Leases;
 
 /// <summary>The shared state of one <see cref="TestLocks"/>: the in-memory provider, the faults, the held locks and the history.</summary>
-internal sealed class TestStore(TimeProvider time) : IDisposable
+internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, ILoggerFactory loggers) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly List<ITestHold> _held = [];
     private volatile bool _isDisposed;
 
-    /// <summary>The provider that grants the locks. It knows nothing about the test.</summary>
-    public InMemoryLockProvider Inside { get; } = new(timeProvider: time);
+    /// <summary>The provider that grants the locks and finds deadlocks. It knows nothing about the test.</summary>
+    public InMemoryLockProvider Inside { get; } = new(new() { Deadlocks = { Detect = deadlocks.Detect, SearchAfter = deadlocks.SearchAfter } }, time, loggers);
+
+    /// <summary>The rules for the code under test. They do not apply to the holders that the test simulates.</summary>
+    public FlowRules Rules { get; } = new(deadlocks, loggers.CreateLogger("RedisLocking.InMemory"));
 
     public TimeProvider Time => time;
 
@@ -31,6 +36,9 @@ internal sealed class TestStore(TimeProvider time) : IDisposable
                 return [.. _held];
         }
     }
+
+    /// <summary>Shows the in-memory provider what the flow holds, until the calling <c>async</c> method returns.</summary>
+    public void LendInnerLeases() => FlowLeases.LendInner<TestLease>(Rules, static lease => lease.Inside);
 
     /// <summary>Simulates a call to the store, with the delay that the test has set.</summary>
     /// <param name="names">The locks that the call concerns.</param>

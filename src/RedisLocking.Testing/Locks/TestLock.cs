@@ -1,4 +1,4 @@
-using RedisLocking.Leases;
+using RedisLocking.Flows;
 using RedisLocking.Locks;
 using RedisLocking.Testing.Faults;
 using RedisLocking.Testing.Leases;
@@ -18,6 +18,9 @@ internal sealed class TestLock(IDistributedLock inside, IDistributedLock excludi
 
     public TimeSpan? MaxHold => maxHold;
 
+    /// <summary>Whether the lock stands for a candidate of an election.</summary>
+    public bool IsCampaign { get; init; }
+
     public bool IsOf(TestStore other) => store == other;
 
     /// <summary>Called for each lease, if the lock belongs to a session. Otherwise null.</summary>
@@ -34,7 +37,9 @@ internal sealed class TestLock(IDistributedLock inside, IDistributedLock excludi
     /// <summary>If the test holds the lock, takes it before the code under test requests it.</summary>
     public ValueTask TakeForOtherHolderAsync() => store.Faults.Find<HoldFault>(Name) is { } otherHolder ? otherHolder.TakeAsync(excluding) : ValueTask.CompletedTask;
 
-    protected override bool Excludes(LockLease held) => !isSemaphore && held is TestLease own && own.IsOf(store);
+    public override FlowRules Rules => store.Rules;
+
+    protected override bool ExcludesItself => !isSemaphore;
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
@@ -44,11 +49,7 @@ internal sealed class TestLock(IDistributedLock inside, IDistributedLock excludi
             await store.ReachOrThrowAsync([Name], cancellationToken).ConfigureAwait(false);
             await TakeForOtherHolderAsync().ConfigureAwait(false);
 
-            var left = WaitLeft(wait, asked);
-            var granted = onConflict == OnConflict.Throw
-                ? await inside.AcquireAsync(left, cancellationToken).ConfigureAwait(false)
-                : await inside.TryAcquireAsync(left, cancellationToken).ConfigureAwait(false);
-            if (granted is not null)
+            if (await AcquireInsideAsync(WaitLeft(wait, asked), onConflict, cancellationToken).ConfigureAwait(false) is { } granted)
                 return Grant(granted);
 
             store.History.Add(LockEventKind.Refused, Name);
@@ -64,6 +65,18 @@ internal sealed class TestLock(IDistributedLock inside, IDistributedLock excludi
             store.History.Add(LockEventKind.Unavailable, Name);
             throw;
         }
+    }
+
+    private async ValueTask<ILockLease?> AcquireInsideAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        if (wait != TimeSpan.Zero && !IsCampaign && store.Faults.Find<HoldFault>(Name) is { IsDeadlock: true })
+            return onConflict == OnConflict.Throw ? throw HoldFault.DeadlockOf(Name) : null;
+
+        if (Rules.Searches(wait))
+            store.LendInnerLeases();
+        return onConflict == OnConflict.Throw
+            ? await inside.AcquireAsync(wait, cancellationToken).ConfigureAwait(false)
+            : await inside.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
     }
 
     // The delay of a slow store counts towards the wait, as in a real store.

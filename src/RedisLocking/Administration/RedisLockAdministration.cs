@@ -1,4 +1,5 @@
 using RedisLocking.Contention;
+using RedisLocking.Deadlocks;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
@@ -16,6 +17,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     private const string AnyLease = "";
 
     private readonly KeyScan _scan = new(runner, operationDeadline);
+    private readonly ReportStore _reports = new(runner, operationDeadline);
 
     public async ValueTask<LockInfo?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
@@ -49,6 +51,20 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         return cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<LockPage>(cancellationToken)
             : ListCoreAsync(prefix, runner.Keys.PatternOfQueues(prefix), runner.Keys.TryOfQueue, one => one.Waiters > 0, from, size);
+    }
+
+    public async ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        try
+        {
+            var reply = await _reports.ReadAsync().ConfigureAwait(false);
+            return await WaitListing.CreateAsync(reply.Waits, reply.Clock.ServerTime, this, cancellationToken).ConfigureAwait(false);
+        }
+        catch (StoreFailure failure)
+        {
+            throw new LockUnavailableException(AllNames, $"The waits could not be listed: {failure.Message}.", failure);
+        }
     }
 
     public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) => ForceAsync(name, AnyLease, cancellationToken);

@@ -42,6 +42,10 @@ public sealed class RedisLockOptions
     /// <value>0 (strict order between processes) to 10 s. Default: 2 ms.</value>
     public TimeSpan LocalPassBudget { get; set; } = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>How deadlocks are found and prevented.</summary>
+    /// <value>By default, a caller that holds locks searches for a deadlock after it has waited for 1 s.</value>
+    public DeadlockOptions Deadlocks { get; set; } = new();
+
     /// <summary>
     /// Whether to help developers find mistakes with locks. <see cref="LockHeldByFlowException"/> then says where the
     /// lock was taken and where it was requested again. If two async flows take the same two locks in opposite orders,

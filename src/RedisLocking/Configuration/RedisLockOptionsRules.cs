@@ -1,3 +1,5 @@
+using RedisLocking.Flows;
+
 namespace RedisLocking.Configuration;
 
 /// <summary>Validates <see cref="RedisLockOptions"/>. Each message names the option.</summary>
@@ -47,6 +49,8 @@ internal static class RedisLockOptionsRules
             broken.Add($"{nameof(options.RestartHoldOff)} is {options.RestartHoldOff}; without {nameof(options.Quorum)} it must be at least 1 s, because a lock that is handed off is kept for its next holder that long.");
         if (options.HoldsOff && options.Ttl > options.HoldOff)
             broken.Add($"{nameof(options.Ttl)} is {options.Ttl}; it must be at most {nameof(options.RestartHoldOff)}, {options.HoldOff}.");
+        if (DeadlockOptionsRules.FindMistake(options.Deadlocks) is { } mistake)
+            broken.Add(mistake);
         return broken;
     }
 

@@ -1,3 +1,4 @@
+using RedisLocking.Deadlocks;
 using RedisLocking.Leases;
 using RedisLocking.Replicas;
 using RedisLocking.Scripting;
@@ -33,6 +34,8 @@ internal sealed class ContentionServices
     public IWakeChannel Wake { get; }
 
     public TimeSpan LocalPassBudget { get; }
+
+    public required DeadlockDetector Deadlocks { get; init; }
 
     /// <summary>Turns leases into detached leases. Null on a quorum, which has none.</summary>
     public LeaseDetacher? Detacher { get; init; }

@@ -256,17 +256,8 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
 
     public void Cancel(Waiter waiter, CancellationToken cancellation)
     {
-        Step step;
-        lock (_stripe.Gate)
-        {
-            if (!waiter.IsIn_NeedsGate(this))
-                return;
-            _waiters.Remove(waiter);
-            step = LeaveIfUnused_NeedsGate();
-        }
-
-        Do(step);
-        waiter.Fail(new OperationCanceledException(cancellation));
+        if (TryRemove(waiter))
+            waiter.Fail(new OperationCanceledException(cancellation));
     }
 
     /// <summary>The table is closing: all waits end. If an acquire in progress is granted the lock, it gives the lock back.</summary>
@@ -279,6 +270,22 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
         }
 
         Do(step);
+    }
+
+    /// <summary>Removes a waiter, whose wait the calling code must then end. Returns false if it is not in this queue.</summary>
+    private bool TryRemove(Waiter waiter)
+    {
+        Step step;
+        lock (_stripe.Gate)
+        {
+            if (!waiter.IsIn_NeedsGate(this))
+                return false;
+            _waiters.Remove(waiter);
+            step = LeaveIfUnused_NeedsGate();
+        }
+
+        Do(step);
+        return true;
     }
 
     private ushort TokensWanted() => _grants.TokensWanted(here: Math.Max(_waiters.Count, 1 + (_waiters.First?.Followers ?? 0)));

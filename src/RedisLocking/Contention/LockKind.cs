@@ -1,3 +1,4 @@
+using RedisLocking.Deadlocks;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Replicas;
@@ -38,6 +39,15 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
 
     /// <summary>Whether two leases of one lock can exclude each other. If so, a holder must not wait for the same lock.</summary>
     public virtual bool ExcludesItself => true;
+
+    /// <summary>The number of permits of a semaphore. 1 for other kinds.</summary>
+    public virtual int Permits => 1;
+
+    /// <summary>The lease that an upgrade replaces. Null for other kinds.</summary>
+    public virtual string? ReaderId => null;
+
+    /// <summary>Searches for deadlocks. Null if the waits of this kind take no part.</summary>
+    public virtual DeadlockDetector? Deadlocks => services.Deadlocks;
 
     /// <summary>Whether an unused grant is left instead of released. True for an upgrade, because the reader's lease continues.</summary>
     public virtual bool IsLeftUnlessTaken => false;

@@ -21,7 +21,9 @@ internal sealed class LockTable
 
     public LockTable(ContentionServices services) => _services = services;
 
-    public ValueTask<ILockLease?> AcquireAsync(LockKind kind, LockKeys keys, LeaseTerms terms, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    /// <summary>Acquires a lock. If it is also passed as <paramref name="addToFlow"/>, the caller's flow will know the lease.</summary>
+    public ValueTask<ILockLease?> AcquireAsync(
+        LockKind kind, LockKeys keys, LeaseTerms terms, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken, DistributedLock? addToFlow = null)
     {
         var now = _services.Host.Clock.Now;
         LockCoordinator? coordinator;
@@ -37,7 +39,8 @@ internal sealed class LockTable
             begin = Join_NeedsGate(stripe, kind, keys, terms, caller, asksOnce: wait == TimeSpan.Zero, ref coordinator);
         }
 
-        caller.Arm(wait, now);
+        caller.Entry = addToFlow?.Rules.AddEntry(addToFlow);
+        caller.Arm(now);
         coordinator.Do(begin);
         return caller.Task;
     }

@@ -20,6 +20,9 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
     /// <summary>Whether the latest ask has no answer yet.</summary>
     public bool IsUnanswered => _askSent is not null;
 
+    /// <summary>Whether Redis has answered that the place is in the queue.</summary>
+    public bool IsQueued { get; private set; }
+
     /// <summary>The ask that joins the queue got no answer. It may still arrive after all later calls, and join the queue or even get the lock.</summary>
     public bool JoinMayBeLate { get; set; }
 
@@ -36,6 +39,7 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
     /// <summary>The ask that was sent at <paramref name="sent"/> found the place in the queue. Schedules the next one.</summary>
     public void OnQueued(TimeSpan sent, TimeSpan now)
     {
+        IsQueued = true;
         _queuedAt = sent > _queuedAt ? sent : _queuedAt;
 
         // A message that arrived after the ask was sent may be newer than the answer.

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using RedisLocking.DetachedLeases;
-using RedisLocking.Development;
 using RedisLocking.Diagnostics;
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.Scripting;
@@ -18,17 +18,25 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     public LeaseTerms Terms => terms;
 
-    public override FlowWatch? Watch => Host.Watch;
+    public override FlowRules Rules => Host.Rules;
 
     /// <summary>Whether metrics or traces are collected.</summary>
     public bool IsObserved => Host.Metrics.MeasuresWaits || LockActivities.HasListeners;
+
+    protected virtual bool IsOfSession => false;
 
     private LeaseHost Host => kind.Host;
 
     /// <summary>Whether the lock belongs to this table.</summary>
     public bool IsOf(LockTable locks) => locks == table;
 
-    protected override bool Excludes(LockLease held) => kind.ExcludesItself && held is RedisLease own && own.IsOf(Host);
+    protected override bool ExcludesItself => kind.ExcludesItself;
+
+    // If no other code stands between the table and the caller, the waiter completes the flow's entry. That saves an async frame.
+    protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
+        IsObserved || IsOfSession
+            ? base.AcquireInFlowAsync(wait, onConflict, cancellationToken)
+            : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken, addToFlow: this);
 
     protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         IsObserved

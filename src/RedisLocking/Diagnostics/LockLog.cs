@@ -55,6 +55,9 @@ internal static partial class LockLog
     [LoggerMessage(17, LogLevel.Warning, "The connection that was passed in has the channel prefix '{Prefix}', so messages about locks do not arrive and waiters must poll. Pass in a connection without a prefix, or set ConnectionString")]
     public static partial void MessagesUnheard(this ILogger logger, string prefix);
 
+    [LoggerMessage(18, LogLevel.Warning, "The search for deadlocks has failed and is repeated: {Why}")]
+    public static partial void DeadlockSearchFailed(this ILogger logger, string why);
+
     [LoggerMessage(20, LogLevel.Warning, "The leader of election '{Name}' is unknown now ({Why}); observers are informed as soon as Redis answers")]
     public static partial void ElectionUnseen(this ILogger logger, LockName name, string why);
 }

@@ -31,6 +31,7 @@ internal sealed class LockMetrics : IDisposable
     private readonly Histogram<int> _queueLengths;
     private readonly Counter<long> _handOffs;
     private readonly Counter<long> _expiredClaims;
+    private readonly Counter<long> _deadlocks;
     private readonly Histogram<int> _locksPerCall;
 
     public LockMetrics(IMeterFactory? factory)
@@ -49,6 +50,7 @@ internal sealed class LockMetrics : IDisposable
         _queueLengths = _meter.CreateHistogram("redislocking.queue.length", "{waiter}", "The waiters in front of a new one, by kind and queue: the queue of this process (local) or of all processes (remote).", advice: QueueLengths);
         _handOffs = _meter.CreateCounter<long>("redislocking.handoffs", "{handoff}", "Grants to waiters, by kind and way: local (inside the process), remote (by message) or promoted (found by asking).");
         _expiredClaims = _meter.CreateCounter<long>("redislocking.claims.expired", "{claim}", "Grants by message that came too late to be taken, by kind.");
+        _deadlocks = _meter.CreateCounter<long>("redislocking.deadlocks", "{deadlock}", "Deadlocks whose victim was in this process, by the kind of lock that it waited for.");
         _locksPerCall = _meter.CreateHistogram("redislocking.call.locks", "{lock}", "Locks that shared a script call, by operation.", advice: LocksPerCall);
     }
 
@@ -99,6 +101,8 @@ internal sealed class LockMetrics : IDisposable
         if (_expiredClaims.Enabled)
             _expiredClaims.Add(1, new KeyValuePair<string, object?>(LockTags.Kind, kind));
     }
+
+    public void Deadlocked(string kind) => _deadlocks.Add(1, new KeyValuePair<string, object?>(LockTags.Kind, kind));
 
     public void Shared(string operation, int locks)
     {

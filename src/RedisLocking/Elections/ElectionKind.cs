@@ -1,5 +1,6 @@
 using System.Globalization;
 using RedisLocking.Contention;
+using RedisLocking.Deadlocks;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Mutexes;
@@ -14,6 +15,9 @@ namespace RedisLocking.Elections;
 /// </summary>
 internal class ElectionKind(LockStore store, ContentionServices services) : MutexKind(store, services, KindSuffix.Election, name: "election")
 {
+    /// <summary>A campaign can wait forever, and has no way to report a conflict.</summary>
+    public override DeadlockDetector? Deadlocks => null;
+
     public override string Description => "an election";
 
     public override RedisLease NewLease(Hold hold, FencingToken token, int pass)

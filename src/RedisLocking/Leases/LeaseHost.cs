@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RedisLocking.Connections;
-using RedisLocking.Development;
 using RedisLocking.Diagnostics;
+using RedisLocking.Flows;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;
 
@@ -23,8 +23,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public LockMetrics Metrics => metrics;
 
-    /// <summary>Detects likely deadlocks during development. Null otherwise.</summary>
-    public FlowWatch? Watch { get; init; }
+    public FlowRules Rules { get; init; } = new();
 
     public ILogger Logger => logger;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Diagnostics;
+using RedisLocking.Flows;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
 
@@ -85,8 +86,7 @@ internal class RedisLease : LockLease
     /// <summary>The logical database of the lock. Null if it is on several servers.</summary>
     public int? Database => Host.Connection?.Database;
 
-    /// <summary>Whether this provider granted the lease.</summary>
-    public bool IsOf(LeaseHost host) => Host == host;
+    public override FlowRules Rules => Host.Rules;
 
     /// <summary>Called when the hold has ended.</summary>
     public void LoseWithHold() => Lose();

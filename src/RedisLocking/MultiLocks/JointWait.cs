@@ -12,7 +12,7 @@ namespace RedisLocking.MultiLocks;
 /// already waiting for the second. All of them pass to the same next waiter in the process, without a round trip.
 /// </summary>
 internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table, TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
-    : Waiter(cancellation), IValueTaskSource<ILockLease?>
+    : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
 {
     private readonly ILockLease[] _leases = new ILockLease[locks.Length];
     private ManualResetValueTaskSourceCore<JointAttempt> _end = new() { RunContinuationsAsynchronously = true };
@@ -20,6 +20,8 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
 
     // Each token that the previous lock has left is for a waiter that will come here next.
     public override int Followers => _taken > 0 && _leases[order[_taken - 1]] is RedisLease before ? before.PassesLeft : 0;
+
+    protected override bool MayHoldLocks => true;
 
     private RedisLock NextLock => locks[order[_taken]];
 
@@ -29,11 +31,17 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
         if (left == TimeSpan.Zero)
             MarkDue();
         Ask();
-        return Joined(left, now);
+        return Joined(now - (Wait - left));
     }
 
     /// <summary>Starts the timeout. The waiter is already in the queue of the first lock.</summary>
-    public ValueTask<ILockLease?> Joined(TimeSpan now) => Joined(wait, now);
+    public ValueTask<ILockLease?> Joined(TimeSpan began)
+    {
+        Arm(began);
+        return new ValueTask<ILockLease?>(this, _end.Version);
+    }
+
+    public override RedisLease[] Taken_NeedsGate() => Array.ConvertAll(order[.._taken], index => (RedisLease)_leases[index]);
 
     public override void End(LockAttempt attempt)
     {
@@ -61,19 +69,13 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
     ILockLease? IValueTaskSource<ILockLease?>.GetResult(short token)
     {
         Unregister();
-        return _end.GetResult(token).ToLease(order, wait, onConflict);
+        return _end.GetResult(token).ToLease(order, Wait, OnConflict);
     }
 
     ValueTaskSourceStatus IValueTaskSource<ILockLease?>.GetStatus(short token) => _end.GetStatus(token);
 
     void IValueTaskSource<ILockLease?>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _end.OnCompleted(continuation, state, token, flags);
-
-    private ValueTask<ILockLease?> Joined(TimeSpan left, TimeSpan now)
-    {
-        Arm(left, now);
-        return new ValueTask<ILockLease?>(this, _end.Version);
-    }
 
     private void Ask()
     {

@@ -1,3 +1,4 @@
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Permits;
@@ -10,18 +11,19 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, Hold h
     public ValueTask<ILockLease?> TryUpgradeAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckUpgrade(this, wait);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : UpgradeAsync(wait, cancellationToken);
+        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : FlowEntry.Add().CompleteAsync(UpgradeAsync(wait, cancellationToken));
     }
 
     public ValueTask<ILockLease> DowngradeAsync(CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckDowngrade(this);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease>(cancellationToken) : DowngradeAsync();
+        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease>(cancellationToken) : FlowEntry.Add().CompleteAsync(DowngradeAsync());
     }
 
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         ThrowIfLost();
+        FlowLeases.Lend(this);
         if (await locks.UpgradeAsync(Hold, wait, cancellationToken).ConfigureAwait(false) is { } writer)
             return await TakeOverAsync(writer, LockMode.Write).ConfigureAwait(false);
 

@@ -12,5 +12,7 @@ internal sealed class SemaphoreKind(int permits, SemaphoreSizes sizes, LockStore
 {
     public override bool ExcludesItself => false;
 
+    public override int Permits => permits;
+
     public override void OnPermitCountMismatch(LockName lockName) => sizes.Differ(lockName, permits);
 }

@@ -10,6 +10,8 @@ internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockSto
 {
     public override bool IsLeftUnlessTaken => true;
 
+    public override string ReaderId => readerId;
+
     public override string DetachedSuffix => KindSuffix.Writer;
 
     // Leaving with the upgrade's id would restore the reader, which no longer has a holder. Leaving with the reader's id

@@ -14,6 +14,9 @@ internal sealed class KeySpace(string prefix)
     /// <summary>Written before a wait for replicas.</summary>
     public RedisKey Acks { get; } = prefix + ":acks";
 
+    /// <summary>The reports about long waits, for the search for deadlocks.</summary>
+    public RedisKey Waits { get; } = prefix + ":waits";
+
     /// <summary>The beginning of the wake channel of a process. The random part of its lease ids follows.</summary>
     public string WakeChannels { get; } = prefix + ":wake:";
 

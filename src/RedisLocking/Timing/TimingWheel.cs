@@ -28,6 +28,8 @@ internal sealed class TimingWheel : IDisposable
         _timer = ThreadTimer.Create(clock.Provider, static wheel => ((TimingWheel)wheel!).Turn(), this);
     }
 
+    public TimeSpan Now => _clock.Now;
+
     /// <summary>
     /// Adds an entry, or moves it. The entry is called at <paramref name="due"/>, or up to 5 ms later. Returns false if the wheel was stopped.
     /// </summary>

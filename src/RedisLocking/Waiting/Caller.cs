@@ -1,14 +1,18 @@
 using System.Threading.Tasks.Sources;
+using RedisLocking.Flows;
 using RedisLocking.Locks;
 
 namespace RedisLocking.Waiting;
 
 /// <summary>A caller that waits for one lock. It continues on the thread pool and never on the thread that ended its wait.</summary>
-internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationToken cancellation) : Waiter(cancellation), IValueTaskSource<ILockLease?>
+internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationToken cancellation) : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
 {
     private ManualResetValueTaskSourceCore<LockAttempt> _end = new() { RunContinuationsAsynchronously = true };
 
     public ValueTask<ILockLease?> Task => new(this, _end.Version);
+
+    /// <summary>Gets the lease before the caller continues.</summary>
+    public FlowEntry? Entry { get; set; }
 
     public override void End(LockAttempt attempt)
     {
@@ -25,7 +29,9 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
     public ILockLease? GetResult(short token)
     {
         Unregister();
-        return _end.GetResult(token).ToLease(Queue.Name, wait, onConflict);
+        var lease = _end.GetResult(token).ToLease(Queue.Name, Wait, OnConflict);
+        Entry?.Complete(lease);
+        return lease;
     }
 
     public ValueTaskSourceStatus GetStatus(short token) => _end.GetStatus(token);

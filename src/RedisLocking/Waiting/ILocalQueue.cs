@@ -1,3 +1,4 @@
+using RedisLocking.Flows;
 using RedisLocking.Timing;
 
 namespace RedisLocking.Waiting;
@@ -10,9 +11,20 @@ internal interface ILocalQueue
     /// <summary>Calls back waiters when their wait ends.</summary>
     TimingWheel Wheel { get; }
 
+    FlowRules Rules { get; }
+
     /// <summary>Ends the wait after its timeout. Does nothing if the waiter has moved to another queue.</summary>
     void TimeOut(Waiter waiter);
 
     /// <summary>Ends the wait after a cancellation. Does nothing if the waiter has moved to another queue.</summary>
     void Cancel(Waiter waiter, CancellationToken cancellation);
+
+    /// <summary>Called once, when a waiter has waited long enough to search for a deadlock.</summary>
+    void OnLongWait(Waiter waiter, ExecutionContext flow);
+
+    /// <summary>Returns null unless the waiter is in this queue and is known to wait for other holders.</summary>
+    BlockedWait? Describe(Waiter waiter);
+
+    /// <summary>Ends the wait of a deadlock's victim. Does nothing if the waiter has moved to another queue.</summary>
+    void Abort(Waiter waiter, LockDeadlockException deadlock);
 }

@@ -1,3 +1,4 @@
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.Timing;
@@ -15,6 +16,9 @@ namespace RedisLocking.Waiting;
 /// </remarks>
 internal abstract class Waiter : IScheduled
 {
+    // A TimeSpan cannot hold much more, and a wait of 100 years never ends in practice.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(36_500);
+
     private readonly CancellationToken _cancellation;
     private CancellationTokenRegistration _registration;
     private volatile ILocalQueue? _queue;
@@ -23,7 +27,20 @@ internal abstract class Waiter : IScheduled
     private volatile bool _ended;
     private WheelLinks _links;
 
-    protected Waiter(CancellationToken cancellation) => _cancellation = cancellation;
+    // Set while the wheel has this waiter for the search for deadlocks, and not yet for its timeout.
+    private ExecutionContext? _flow;
+
+    protected Waiter(TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
+    {
+        Wait = wait;
+        OnConflict = onConflict;
+        _cancellation = cancellation;
+    }
+
+    /// <summary>When the wait began.</summary>
+    public TimeSpan Began { get; private set; }
+
+    public bool HasEnded => _ended;
 
     /// <summary>The lease settings that this waiter requests in its current queue.</summary>
     public LeaseTerms Terms { get; private set; } = null!;
@@ -51,7 +68,18 @@ internal abstract class Waiter : IScheduled
     protected bool IsDue => _due;
 
     /// <summary>The current queue, or the last one.</summary>
-    protected ILocalQueue Queue => _queue!;
+    public ILocalQueue Queue => _queue!;
+
+    /// <summary>How long the caller is willing to wait.</summary>
+    protected TimeSpan Wait { get; }
+
+    protected OnConflict OnConflict { get; }
+
+    /// <summary>Whether the waiter can hold locks during its wait. Otherwise no other caller can wait for it.</summary>
+    protected virtual bool MayHoldLocks => FlowLeases.Any;
+
+    /// <inheritdoc cref="BlockedWait.Taken"/>
+    public virtual RedisLease[] Taken_NeedsGate() => [];
 
     /// <summary>
     /// Whether the waiter is in this queue now. The order of the two checks matters: if
@@ -67,18 +95,15 @@ internal abstract class Waiter : IScheduled
         AsksOnce = asksOnce;
     }
 
-    /// <summary>Starts the timeout and the cancellation. Called once the waiter is in its first queue. Its wait may end at any time after this.</summary>
-    public void Arm(TimeSpan wait, TimeSpan now)
+    /// <summary>Starts the timeout and the cancellation. Called in the caller's flow, once the waiter is in its first queue. Its wait may end at any time after this.</summary>
+    public void Arm(TimeSpan began)
     {
         if (_ended) // Possibly before it joined a queue.
             return;
-        if (wait > TimeSpan.Zero)
-        {
-            // A TimeSpan cannot hold much more, and a wait of 100 years never ends in practice.
-            Queue.Wheel.Schedule(this, wait < TimeSpan.FromDays(36_500) ? now + wait : TimeSpan.FromDays(36_500));
-            if (_ended)
-                Queue.Wheel.Cancel(this);
-        }
+        Began = began;
+        if (Queue.Rules.Searches(Wait) && MayHoldLocks)
+            _flow = ExecutionContext.Capture();
+        Schedule(_flow is null ? Wait : Queue.Rules.SearchAfter!.Value);
 
         if (!_cancellation.CanBeCanceled)
             return;
@@ -103,8 +128,28 @@ internal abstract class Waiter : IScheduled
     /// <inheritdoc cref="End"/>
     public abstract void Fail(Exception failure);
 
+    /// <summary>Ends the wait as the victim of a deadlock.</summary>
+    public void EndAsVictim(LockDeadlockException deadlock)
+    {
+        if (OnConflict == OnConflict.Throw)
+            Fail(deadlock);
+        else
+            End(LockAttempt.Conflict(holderExpiresIn: null));
+    }
+
     public void OnDue()
     {
+        if (_flow is { } flow)
+        {
+            _flow = null;
+            Queue.OnLongWait(this, flow);
+            if (Wait == Timeout.InfiniteTimeSpan || Queue.Wheel.Now - Began < Wait)
+            {
+                Schedule(Wait);
+                return;
+            }
+        }
+
         _due = true;
         Interlocked.MemoryBarrier();
         Queue.TimeOut(this);
@@ -122,6 +167,15 @@ internal abstract class Waiter : IScheduled
 
     /// <summary>Called by the waiting caller when it continues.</summary>
     protected void Unregister() => _registration.Unregister();
+
+    private void Schedule(TimeSpan afterBeginning)
+    {
+        if (afterBeginning <= TimeSpan.Zero || _due)
+            return;
+        Queue.Wheel.Schedule(this, afterBeginning < LongestWait ? Began + afterBeginning : LongestWait);
+        if (_ended)
+            Queue.Wheel.Cancel(this);
+    }
 
     private void OnCancelled() => Queue.Cancel(this, _cancellation);
 }

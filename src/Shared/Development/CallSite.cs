@@ -9,7 +9,7 @@ internal static class CallSite
     private static readonly string[] Ours =
     [
         "RedisLocking", "RedisLocking.Abstractions", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.MediatR", "MediatR",
-        "RedisLocking.DistributedLock", "DistributedLock.Core", "RedisLocking.RedLock",
+        "RedisLocking.DistributedLock", "DistributedLock.Core", "RedisLocking.RedLock", "RedisLocking.Testing",
     ];
 
     private static readonly SearchValues<char> Identifier = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");

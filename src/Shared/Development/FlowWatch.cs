@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RedisLocking.Development;
 
 /// <summary>
@@ -12,19 +14,32 @@ internal sealed class FlowWatch(Action<LockName, LockName, string, string> repor
 {
     private const int MostOrders = 1024;
 
-    private static readonly LockLeaseAccessor Flow = new();
+    // A field in every lease would take memory outside of development too.
+    private readonly ConditionalWeakTable<ILockLease, string> _sites = [];
     private readonly Lock _gate = new();
     private readonly Dictionary<(LockName Held, LockName Asked), string> _orders = [];
 
-    /// <summary>Records that a caller will wait for a lock.</summary>
-    public void Asks(LockName name, string site)
+    /// <summary>Records that a caller with these leases will wait for these locks.</summary>
+    public void RecordRequest(IEnumerable<ILockLease> leases, IEnumerable<LockName> names, string site)
     {
-        foreach (var held in Flow.Leases)
+        foreach (var (held, name) in leases.SelectMany(_ => names, (lease, name) => (lease.Name, name)))
         {
-            if (held.Name != name && Note(held.Name, name, site) is { } opposite)
-                report(held.Name, name, site, opposite);
+            if (held != name && Note(held, name, site) is { } opposite)
+                report(held, name, site, opposite);
         }
     }
+
+    /// <summary>Records where the lease of a request was taken.</summary>
+    public async ValueTask<ILockLease?> RecordGrantAsync(ValueTask<ILockLease?> request, string site)
+    {
+        var lease = await request.ConfigureAwait(false);
+        foreach (var part in lease is null ? [] : lease.Parts is { Count: > 0 } parts ? parts : [lease])
+            _sites.AddOrUpdate(part, site);
+        return lease;
+    }
+
+    /// <summary>Where the application took the lease.</summary>
+    public string SiteOf(ILockLease lease) => _sites.TryGetValue(lease, out var site) ? site : "framework code";
 
     // Returns the place of the opposite order when both orders have been seen for the first time.
     private string? Note(LockName held, LockName asked, string site)

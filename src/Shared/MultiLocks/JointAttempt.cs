@@ -10,6 +10,9 @@ namespace RedisLocking.MultiLocks;
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct JointAttempt(ILockLease[]? Leases, LockName? Refused, TimeSpan? RetryAfter)
 {
+    /// <summary>Set if the conflict is a deadlock whose victim is this caller.</summary>
+    public LockDeadlockException? Deadlock { get; init; }
+
     public static JointAttempt Granted(ILockLease[] leases) => new(leases, null, null);
 
     public static JointAttempt Conflict(LockName refused, TimeSpan? retryAfter) => new(null, refused, retryAfter);
@@ -23,6 +26,6 @@ internal readonly record struct JointAttempt(ILockLease[]? Leases, LockName? Ref
     {
         if (Leases is { } leases)
             return new JointLease(leases, order);
-        return onConflict == OnConflict.ReturnNull ? null : throw new LockConflictException(Refused!, wait, RetryAfter);
+        return onConflict == OnConflict.ReturnNull ? null : throw Deadlock ?? new LockConflictException(Refused!, wait, RetryAfter);
     }
 }

@@ -1,4 +1,5 @@
-using RedisLocking.Development;
+using RedisLocking.Flows;
+using RedisLocking.Leases;
 using RedisLocking.Locks;
 
 namespace RedisLocking.MultiLocks;
@@ -29,21 +30,19 @@ internal abstract class JointLock : DistributedLock
     /// <summary>The locks in the order in which the caller named them.</summary>
     public DistributedLock[] Locks { get; }
 
-    public override FlowWatch? Watch => Locks[0].Watch;
+    public override IEnumerable<LockName> Names => Order.Select(index => Locks[index].Name);
+
+    public override FlowRules Rules => Locks[0].Rules;
 
     /// <summary>The indices of the locks in the order in which they are taken.</summary>
     protected int[] Order { get; }
 
-    public override void ThrowIfHeldByFlow()
-    {
-        foreach (var part in Locks)
-            part.ThrowIfHeldByFlow();
-    }
+    public override bool IsLockOf(LockLease lease) => Array.Exists(Locks, part => part.IsLockOf(lease));
 
-    public override void Report(FlowWatch watch, string site)
+    public override void CheckRecursion(TimeSpan wait)
     {
         foreach (var part in Locks)
-            part.Report(watch, site);
+            part.CheckRecursion(wait);
     }
 
     /// <summary>
@@ -86,14 +85,14 @@ internal abstract class JointLock : DistributedLock
             for (; taken < Order.Length; taken++)
             {
                 var index = Order[taken];
-                leases[index] = await Locks[index].AcquireAsync(wait.Left, cancellationToken).ConfigureAwait(false);
+                leases[index] = await Locks[index].AcquirePartAsync(wait.Left, cancellationToken).ConfigureAwait(false);
             }
 
             return JointAttempt.Granted(leases);
         }
         catch (LockConflictException conflict)
         {
-            return JointAttempt.Conflict(conflict.Name, conflict.RetryAfter);
+            return JointAttempt.Conflict(conflict.Name, conflict.RetryAfter) with { Deadlock = conflict as LockDeadlockException };
         }
         finally
         {

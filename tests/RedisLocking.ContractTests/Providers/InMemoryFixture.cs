@@ -7,16 +7,14 @@ public sealed class InMemoryFixture : ProviderFixture
 {
     public override Type ProviderType => typeof(InMemoryLockProvider);
 
-    public override TestedProvider Create() => new Tested();
+    public override TestedProvider Create(DeadlockOptions deadlocks) => new Tested(deadlocks);
 
     private sealed class Tested : TestedProvider
     {
-        private static readonly InMemoryLockOptions Options = new() { Ttl = TimeSpan.FromSeconds(37) };
-
         private readonly ManualTime _time = new();
         private readonly InMemoryLockProvider _locks;
 
-        public Tested() => _locks = new InMemoryLockProvider(Options, _time);
+        public Tested(DeadlockOptions deadlocks) => _locks = new InMemoryLockProvider(new() { Ttl = Ttl, Deadlocks = deadlocks }, _time);
 
         public override ILockProvider Locks => _locks;
 
@@ -26,7 +24,7 @@ public sealed class InMemoryFixture : ProviderFixture
 
         public override ILockAdministration OtherAdministration => _locks.Administration;
 
-        public override TimeSpan Ttl => Options.Ttl;
+        public override TimeSpan Ttl => TimeSpan.FromSeconds(37);
 
         public override Task PassAsync(TimeSpan time)
         {

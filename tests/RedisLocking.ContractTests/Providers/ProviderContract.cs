@@ -1,7 +1,7 @@
 namespace RedisLocking.ContractTests.Providers;
 
 /// <summary>What every suite has: a provider for each test, and a second one over the same store.</summary>
-public abstract class ProviderContract(ProviderFixture fixture) : IAsyncLifetime
+public abstract class ProviderContract(ProviderFixture fixture, DeadlockOptions? deadlocks = null) : IAsyncLifetime
 {
     /// <summary>Longer than any test takes.</summary>
     protected static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
@@ -9,7 +9,7 @@ public abstract class ProviderContract(ProviderFixture fixture) : IAsyncLifetime
     /// <summary>A wait that is meant to run out.</summary>
     protected static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(300);
 
-    protected TestedProvider Provider { get; } = fixture.Create();
+    protected TestedProvider Provider { get; } = fixture.Create(deadlocks ?? new DeadlockOptions());
 
     protected ILockProvider Locks => Provider.Locks;
 

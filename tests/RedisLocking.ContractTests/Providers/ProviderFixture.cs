@@ -27,5 +27,8 @@ public abstract class ProviderFixture : IAsyncLifetime
     }
 
     /// <summary>A provider for one test, whose locks no other test sees.</summary>
-    public abstract TestedProvider Create();
+    public TestedProvider Create() => Create(new DeadlockOptions());
+
+    /// <inheritdoc cref="Create()"/>
+    public abstract TestedProvider Create(DeadlockOptions deadlocks);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RedisLocking.ContractTests.Deadlocks;
 using RedisLocking.ContractTests.Kinds;
 using RedisLocking.ContractTests.MultiLocks;
 using RedisLocking.ContractTests.Mutexes;
@@ -14,7 +15,8 @@ public sealed class QuorumFixture : ProviderFixture
 
     public override Type ProviderType => typeof(RedisQuorumLockProvider);
 
-    public override bool Offers(Type contract) => contract == typeof(MutexContract<>) || contract == typeof(EveryKindContract<>) || contract == typeof(AllOfContract<>);
+    public override bool Offers(Type contract) =>
+        contract == typeof(MutexContract<>) || contract == typeof(EveryKindContract<>) || contract == typeof(AllOfContract<>) || contract == typeof(DeadlockContract<>);
 
     public override IReadOnlyList<HeldAs> Kinds => [HeldAs.Mutex];
 
@@ -31,10 +33,11 @@ public sealed class QuorumFixture : ProviderFixture
         await base.DisposeAsync();
     }
 
-    public override TestedProvider Create() => new Tested(new RedisLockOptions
+    public override TestedProvider Create(DeadlockOptions deadlocks) => new Tested(new RedisLockOptions
     {
         Quorum = [.. _servers.Select(server => server.ConnectionString)],
         KeyPrefix = "test-" + Interlocked.Increment(ref _tests).ToString(CultureInfo.InvariantCulture),
+        Deadlocks = deadlocks,
         OperationDeadline = TimeSpan.FromSeconds(30),
     });
 

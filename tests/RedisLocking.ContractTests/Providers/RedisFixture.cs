@@ -20,10 +20,11 @@ public sealed class RedisFixture : ProviderFixture
         await base.DisposeAsync();
     }
 
-    public override TestedProvider Create() => new Tested(_server!, new RedisLockOptions
+    public override TestedProvider Create(DeadlockOptions deadlocks) => new Tested(_server!, new RedisLockOptions
     {
         ConnectionString = _server!.ConnectionString,
         KeyPrefix = "test-" + Interlocked.Increment(ref _tests).ToString(CultureInfo.InvariantCulture),
+        Deadlocks = deadlocks,
         OperationDeadline = TimeSpan.FromSeconds(30),
         Ttl = TimeSpan.FromSeconds(37),
     });

@@ -9,6 +9,7 @@ public sealed class EngineLayerTests
         ["Connections"],
         ["Scripting"],
         ["Leases", "Waiting", "Replicas"],
+        ["Deadlocks"],
         ["Contention"],
         ["Mutexes", "Permits"],
         ["MultiLocks", "DetachedLeases", "Administration", "Idempotency", "Quorum", "Sessions"],

@@ -1,4 +1,5 @@
 using RedisLocking.DetachedLeases;
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 
 namespace RedisLocking.OldLibraries.Together;
@@ -24,6 +25,11 @@ internal sealed class TogetherLease : LockLease
 
     public override string LeaseId => _ours.LeaseId;
 
+    public override FlowRules Rules => _provider.Rules;
+
+    /// <summary>The lease of RedisLocking.</summary>
+    public ILockLease Ours => _ours;
+
     protected override string WhyLost => _ours.Lost.IsCancellationRequested ? "RedisLocking lost it" : "the old library lost it";
 
     public static TogetherLease Start(ILockLease ours, IOldHold old, TogetherProvider provider)
@@ -36,8 +42,6 @@ internal sealed class TogetherLease : LockLease
 
     public static NotSupportedException CannotBeDetached(LockName name) =>
         new($"The lease of lock '{name}' cannot be detached, because the old library holds the lock too.");
-
-    public bool IsOf(TogetherProvider provider) => _provider == provider;
 
     protected override bool IsExpired() => _ours.Lost.IsCancellationRequested || !_old.IsHeld;
 

@@ -1,4 +1,4 @@
-using RedisLocking.Leases;
+using RedisLocking.Flows;
 using RedisLocking.Locks;
 using RedisLocking.MultiLocks;
 
@@ -9,10 +9,13 @@ internal sealed class TogetherLock(IDistributedLock ours, IOldLock old, bool isS
 {
     public bool IsOf(TogetherProvider other) => provider == other;
 
-    protected override bool Excludes(LockLease held) => !isSemaphore && held is TogetherLease own && own.IsOf(provider);
+    public override FlowRules Rules => provider.Rules;
+
+    protected override bool ExcludesItself => !isSemaphore;
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
+        FlowLeases.LendInner<TogetherLease>(Rules, static lease => lease.Ours);
         var budget = new WaitBudget(provider.Time, wait);
         while (true)
         {

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Flows;
 using RedisLocking.MultiLocks;
 
 namespace RedisLocking.OldLibraries.Together;
@@ -21,6 +22,8 @@ namespace RedisLocking.OldLibraries.Together;
 /// </remarks>
 internal sealed class TogetherProvider(ILockProvider ours, IOldLibrary old, TimeProvider time, ILoggerFactory? loggerFactory) : ILockProvider
 {
+    public FlowRules Rules { get; } = new();
+
     public TimeProvider Time => time;
 
     public ILogger Logger { get; } = loggerFactory?.CreateLogger(TogetherLog.Category) ?? NullLogger.Instance;

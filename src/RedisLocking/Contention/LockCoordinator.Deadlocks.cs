@@ -1,0 +1,32 @@
+using RedisLocking.Flows;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Contention;
+
+/// <summary>The part of the coordinator that lets its waiters take part in the search for deadlocks.</summary>
+internal sealed partial class LockCoordinator
+{
+    public FlowRules Rules => Host.Rules;
+
+    public void OnLongWait(Waiter waiter, ExecutionContext flow) => _kind.Deadlocks?.Add(waiter, FlowLeases.Of(Rules, flow));
+
+    public BlockedWait? Describe(Waiter waiter)
+    {
+        lock (_stripe.Gate)
+        {
+            // A caller that only waits for a slow Redis may get the lock beside its holders.
+            var isBlocked = _stage == Stage.Held || _place is { IsQueued: true };
+            return isBlocked && waiter.IsIn_NeedsGate(this) ? new BlockedWait(_kind.Permits, _kind.ReaderId, waiter.Taken_NeedsGate()) : null;
+        }
+    }
+
+    public void Abort(Waiter waiter, LockDeadlockException deadlock)
+    {
+        if (!TryRemove(waiter))
+            return;
+
+        Host.Metrics.Deadlocked(Kind);
+        Host.Logger.Deadlocked(Name, deadlock.Message);
+        waiter.EndAsVictim(deadlock);
+    }
+}

@@ -1,0 +1,35 @@
+using RedisLocking.Leases;
+using RedisLocking.Scripting;
+using StackExchange.Redis;
+
+namespace RedisLocking.Deadlocks;
+
+/// <summary>The reports of all providers about their long waits, in one key of a Redis server.</summary>
+internal sealed class ReportStore(ScriptRunner runner, TimeSpan operationDeadline)
+{
+    private static readonly RedisScript Script = RedisScript.Load("Deadlocks/report.lua");
+
+    /// <summary>Reads the waits of all providers.</summary>
+    /// <exception cref="StoreFailure">Redis did not answer.</exception>
+    public Task<Reply> ReadAsync() => ExchangeAsync(provider: "", [], TimeSpan.Zero);
+
+    /// <summary>Replaces the waits of a provider, and reads those of all others.</summary>
+    /// <exception cref="StoreFailure">Redis did not answer.</exception>
+    public async Task<Reply> ExchangeAsync(string provider, IReadOnlyList<WaitRecord> waits, TimeSpan ttl)
+    {
+        var report = waits.Count == 0 ? "" : WaitReport.Write(waits);
+        var sent = runner.Clock.Now;
+        var reply = (RedisValue[])(await runner.RunAsync(
+            Script, _ => [runner.Keys.Waits], [provider, report, LeaseClock.Milliseconds(ttl)], sent + operationDeadline).ConfigureAwait(false))!;
+        var clock = new ClockReading(TimeSpan.FromSeconds((long)reply[0], microseconds: (long)reply[1]), sent, runner.Clock.Now);
+        var others = reply[2..];
+        var bytes = report.Length + others.Sum(member => member.Length());
+        return new Reply(clock, [.. others.SelectMany(member => WaitReport.Read(member!))], bytes * (others.Length + 1));
+    }
+
+    /// <summary>The answer of Redis.</summary>
+    /// <param name="Clock">Its clock.</param>
+    /// <param name="Waits">The waits of the other providers.</param>
+    /// <param name="Traffic">How many bytes Redis transfers if each provider with a report makes this call once.</param>
+    public sealed record Reply(ClockReading Clock, IReadOnlyList<WaitRecord> Waits, long Traffic);
+}

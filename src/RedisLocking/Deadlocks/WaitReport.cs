@@ -1,0 +1,67 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace RedisLocking.Deadlocks;
+
+/// <summary>The long waits of one provider as JSON, in version 1 of the format. Times are microseconds on Redis' clock.</summary>
+internal static class WaitReport
+{
+    private const int Version = 1;
+
+    /// <param name="waits">At least one wait. All were confirmed at the same time.</param>
+    public static string Write(IReadOnlyList<WaitRecord> waits) => new JsonObject
+    {
+        ["version"] = Version,
+        ["machine"] = waits[0].Machine,
+        ["pid"] = waits[0].ProcessId,
+        ["confirmed"] = Microseconds(waits[0].Confirmed),
+        ["waits"] = new JsonArray([.. waits.Select(Write)]),
+    }.ToJsonString();
+
+    /// <summary>Reads a member of the set of reports. Returns no waits if it is damaged or has another version.</summary>
+    public static WaitRecord[] Read(string member)
+    {
+        if (member.Split(' ', 2) is not [var provider, var json])
+            return [];
+        try
+        {
+            var report = JsonElement.Parse(json);
+            return report.GetProperty("version").GetInt32() == Version
+                ? [.. report.GetProperty("waits").EnumerateArray().Select(wait => Read(provider, report, wait))]
+                : [];
+        }
+        catch (Exception damaged) when (damaged is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentException)
+        {
+            return [];
+        }
+    }
+
+    private static JsonObject Write(WaitRecord wait) => new()
+    {
+        ["id"] = wait.Id.Number,
+        ["lock"] = wait.Name.Value,
+        ["permits"] = wait.Permits,
+        ["upgrade"] = wait.IsUpgrade,
+        ["since"] = Microseconds(wait.Since),
+        ["owner"] = wait.Owner,
+        ["holds"] = new JsonArray([.. wait.Holds.Select(hold => new JsonObject { ["lock"] = hold.Name.Value, ["token"] = hold.Token })]),
+    };
+
+    private static WaitRecord Read(string provider, JsonElement report, JsonElement wait) => new()
+    {
+        Id = (provider, wait.GetProperty("id").GetInt64()),
+        Name = NameIn(wait),
+        Permits = wait.GetProperty("permits").GetInt32(),
+        IsUpgrade = wait.GetProperty("upgrade").GetBoolean(),
+        Since = TimeSpan.FromMicroseconds(wait.GetProperty("since").GetInt64()),
+        Owner = wait.GetProperty("owner").GetString(),
+        Holds = [.. wait.GetProperty("holds").EnumerateArray().Select(hold => (NameIn(hold), hold.GetProperty("token").GetInt64()))],
+        Confirmed = TimeSpan.FromMicroseconds(report.GetProperty("confirmed").GetInt64()),
+        Machine = report.GetProperty("machine").GetString() ?? "",
+        ProcessId = report.GetProperty("pid").GetInt32(),
+    };
+
+    private static LockName NameIn(JsonElement parent) => new(parent.GetProperty("lock").GetString()!);
+
+    private static long Microseconds(TimeSpan time) => time.Ticks / TimeSpan.TicksPerMicrosecond;
+}

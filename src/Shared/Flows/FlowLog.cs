@@ -1,0 +1,16 @@
+using Microsoft.Extensions.Logging;
+
+namespace RedisLocking.Flows;
+
+/// <summary>The log messages about deadlocks, which all providers write in their own category. The ids are stable.</summary>
+internal static partial class FlowLog
+{
+    [LoggerMessage(30, LogLevel.Warning, "The wait for lock '{Name}' was ended. {Cycle}")]
+    public static partial void Deadlocked(this ILogger logger, LockName name, string cycle);
+
+    [LoggerMessage(31, LogLevel.Warning, "An async flow requests lock '{Name}' again at {Site}, and has not released the lease that it took at {FirstSite}. It may wait for itself")]
+    public static partial void RequestedAgain(this ILogger logger, LockName name, string site, string firstSite);
+
+    [LoggerMessage(32, LogLevel.Warning, "An async flow requests lock '{Name}' after '{Held}' at {Site}, which is against the lock order")]
+    public static partial void OutOfOrder(this ILogger logger, LockName name, LockName held, string site);
+}

@@ -1,0 +1,95 @@
+using RedisLocking.ContractTests.Providers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ContractTests.Deadlocks;
+
+/// <summary>A cycle of mutexes has one victim, and no other wait is ended.</summary>
+public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture), IClassFixture<TFixture>
+    where TFixture : ProviderFixture
+{
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(2, 2)]
+    [InlineData(7, 2)]
+    public async Task A_cycle_whose_waits_begin_together_has_one_victim(int length, int providers)
+    {
+        ILockProvider ProviderOf(int flow) => flow % providers == 0 ? Locks : OtherLocks;
+        var flows = await Task.WhenAll(Enumerable.Range(0, length).Select(index => HoldAsync(ProviderOf(index).Mutex($"lock:{index}"))));
+
+        var victims = await VictimsAsync([.. flows.Select((flow, index) => FinishAsync(flow, ProviderOf(index).Mutex($"lock:{(index + 1) % length}")))]);
+
+        var cycle = victims.ShouldHaveSingleItem().Cycle;
+        cycle.Count.ShouldBe(length);
+        for (var index = 0; index < length; index++)
+            cycle[(index + 1) % length].Holds.ShouldBe([cycle[index].Name]);
+    }
+
+    [Fact]
+    public async Task A_younger_wait_behind_a_cycle_is_no_victim()
+    {
+        var (first, second, behind) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")), await HoldAsync(Locks.Mutex("c")));
+
+        var victims = await VictimsAsync(FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, OtherLocks.Mutex("a")), FinishAsync(behind, Locks.Mutex("a")));
+
+        victims.ShouldHaveSingleItem().Cycle.SelectMany(wait => wait.Holds).ShouldBe(["a", "b"], ignoreOrder: true);
+    }
+
+    [Fact]
+    public async Task A_chain_that_ends_at_a_working_holder_is_no_deadlock()
+    {
+        var (first, second, working) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")), await HoldAsync(Locks.Mutex("c")));
+        Task<LockDeadlockException?>[] waits = [FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, OtherLocks.Mutex("c"))];
+
+        await PassSeveralSearchesAsync();
+        await working.DisposeAsync();
+
+        (await VictimsAsync(waits)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_wait_that_has_searched_still_ends_by_its_timeout()
+    {
+        await using var waiting = await HoldAsync(Locks.Mutex("a"));
+        await using var working = await HoldAsync(OtherLocks.Mutex("b"));
+
+        var wait = waiting.Start(() => Locks.Mutex("b").AcquireAsync(ShortWait));
+
+        (await Should.ThrowAsync<LockConflictException>(PassUntilAsync(wait))).ShouldBeOfType<LockConflictException>();
+    }
+
+    [Fact]
+    public async Task Work_under_RunAsync_takes_part_and_a_try_returns_false()
+    {
+        TaskCompletionSource[] holds = [new(), new()];
+        Task<bool> RunAsync(ILockProvider locks, int own) => locks.Mutex($"lock:{own}").RunAsync(async (_, ct) =>
+        {
+            holds[own].SetResult();
+            await holds[1 - own].Task;
+            return await locks.Mutex($"lock:{1 - own}").TryRunAsync(Timeout.InfiniteTimeSpan, (_, _) => Task.CompletedTask, ct);
+        });
+
+        (await PassUntilAsync(Task.WhenAll(RunAsync(Locks, 0), RunAsync(OtherLocks, 1)))).ShouldBe([true, false], ignoreOrder: true);
+    }
+
+    [Fact]
+    public async Task Each_part_of_a_lease_of_several_locks_is_held()
+    {
+        var (both, other) = (await HoldAsync(Locks.AllOf("a", "b")), await HoldAsync(OtherLocks.Mutex("c")));
+
+        (await VictimsAsync(FinishAsync(both, Locks.Mutex("c")), FinishAsync(other, OtherLocks.Mutex("b")))).ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public async Task Tasks_that_wait_for_the_locks_of_the_flow_that_started_them_are_no_deadlock()
+    {
+        var (a, b) = (await Locks.Mutex("a").AcquireAsync(LongWait), await Locks.Mutex("b").AcquireAsync(LongWait));
+        Task<bool> WorkAsync(string name) => Locks.Mutex(name).TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
+        var tasks = Task.WhenAll(WorkAsync("a"), WorkAsync("b"), WorkAsync("a"));
+
+        await PassSeveralSearchesAsync();
+        await a.DisposeAsync();
+        await b.DisposeAsync();
+
+        (await tasks.WithPatience()).ShouldAllBe(ran => ran);
+    }
+}

@@ -1,0 +1,166 @@
+using RedisLocking.ContractTests.Kinds;
+using RedisLocking.ContractTests.Providers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ContractTests.Deadlocks;
+
+/// <summary>Which wait is the victim, for every kind of lock, and what an administrator sees before.</summary>
+public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture), IClassFixture<TFixture>
+    where TFixture : ProviderFixture
+{
+    [Theory]
+    [InlineData(HeldAs.Mutex, HeldAs.Mutex)]
+    [InlineData(HeldAs.Reader, HeldAs.Writer)]
+    [InlineData(HeldAs.Writer, HeldAs.Reader)]
+    [InlineData(HeldAs.Writer, HeldAs.Writer)]
+    public async Task The_youngest_wait_is_the_victim_and_is_told_the_cycle(HeldAs held, HeldAs wanted)
+    {
+        var (older, younger) = (await HoldAsync(Locks.Lock(held, "a")), await HoldAsync(OtherLocks.Lock(held, "b")));
+        var first = FinishAsync(older, Locks.Lock(wanted, "b", new LeaseOptions { Owner = "billing" }));
+        await ListedAsync(1);
+
+        var victim = (await VictimsAsync(first, FinishAsync(younger, OtherLocks.Lock(wanted, "a")))).ShouldHaveSingleItem();
+
+        victim.Name.Value.ShouldBe("a");
+        victim.Message.ShouldBe(
+            $"Deadlock: this caller holds lock 'b' and waited for 'a'. Owner 'billing' in process {Environment.ProcessId} on {Environment.MachineName} "
+            + "holds 'a' and waits for 'b'. Release this caller's locks and start again.");
+    }
+
+    [Fact]
+    public async Task An_administrator_sees_who_waits_for_whom_until_the_wait_ends()
+    {
+        const string odd = "a \"b\" {c} \\ ü 😀";
+        var (waiting, working) = (await HoldAsync(Locks.Mutex(odd)), await HoldAsync(OtherLocks.Mutex("b")));
+        var finished = FinishAsync(waiting, Locks.Mutex("b", new LeaseOptions { Owner = odd }));
+
+        var wait = (await ListedAsync(1))[0];
+
+        (wait.Name.Value, wait.Owner, wait.ProcessId).ShouldBe(("b", odd, Environment.ProcessId));
+        wait.Holds.ShouldBe([odd]);
+        wait.Waited.ShouldBeGreaterThanOrEqualTo(SearchAfter);
+        wait.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(working.Lease.LeaseId);
+        await working.DisposeAsync();
+        (await VictimsAsync(finished)).ShouldBeEmpty();
+        await ListedAsync(0);
+    }
+
+    [Fact]
+    public async Task A_reader_behind_a_queued_writer_waits_for_the_readers_that_hold_the_lock()
+    {
+        var (reading, other) = (await HoldAsync(Locks.ReadLock("catalog")), await HoldAsync(OtherLocks.Mutex("a")));
+        var writer = Locks.WriteLock("catalog").TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
+        await PassUntilAsync(async () => await Administration.FindAsync("catalog") is { Waiters: 1 }, "the writer waits");
+
+        (await VictimsAsync(FinishAsync(reading, Locks.Mutex("a")), FinishAsync(other, OtherLocks.ReadLock("catalog")))).ShouldHaveSingleItem();
+        (await writer.WithPatience()).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task A_semaphore_deadlocks_only_when_all_of_its_holders_wait()
+    {
+        var (first, second) = (await HoldAsync(Locks.Semaphore("smtp", 2)), await HoldAsync(Locks.Semaphore("smtp", 2)));
+        var other = await HoldAsync(OtherLocks.Mutex("a"));
+        Task<LockDeadlockException?>[] earlier = [FinishAsync(first, Locks.Mutex("a")), FinishAsync(other, OtherLocks.Semaphore("smtp", 2))];
+        await ListedAsync(2);
+        await PassSeveralSearchesAsync();
+
+        (await VictimsAsync(FinishAsync(second, Locks.Mutex("a")))).ShouldHaveSingleItem();
+        (await VictimsAsync(earlier)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_loop_that_takes_a_permit_for_each_task_does_not_wait_for_itself()
+    {
+        var slots = Locks.Semaphore("smtp", 2);
+        await using var first = await slots.AcquireAsync(LongWait);
+        await using var second = await slots.AcquireAsync(LongWait);
+        var third = slots.TryAcquireAsync(LongWait).AsTask();
+
+        await PassSeveralSearchesAsync();
+        await first.DisposeAsync();
+
+        await using var granted = (await third.WithPatience()).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task Work_under_the_only_permit_that_waits_for_another_is_a_victim()
+    {
+        var slot = Locks.Semaphore("smtp", 1);
+
+        var work = slot.RunAsync((_, ct) => slot.AcquireAsync(LongWait, ct).AsTask());
+
+        (await Should.ThrowAsync<LockDeadlockException>(PassUntilAsync(work))).Cycle.ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public async Task An_upgrade_waits_for_the_other_readers_and_not_for_itself()
+    {
+        var (upgrading, other) = (await HoldAsync(Locks.ReadLock("catalog")), await HoldAsync(OtherLocks.ReadLock("catalog")));
+        var upgrade = upgrading.Start(() => upgrading.Lease.TryUpgradeAsync(LongWait));
+        await ListedAsync(1);
+
+        await PassSeveralSearchesAsync();
+        await other.DisposeAsync();
+
+        await using var writer = (await upgrade.WithPatience()).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task An_upgrade_that_is_the_victim_stays_a_reader()
+    {
+        var (upgrading, other) = (await HoldAsync(Locks.AllOf(Locks.ReadLock("catalog"), Locks.Mutex("a"))), await HoldAsync(OtherLocks.ReadLock("catalog")));
+        var first = FinishAsync(other, OtherLocks.Mutex("a"));
+        await ListedAsync(1);
+
+        (await PassUntilAsync(upgrading.Start(() => upgrading.Lease.Parts[0].TryUpgradeAsync(Timeout.InfiniteTimeSpan)))).ShouldBeNull();
+
+        (await upgrading.Lease.ReleaseAsync()).ShouldBeTrue();
+        (await VictimsAsync(first)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_flow_holds_the_writer_that_it_has_upgraded_to()
+    {
+        var reader = await HoldAsync(Locks.ReadLock("catalog"));
+        var writing = await HoldingFlow.StartAsync<ILockLease>(() => reader.Lease.TryUpgradeAsync(LongWait)!);
+        var other = await HoldAsync(OtherLocks.Mutex("a"));
+
+        (await VictimsAsync(FinishAsync(writing, Locks.Mutex("a")), FinishAsync(other, OtherLocks.ReadLock("catalog")))).ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public async Task A_caller_that_has_some_of_several_locks_gives_them_back_as_the_victim()
+    {
+        var (working, other) = (await HoldAsync(OtherLocks.Mutex("b")), await HoldAsync(OtherLocks.Mutex("c")));
+        var all = Locks.AllOf("a", "b", "c").AcquireAsync(LongWait).AsTask();
+        (await ListedAsync(1))[0].Holds.ShouldBe(["a"]);
+        var second = FinishAsync(other, OtherLocks.Mutex("a"));
+        await ListedAsync(2);
+
+        await working.DisposeAsync();
+
+        (await Should.ThrowAsync<LockDeadlockException>(PassUntilAsync(all))).Name.Value.ShouldBe("c");
+        (await VictimsAsync(second)).ShouldBeEmpty();
+        (await Administration.FindAsync("b")).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task Locks_of_a_session_take_part_and_the_session_stays_open()
+    {
+        await using var session = await Locks.OpenSessionAsync();
+        var (inSession, other) = (await HoldAsync(session.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
+        var first = FinishAsync(other, OtherLocks.Mutex("a"));
+        await ListedAsync(1);
+
+        (await VictimsAsync(first, FinishAsync(inSession, session.Mutex("b")))).ShouldHaveSingleItem().Name.Value.ShouldBe("b");
+        session.Lost.IsCancellationRequested.ShouldBeFalse();
+    }
+
+    private async Task<IReadOnlyList<LockWait>> ListedAsync(int count)
+    {
+        IReadOnlyList<LockWait> waits = [];
+        await PassUntilAsync(async () => (waits = await OtherAdministration.ListWaitsAsync()).Count == count, $"{count} waits are listed");
+        return waits;
+    }
+}

@@ -1,0 +1,48 @@
+using RedisLocking.ContractTests.Providers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ContractTests.Deadlocks;
+
+/// <summary>The steps that the suites about deadlocks share.</summary>
+public abstract class DeadlockSteps(ProviderFixture fixture) : ProviderContract(fixture, new DeadlockOptions { SearchAfter = SearchAfter })
+{
+    protected static readonly TimeSpan SearchAfter = TimeSpan.FromMilliseconds(50);
+
+    protected static Task<HoldingFlow<ILockLease>> HoldAsync(IDistributedLock one) => HoldingFlow.StartAsync(() => one.AcquireAsync(LongWait));
+
+    /// <summary>Lets the flow wait for another lock, and then release all that it has. Returns null unless it was a victim.</summary>
+    protected static async Task<LockDeadlockException?> FinishAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted)
+    {
+        await using var held = flow;
+        try
+        {
+            await using var lease = await flow.Start(() => wanted.AcquireAsync(LongWait));
+            return null;
+        }
+        catch (LockDeadlockException deadlock)
+        {
+            flow.Lease.ThrowIfLost();
+            return deadlock;
+        }
+    }
+
+    /// <summary>Lets time pass until the task has ended.</summary>
+    protected async Task<T> PassUntilAsync<T>(Task<T> task)
+    {
+        await PassUntilAsync(() => Task.FromResult(task.IsCompleted), "the waits have ended");
+        return await task;
+    }
+
+    protected Task PassUntilAsync(Func<Task<bool>> condition, string what) => Eventually.BecomesTrueAsync(
+        async () =>
+        {
+            await Provider.PassAsync(SearchAfter);
+            return await condition();
+        },
+        what);
+
+    protected async Task<LockDeadlockException[]> VictimsAsync(params Task<LockDeadlockException?>[] flows) =>
+        [.. (await PassUntilAsync(Task.WhenAll(flows))).OfType<LockDeadlockException>()];
+
+    protected Task PassSeveralSearchesAsync() => Provider.PassAsync(8 * SearchAfter);
+}

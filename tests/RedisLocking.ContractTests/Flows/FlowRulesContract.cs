@@ -1,0 +1,81 @@
+using RedisLocking.ContractTests.Providers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ContractTests.Flows;
+
+/// <summary>The rules that refuse a request because of the locks that its flow has acquired.</summary>
+public abstract class FlowRulesContract<TFixture>(TFixture fixture)
+    : ProviderContract(fixture, new DeadlockOptions { Recursion = LockRuleAction.Refuse, Order = ["user:", "order:", "user:archive:"] }), IClassFixture<TFixture>
+    where TFixture : ProviderFixture
+{
+    [Fact]
+    public async Task A_flow_is_refused_a_lock_that_it_has_acquired_until_it_releases_it()
+    {
+        var lease = await Locks.Mutex("a").AcquireAsync(LongWait);
+        await using var later = await Locks.Mutex("b").AcquireAsync(LongWait);
+
+        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("a").AcquireAsync(LongWait).WithPatience());
+        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.AllOf("c", "a").TryAcquireAsync().WithPatience());
+
+        await lease.DisposeAsync();
+        await using var again = await Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
+    }
+
+    [Fact]
+    public async Task Tasks_of_one_flow_do_not_hold_the_locks_of_each_other()
+    {
+        await using var outer = await Locks.Mutex("a").AcquireAsync(LongWait);
+        await using var sibling = await HoldingFlow.StartAsync(() => Locks.Mutex("b").AcquireAsync(LongWait));
+
+        (await Task.Run(() => Locks.Mutex("b").TryAcquireAsync().AsTask())).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task A_flow_remembers_its_latest_64_leases()
+    {
+        for (var index = 0; index <= 64; index++)
+            await Locks.Mutex($"lock:{index}").AcquireAsync(TimeSpan.Zero);
+
+        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("lock:1").TryAcquireAsync().WithPatience());
+        (await Locks.Mutex("lock:0").TryAcquireAsync()).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task Released_leases_do_not_push_a_held_one_out()
+    {
+        await using var outer = await Locks.Mutex("a").AcquireAsync(LongWait);
+        var previous = await Locks.Mutex("b").AcquireAsync(LongWait);
+        for (var index = 0; index < 100; index++)
+        {
+            await using var released = previous;
+            previous = await Locks.Mutex($"lock:{index}").AcquireAsync(TimeSpan.Zero);
+        }
+
+        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("a").TryAcquireAsync().WithPatience());
+    }
+
+    [Theory]
+    [InlineData("user:9", "order:1")]
+    [InlineData("order:1", "order:2")]
+    [InlineData("order:1", "user:archive:1")]
+    [InlineData("order:1", "audit")]
+    [InlineData("Bar", "Foo")]
+    public async Task Locks_are_waited_for_only_in_their_order(string first, string second)
+    {
+        await using (await Locks.Mutex(first).AcquireAsync(LongWait))
+            await Locks.Mutex(second).RunAsync(LongWait, (_, _) => Task.CompletedTask);
+        await using var held = await Locks.Mutex(second).AcquireAsync(LongWait);
+
+        var refused = await Should.ThrowAsync<LockOrderException>(() => Locks.Mutex(first).AcquireAsync(LongWait).WithPatience());
+
+        (refused.Name.Value, refused.Held.Value).ShouldBe((first, second));
+        await using var withoutWait = (await Locks.Mutex(first).TryAcquireAsync()).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task Several_locks_are_refused_if_the_order_of_their_names_is_against_the_lock_order()
+    {
+        await Should.ThrowAsync<LockOrderException>(() => Locks.AllOf("user:1", "order:1").AcquireAsync(LongWait).WithPatience());
+        await using var both = await Locks.AllOf("order:2", "order:1").AcquireAsync(LongWait);
+    }
+}
