@@ -30,6 +30,8 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     {
         Connection = connection,
         Traces = connection is null ? null : new HolderTraces(connection, Clock),
-        Rules = new FlowRules(options.Deadlocks, Logger, options.DevelopmentHelp == true ? new FlowWatch(Logger.OppositeOrders) : null),
+        Rules = new FlowRules(options.Deadlocks, Logger, options.DevelopmentHelp == true ? NewWatch() : null),
     };
+
+    private FlowWatch NewWatch() => new((held, asked, site, otherSite) => Logger.OppositeOrders(held, asked, site, otherSite));
 }

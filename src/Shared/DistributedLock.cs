@@ -19,7 +19,7 @@ internal abstract class DistributedLock : IDistributedLock
     public abstract FlowRules Rules { get; }
 
     /// <summary>Whether a holder of this lock may have to wait for itself if it requests the lock again. False for a semaphore.</summary>
-    protected virtual bool ExcludesItself => true;
+    public virtual bool ExcludesItself => true;
 
     public ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
         Acquire(wait, OnConflict.ReturnNull, cancellationToken);
@@ -52,7 +52,7 @@ internal abstract class DistributedLock : IDistributedLock
 
     /// <summary>Acquires the lock, and adds the lease to the caller's flow. This method and its callers must not be async.</summary>
     protected virtual ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        Rules.AddEntry(this).CompleteAsync(AcquireCoreAsync(wait, onConflict, cancellationToken));
+        Rules.AddEntry(this, wait).CompleteAsync(AcquireCoreAsync(wait, onConflict, cancellationToken));
 
     /// <summary>Acquires the lock. <paramref name="wait"/> is 0 or more, or infinite. Returns null on a conflict if the caller asked for that.</summary>
     protected abstract ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken);

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks the models of the protocols with spin: handoff.pml of the mutex's wait and hand-off, quorum.pml of the mutex on
-# several servers. As it is a model must hold, and with any one rule taken away it must fail, so that the check is known to
-# bite. Ends with "N passed, N failed".
+# several servers, deadlock.pml of the choice of a victim. Each model must hold as it is, and must fail if any one rule is
+# taken away. Ends with "N passed, N failed".
 #
 # Usage: tests/model/run.sh [faults]    how many things may go wrong in one hand-off; default 1, and 2 takes minutes
 set -uo pipefail
@@ -68,6 +68,9 @@ holds() {
 broken_property() {
   case $(sed -nE 's/^pan:1: //p' "$work/log") in
     *'acceptance cycle'*) echo b ;;
+    *'existed['*) echo a ;;
+    *'has_victim['*) echo b ;;
+    *'began['*) echo c ;;
     *'ttl>=left'* | *'!('*'phase['*) echo a ;;
     *'token>newest'*) echo c ;;
     *'token[c]>'* | *'given&'*) echo b ;;
@@ -131,5 +134,15 @@ is_caught READS_TOO_EARLY b ""
 is_caught READS_JOINING b "-DRESTARTS=2"
 is_caught STALE_ADMISSION b "-DRESTARTS=2"
 is_caught RELEASES_WHERE_GRANTED c "-DLEFTOVERS"
+
+model=deadlock
+holds "a deadlock has exactly one victim, and nothing else has one" ""
+holds "the same with three flows" "-DN=3 -DWAITS=1"
+
+is_caught TRUSTS_OLD_REPORTS a ""
+is_caught CONFIRMED_BY_SCRIPT a ""
+is_caught AGE_CHANGES b ""
+is_caught TIES_LOSE_BOTH b ""
+is_caught TIES_WIN_BOTH c ""
 
 finish

@@ -15,7 +15,7 @@ internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerm
 
     public override FlowRules Rules => table.Rules;
 
-    protected override bool ExcludesItself => request.Kind != LockKind.Semaphore;
+    public override bool ExcludesItself => request.Kind != LockKind.Semaphore;
 
     protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {

@@ -103,7 +103,7 @@ internal sealed class RequestLocks<TRequest>
     }
 
     private RequestLocksAttempt ToAttempt(LockSetAttempt attempt) =>
-        new(attempt.Lease, attempt.Refused is { } name ? new LockConflictException(name, Policy.Wait, Policy.RetryAfter) : null);
+        new(attempt.Lease, attempt.Refused is { } name ? attempt.Deadlock ?? new LockConflictException(name, Policy.Wait, Policy.RetryAfter) : null);
 }
 
 /// <summary>The result of an attempt to take a request's locks.</summary>

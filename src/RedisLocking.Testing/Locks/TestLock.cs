@@ -39,7 +39,7 @@ internal sealed class TestLock(IDistributedLock inside, IDistributedLock excludi
 
     public override FlowRules Rules => store.Rules;
 
-    protected override bool ExcludesItself => !isSemaphore;
+    public override bool ExcludesItself => !isSemaphore;
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {

@@ -39,7 +39,7 @@ internal sealed class LockTable
             begin = Join_NeedsGate(stripe, kind, keys, terms, caller, asksOnce: wait == TimeSpan.Zero, ref coordinator);
         }
 
-        caller.Entry = addToFlow?.Rules.AddEntry(addToFlow);
+        caller.Entry = addToFlow?.Rules.AddEntry(addToFlow, wait);
         caller.Arm(now);
         coordinator.Do(begin);
         return caller.Task;

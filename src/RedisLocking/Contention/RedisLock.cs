@@ -30,7 +30,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     /// <summary>Whether the lock belongs to this table.</summary>
     public bool IsOf(LockTable locks) => locks == table;
 
-    protected override bool ExcludesItself => kind.ExcludesItself;
+    public override bool ExcludesItself => kind.ExcludesItself;
 
     // If no other code stands between the table and the caller, the waiter completes the flow's entry. That saves an async frame.
     protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>

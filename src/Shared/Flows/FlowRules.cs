@@ -41,10 +41,14 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
 
     /// <summary>Adds a request to the current flow.</summary>
     /// <remarks>
-    /// A flow that may request a lock again, and does so, has given the first lease to another task. An example is a loop
-    /// that takes a permit for each task that it starts. Such a flow does not wait for itself.
+    /// Unless recursion is refused, a flow that expects to get a lock again has given the first lease to another task. An
+    /// example is a loop that takes a permit for each task that it starts. Such a flow does not wait for itself.
     /// </remarks>
-    public FlowEntry AddEntry(DistributedLock requested) => FlowEntry.Add(passedOn: _recursion == LockRuleAction.Refuse ? null : requested);
+    public FlowEntry AddEntry(DistributedLock requested, TimeSpan wait)
+    {
+        var expectsGrant = wait != TimeSpan.Zero || !requested.ExcludesItself;
+        return FlowEntry.Add(passedOn: expectsGrant && _recursion != LockRuleAction.Refuse ? requested : null);
+    }
 
     /// <summary>Checks that the flow does not hold a single lock already.</summary>
     /// <exception cref="LockHeldByFlowException">The flow would wait for itself.</exception>

@@ -12,28 +12,27 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
     /// <param name="cancellationToken">Stops waiting.</param>
     public ValueTask<LockSetAttempt> TryAcquireAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
     {
-        if (names.Count == 1)
-            return AcquireOneAsync(names[0], cancellationToken);
-
-        var once = names.Distinct().ToList();
-        return once.Count == 1 ? AcquireOneAsync(once[0], cancellationToken) : AcquireAllAsync(once, cancellationToken);
+        var once = names.Count == 1 ? names : [.. names.Distinct()];
+        return once.Count == 1 && policy.Wait == TimeSpan.Zero ? TryOneAsync(once[0], cancellationToken) : AcquireAsync(once, cancellationToken);
     }
 
-    private async ValueTask<LockSetAttempt> AcquireOneAsync(LockName name, CancellationToken cancellationToken)
+    // The most frequent refusal costs no exception.
+    private async ValueTask<LockSetAttempt> TryOneAsync(LockName name, CancellationToken cancellationToken)
     {
-        var lease = await Lock(name).TryAcquireAsync(policy.Wait, cancellationToken).ConfigureAwait(false);
+        var lease = await Lock(name).TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
         return new LockSetAttempt(lease, lease is null ? name : null);
     }
 
-    private async ValueTask<LockSetAttempt> AcquireAllAsync(List<LockName> names, CancellationToken cancellationToken)
+    private async ValueTask<LockSetAttempt> AcquireAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
     {
         try
         {
-            return new LockSetAttempt(await locks.AllOf(names.ConvertAll(Lock)).AcquireAsync(policy.Wait, cancellationToken).ConfigureAwait(false), null);
+            var wanted = names is [var only] ? Lock(only) : locks.AllOf([.. names.Select(Lock)]);
+            return new LockSetAttempt(await wanted.AcquireAsync(policy.Wait, cancellationToken).ConfigureAwait(false), null);
         }
         catch (LockConflictException conflict)
         {
-            return new LockSetAttempt(null, conflict.Name);
+            return new LockSetAttempt(null, conflict.Name, conflict as LockDeadlockException);
         }
     }
 
@@ -46,5 +45,5 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
     };
 }
 
-/// <summary>The lease of all locks, or the lock that another caller held during the whole wait.</summary>
-internal readonly record struct LockSetAttempt(ILockLease? Lease, LockName? Refused);
+/// <summary>The lease of all locks, or the lock that another caller held until the timeout or a deadlock ended the wait.</summary>
+internal readonly record struct LockSetAttempt(ILockLease? Lease, LockName? Refused, LockDeadlockException? Deadlock = null);

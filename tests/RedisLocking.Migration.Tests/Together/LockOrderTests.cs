@@ -41,6 +41,19 @@ public sealed class LockOrderTests : IDisposable
     }
 
     [Fact]
+    public async Task A_deadlock_of_callers_with_both_libraries_has_one_victim()
+    {
+        var first = await HoldingFlow.StartAsync(() => _both.Mutex("a").AcquireAsync(TimeSpan.Zero));
+        var second = await HoldingFlow.StartAsync(() => _both.Mutex("b").AcquireAsync(TimeSpan.Zero));
+        var older = first.Start(() => _both.Mutex("b").AcquireAsync(Timeout.InfiniteTimeSpan));
+
+        await Should.ThrowAsync<LockDeadlockException>(second.Start(() => _both.Mutex("a").AcquireAsync(Timeout.InfiniteTimeSpan)).WithPatience());
+
+        await second.DisposeAsync();
+        await using var granted = await older.WithPatience();
+    }
+
+    [Fact]
     public async Task A_joint_lock_of_which_one_part_is_held_in_the_old_library_takes_none()
     {
         using var somebodyElse = _old.Hold("b");

@@ -17,6 +17,7 @@ public sealed class OptionTests
         [typeof(RedisLockOptions)] = Validate<RedisLockOptions>((services, options) => services.AddRedisLocking(other => Copy(options, other))),
         [typeof(InMemoryLockOptions)] = Validate<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other))),
         [typeof(RedisStoreOptions)] = Validate<RedisStoreOptions>((services, options) => services.AddRedisOptimisticStore(other => Copy(options, other))),
+        [typeof(DeadlockOptions)] = Validate<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other.Deadlocks))),
         [typeof(LeaseOptions)] = _ => { }, // Its properties check what they are set to.
         [typeof(LockPolicy)] = _ => { },
         [typeof(IdempotencyPolicy)] = _ => { },
@@ -87,7 +88,7 @@ public sealed class OptionTests
     /// <summary>A default as the pages write it; null: it is described in words.</summary>
     private static string? TextOf(object? value) => value switch
     {
-        null or JsonSerializerOptions => null,
+        null or JsonSerializerOptions or DeadlockOptions => null,
         string text => text == Environment.MachineName ? null : $"`{text}`",
         TimeSpan time => TextOf(time),
         Enum member => $"`{member}`",

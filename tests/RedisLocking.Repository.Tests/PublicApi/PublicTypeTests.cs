@@ -3,15 +3,20 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace RedisLocking.Repository.Tests.PublicApi;
 
-/// <summary>A public class is sealed or static: what nobody derives from can change. An exception's base may be abstract.</summary>
+/// <summary>A public class is sealed or static: what nobody derives from can change. An exception's base may be abstract, or the base of another exception of ours.</summary>
 public sealed class PublicTypeTests
 {
     public static TheoryData<string> Assemblies => ProductAssembly.Names;
 
     [Theory]
     [MemberData(nameof(Assemblies))]
-    public void No_public_class_is_open_to_derivation(string assembly) =>
-        ProductAssembly.PublicTypes(assembly).Where(IsOpen).Select(type => type.ToDisplayString()).ShouldBeEmpty();
+    public void No_public_class_is_open_to_derivation(string assembly)
+    {
+        var types = ProductAssembly.PublicTypes(assembly).ToList();
+        var exceptionBases = types.Where(IsException).Select(type => type.BaseType!.ToDisplayString());
+
+        types.Where(IsOpen).Select(type => type.ToDisplayString()).Except(exceptionBases).ShouldBeEmpty();
+    }
 
     [Theory]
     [InlineData("public class Open;", true)]

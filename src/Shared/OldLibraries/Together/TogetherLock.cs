@@ -11,11 +11,12 @@ internal sealed class TogetherLock(IDistributedLock ours, IOldLock old, bool isS
 
     public override FlowRules Rules => provider.Rules;
 
-    protected override bool ExcludesItself => !isSemaphore;
+    public override bool ExcludesItself => !isSemaphore;
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        FlowLeases.LendInner<TogetherLease>(Rules, static lease => lease.Ours);
+        if (wait != TimeSpan.Zero)
+            FlowLeases.LendInner<TogetherLease>(Rules, static lease => lease.Ours);
         var budget = new WaitBudget(provider.Time, wait);
         while (true)
         {

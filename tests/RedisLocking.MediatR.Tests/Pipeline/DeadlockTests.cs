@@ -1,0 +1,34 @@
+using MediatR;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.MediatR.Tests.Pipeline;
+
+public sealed class DeadlockTests
+{
+    [Fact]
+    public async Task A_nested_request_that_completes_a_cycle_is_told_the_cycle()
+    {
+        await using var app = new TestApp();
+        var other = default(HoldingFlow<ILockLease>)!;
+        var older = default(Task<ILockLease>)!;
+        app.Handle<Credit, string>(_ => "credited").Handle<Debit, string>((_, ct) =>
+        {
+            older = other.Start(() => app.Locks.Mutex("account:1").AcquireAsync(Timeout.InfiniteTimeSpan, CancellationToken.None));
+            var credit = app.Sender.Send(new Credit(), ct);
+            app.Time.Advance(TimeSpan.FromSeconds(1));
+            return credit;
+        });
+        other = await HoldingFlow.StartAsync(() => app.Locks.Mutex("account:2").AcquireAsync(TimeSpan.Zero));
+
+        var victim = await Should.ThrowAsync<LockDeadlockException>(app.Sender.Send(new Debit()).WithPatience());
+
+        victim.Cycle.Select(wait => wait.Name.Value).ShouldBe(["account:2", "account:1"]);
+        await using var granted = await older.WithPatience();
+    }
+
+    [Locked("account:1")]
+    private sealed record Debit : IRequest<string>;
+
+    [Locked("account:2", WaitMilliseconds = 60_000)]
+    private sealed record Credit : IRequest<string>;
+}

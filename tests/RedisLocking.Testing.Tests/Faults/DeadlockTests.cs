@@ -1,0 +1,39 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Testing.Tests.Faults;
+
+public sealed class DeadlockTests : IDisposable
+{
+    private static readonly TimeSpan Forever = Timeout.InfiniteTimeSpan;
+
+    private readonly TestLocks _locks = new();
+
+    public void Dispose() => _locks.Dispose();
+
+    [Fact]
+    public async Task Every_wait_is_a_victim_until_the_fault_ends()
+    {
+        using (_locks.Deadlock("b"))
+        {
+            (await Should.ThrowAsync<LockDeadlockException>(() => _locks.Mutex("b").AcquireAsync(Forever).WithPatience())).Name.Value.ShouldBe("b");
+            await Should.ThrowAsync<LockDeadlockException>(() => _locks.AllOf("a", "b").AcquireAsync(Forever).WithPatience());
+            (await _locks.Mutex("b").TryAcquireAsync(Forever).WithPatience()).ShouldBeNull();
+            _locks.Held.ShouldBeEmpty();
+        }
+
+        await using var lease = await _locks.Mutex("b").AcquireAsync(TimeSpan.Zero);
+    }
+
+    [Fact]
+    public async Task An_upgrade_is_refused_and_a_campaign_waits()
+    {
+        await using var reader = await _locks.ReadLock("catalog").AcquireAsync(Forever);
+        using (_locks.Deadlock("catalog"))
+            (await reader.TryUpgradeAsync(Forever).WithPatience()).ShouldBeNull();
+
+        Task<ILeadership> campaign;
+        using (_locks.Deadlock("billing"))
+            campaign = _locks.Election("billing").CampaignAsync("here").AsTask();
+        await using var leadership = (await campaign.WithPatience()).ShouldNotBeNull();
+    }
+}

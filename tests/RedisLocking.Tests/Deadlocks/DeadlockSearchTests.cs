@@ -1,0 +1,147 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Tests.Diagnostics;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Deadlocks;
+
+/// <summary>What the search does in Redis, and what it does when Redis fails.</summary>
+public sealed class DeadlockSearchTests
+{
+    private const string Reports = "locks:waits";
+
+    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan SearchAfter = TimeSpan.FromMilliseconds(50);
+
+    [Fact]
+    public async Task A_deadlock_is_counted_and_logged_once_and_leaves_no_report()
+    {
+        await using var server = await RedisServer.StartAsync();
+        using var measured = new Measurements();
+        using var log = new RecordedLog(LogLevel.Warning);
+
+        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(server.ConnectionString), loggerFactory: log, meterFactory: measured));
+
+        measured.Sum("redislocking.deadlocks", "redislocking.lock.kind=mutex").ShouldBe(1);
+        log.Count("Deadlock: this caller holds").ShouldBe(1);
+        await Eventually.BecomesTrueAsync(async () => await server.KeysAsync() is ["locks:token"], "the reports have ended");
+    }
+
+    [Theory]
+    [InlineData("holds nothing")]
+    [InlineData("is short")]
+    [InlineData("does not search")]
+    public async Task A_wait_that_cannot_be_a_victim_sends_no_command_for_the_search(string wait)
+    {
+        await using var server = await RedisServer.StartAsync();
+        var options = Options(server.ConnectionString);
+        options.Deadlocks = new() { Detect = wait != "does not search", SearchAfter = wait == "is short" ? Long / 2 : SearchAfter };
+        await using var locks = new RedisLockProvider(options);
+        var working = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(Long));
+        await using var held = wait == "holds nothing" ? null : await locks.Mutex("a").AcquireAsync(Long);
+        await server.CliAsync("CONFIG", "SET", "slowlog-log-slower-than", "0");
+
+        var waiting = locks.Mutex("b").AcquireAsync(Long).AsTask();
+        await Task.Delay(8 * SearchAfter);
+        await working.DisposeAsync();
+        await (await waiting.WithPatience()).DisposeAsync();
+
+        var commands = (await server.CliAsync("SLOWLOG", "GET", "128")).ToString();
+        commands.ShouldContain("locks:{b}");
+        commands.ShouldNotContain(Reports);
+    }
+
+    [Fact]
+    public async Task Reports_that_cannot_be_read_are_skipped()
+    {
+        await using var server = await RedisServer.StartAsync();
+        foreach (var member in new[] { "text", "p {", "p []", """p {"version":2}""", """p {"version":1,"waits":[{"id":1,"lock":""}]}""" })
+            await server.CliAsync("ZADD", Reports, "9000000000000", member);
+
+        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(server.ConnectionString)));
+    }
+
+    [Fact]
+    public async Task A_search_that_fails_ends_no_wait_and_is_repeated()
+    {
+        await using var server = await RedisServer.StartAsync();
+        using var log = new RecordedLog(LogLevel.Warning);
+        await server.CliAsync("SET", Reports, "of another program");
+
+        var deadlock = ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(server.ConnectionString), loggerFactory: log));
+        await Eventually.BecomesTrueAsync(() => log.Count("The search for deadlocks has failed") == 2, "both providers have logged the failure");
+        deadlock.IsCompleted.ShouldBeFalse();
+        await server.CliAsync("DEL", Reports);
+
+        await deadlock;
+        log.Count("The search for deadlocks has failed").ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task The_permissions_of_mutexes_are_enough()
+    {
+        await using var redis = await RestrictedRedis.StartAsync();
+        await redis.AllowOnlyAsync(DocumentedPermissions.For(DocumentedPermissions.Mutexes));
+
+        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(redis.Server.ConnectionString)));
+    }
+
+    [Fact]
+    public async Task A_cycle_over_two_nodes_of_a_Cluster_is_found()
+    {
+        await using var cluster = await RedisCluster.StartAsync();
+        (await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("a"))).ShouldNotBe(await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("b")));
+
+        await ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(cluster.ConnectionString)));
+    }
+
+    [Fact]
+    public async Task A_quorum_searches_on_the_next_server_if_one_refuses()
+    {
+        await using RedisServer a = await RedisServer.StartAsync(), b = await RedisServer.StartAsync(), c = await RedisServer.StartAsync();
+        var servers = new[] { a, b, c }.OrderBy(server => server.Endpoint, StringComparer.Ordinal).ToList();
+        await servers[0].CliAsync("SET", Reports, "of another program");
+        await using (var first = Open())
+            await first.InitializeAsync();
+
+        await ShouldHaveOneVictimAsync(Open);
+
+        RedisQuorumLockProvider Open()
+        {
+            servers.Reverse();
+            var options = Options(connectionString: null);
+            options.Quorum = servers.ConvertAll(server => server.ConnectionString);
+            return new RedisQuorumLockProvider(options);
+        }
+    }
+
+    [Fact]
+    public async Task The_lock_order_is_read_from_the_configuration()
+    {
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("ConnectionString", "127.0.0.1:1"), new("Deadlocks:Order:0", "user:")]).Build();
+        await using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
+
+        await Should.ThrowAsync<LockOrderException>(() => services.GetRequiredService<ILockProvider>().AllOf("order:1", "user:1").AcquireAsync(Long).AsTask());
+    }
+
+    private static RedisLockOptions Options(string? connectionString) =>
+        new() { ConnectionString = connectionString, OperationDeadline = TimeSpan.FromSeconds(20), Deadlocks = { SearchAfter = SearchAfter } };
+
+    private static async Task ShouldHaveOneVictimAsync<TProvider>(Func<TProvider> open)
+        where TProvider : ILockProvider, IAsyncDisposable
+    {
+        await using TProvider one = open(), other = open();
+        var first = await HoldingFlow.StartAsync(() => one.Mutex("a").AcquireAsync(Long));
+        var second = await HoldingFlow.StartAsync(() => other.Mutex("b").AcquireAsync(Long));
+
+        (await Task.WhenAll(GetsAsync(first, one.Mutex("b")), GetsAsync(second, other.Mutex("a"))).WithPatience()).ShouldBe([true, false], ignoreOrder: true);
+    }
+
+    private static async Task<bool> GetsAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted)
+    {
+        await using var held = flow;
+        await using var lease = await flow.Start(() => wanted.TryAcquireAsync(Long));
+        return lease is not null;
+    }
+}
