@@ -55,12 +55,12 @@ internal sealed class LockStore : ILockStore
 
     public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline) =>
         AskReply.From(await _runner.RunAsync(
-            _scripts.Ask, cluster => [keys.Lock, keys.Queue, Counter(keys, cluster), .. _session],
+            _scripts.Ask, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), .. _session],
             [leaseId, LeaseClock.Milliseconds(ttl), tokens, joins ? 1 : 0, _claim, _channels, _queueTtl, _since], deadline).ConfigureAwait(false));
 
     public async Task<long> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline) =>
         (long)await _runner.RunAsync(
-            _scripts.Extend, cluster => [keys.Lock, keys.Queue, Counter(keys, cluster)],
+            _scripts.Extend, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)],
             [leaseId, LeaseClock.Milliseconds(ttl), tokens], deadline).ConfigureAwait(false);
 
     public async Task<bool> LeaveAsync(LockKeys keys, string leaseId) =>
@@ -73,13 +73,13 @@ internal sealed class LockStore : ILockStore
     public async Task<long> DetachAsync(LockKeys keys, string leaseId, string idBeforeToken, string kind, TimeSpan ttl, TimeSpan deadline) =>
         (long)await RunAsync(
             _scripts.Detach,
-            cluster => _scripts.TakesLeader ? [keys.Lock, keys.Queue, Counter(keys, cluster), keys.Leader] : [keys.Lock, keys.Queue, Counter(keys, cluster)],
+            cluster => _scripts.TakesLeader ? [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), keys.Leader] : [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)],
             [leaseId, idBeforeToken, kind, LeaseClock.Milliseconds(ttl)],
             deadline).ConfigureAwait(false);
 
     /// <summary>The remaining TTL of a lease in milliseconds. Negative if it has ended.</summary>
     public async Task<long> CheckAsync(LockKeys keys, string leaseId) =>
-        (long)await RunAsync(_scripts.Check, _ => [keys.Lock], [leaseId]).ConfigureAwait(false);
+        (long)await RunAsync(_scripts.Check, _ => [keys.LockBytes], [leaseId]).ConfigureAwait(false);
 
     /// <summary>Takes the lock away from its holders. The script describes the reply.</summary>
     public async Task<RedisResult[]> ForceAsync(LockKeys keys, int mostHolders, string leaseId) =>
@@ -91,7 +91,7 @@ internal sealed class LockStore : ILockStore
 
     /// <summary>Same, for a script that takes a lock, its queue and the token counter.</summary>
     public Task<RedisResult> RunOnLockAsync(RedisScript script, LockKeys keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
-        RunAsync(script, cluster => [keys.Lock, keys.Queue, Counter(keys, cluster)], arguments, deadline);
+        RunAsync(script, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)], arguments, deadline);
 
     private RedisKey Counter(LockKeys keys, bool cluster) => _runner.Keys.Token(keys.Name, cluster);
 

@@ -79,7 +79,7 @@ internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockT
         var sent = host.Clock.Now;
         var reply = (RedisResult[])(await runner.RunAsync(
             acquire,
-            cluster => [runner.Keys.Token(entered[0].Lock.Name, cluster), .. entered.Select(entry => (RedisKey)entry.Lock.Keys.Lock), .. entered.Select(entry => (RedisKey)entry.Lock.Keys.Queue), .. _session],
+            cluster => [runner.Keys.Token(entered[0].Lock.Name, cluster), .. entered.Select(entry => (RedisKey)entry.Lock.Keys.LockBytes), .. entered.Select(entry => entry.Lock.Keys.QueueBytes), .. _session],
             [LeaseClock.Milliseconds(WaitTimes.Claim), runner.Keys.WakeChannels, host.StartedAt.ToUnixTimeMilliseconds(), .. entered.SelectMany(entry => Arguments(entry))],
             deadline).ConfigureAwait(false))!;
 

@@ -10,6 +10,7 @@ namespace RedisLocking.Scripting;
 internal sealed class KeySpace(string prefix)
 {
     private readonly RedisKey _token = prefix + ":token";
+    private readonly byte[] _beforeName = Encoding.UTF8.GetBytes(prefix + ":{");
 
     /// <summary>Written before a wait for replicas.</summary>
     public RedisKey Acks { get; } = prefix + ":acks";
@@ -63,7 +64,16 @@ internal sealed class KeySpace(string prefix)
         }
     }
 
-    public string LockKey(LockName name) => $"{prefix}:{{{Escape(name.Value)}}}";
+    /// <summary>The key of a lock in UTF-8, which takes half of the memory of a string.</summary>
+    public byte[] LockKey(LockName name)
+    {
+        var escaped = Escape(name.Value);
+        var key = new byte[_beforeName.Length + Encoding.UTF8.GetByteCount(escaped) + 1];
+        _beforeName.CopyTo(key, 0);
+        Encoding.UTF8.GetBytes(escaped, key.AsSpan(_beforeName.Length));
+        key[^1] = (byte)'}';
+        return key;
+    }
 
     /// <summary>The key of the last token. A server has one. A Cluster has one per hash slot, so that it is on the same node as its locks.</summary>
     public RedisKey Token(LockName name, bool cluster) => cluster ? TokenOfSlot(SlotOf(name), cluster) : _token;

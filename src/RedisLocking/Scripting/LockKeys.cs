@@ -1,3 +1,6 @@
+using System.Text;
+using StackExchange.Redis;
+
 namespace RedisLocking.Scripting;
 
 /// <summary>The keys of one lock. They are created when they are needed, because a refusal inside the process needs none.</summary>
@@ -6,18 +9,26 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
     /// <summary>The end of the key of a queue.</summary>
     public const string QueueSuffix = ":queue";
 
-    private string? _lock;
+    private static readonly RedisKey QueueEnd = Encoding.UTF8.GetBytes(QueueSuffix);
+
+    private byte[]? _lock;
 
     public LockName Name => name;
 
     public string Lock
     {
-        get => _lock ??= keySpace.LockKey(name);
-        init => _lock = value;
+        get => Encoding.UTF8.GetString(LockBytes);
+        init => _lock = Encoding.UTF8.GetBytes(value);
     }
+
+    /// <summary>Same as <see cref="Lock"/>, without creating a string.</summary>
+    public byte[] LockBytes => _lock ??= keySpace.LockKey(name);
 
     /// <summary>The waiters.</summary>
     public string Queue => Lock + QueueSuffix;
+
+    /// <summary>Same as <see cref="Queue"/>, without creating a string. The client joins the two parts when it sends them.</summary>
+    public RedisKey QueueBytes => QueueEnd.Prepend(LockBytes);
 
     /// <summary>The value of an election's leader.</summary>
     public string Leader => Lock + ":leader";

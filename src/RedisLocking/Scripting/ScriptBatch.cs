@@ -93,9 +93,9 @@ internal sealed class ScriptBatch
         for (var index = 0; index < Count; index++)
         {
             var call = _calls[index];
-            keys[firstLock + index] = call.Keys.Lock;
+            keys[firstLock + index] = call.Keys.LockBytes;
             if (_shared.TakesQueue)
-                keys[firstLock + Count + index] = call.Keys.Queue;
+                keys[firstLock + Count + index] = call.Keys.QueueBytes;
             if (_shared.TakesLeader)
                 keys[firstLeader + index] = call.Keys.Leader;
             arguments[_shared.CommonCount + index] = call.Argument;
