@@ -28,5 +28,6 @@ if by == id then
   number = math.max(number, tonumber(redis.call('HGET', leader, 'revision')))
 end
 redis.call('HMSET', leader, 'numbered', number + 1)
-redis.call('PEXPIRE', leader, math.max(redis.call('PTTL', lock), 0) + ARGV[2])
+local left = redis.call('PTTL', lock)
+redis.call('PEXPIRE', leader, math.max(left, 0) + ARGV[2])
 return number + 1

@@ -32,6 +32,7 @@ else
   redis.call('HMSET', leader, 'id', id, 'token', ARGV[2], 'revision', ARGV[3], 'value', ARGV[4],
     'since', string.format('%.0f', time[1] * 1000 + math.floor(time[2] / 1000)))
 end
-redis.call('PEXPIRE', leader, math.max(redis.call('PTTL', lock), 0) + ARGV[5])
+local left = redis.call('PTTL', lock)
+redis.call('PEXPIRE', leader, math.max(left, 0) + ARGV[5])
 tell_observers(lock)
 return 1

@@ -112,7 +112,7 @@ internal sealed class ProxiedConnection : IDisposable
             if (request is null)
                 continue;
 
-            _proxy.CountRequest();
+            _proxy.CountRequest(request);
             if (_proxy.Trap is { } trap && trap.SpringsOn(request))
             {
                 _cutBy = trap;

@@ -17,7 +17,7 @@ public sealed class TcpProxy : IAsyncDisposable
     private Socket? _listener;
     private Task _accepting = Task.CompletedTask;
     private long _delayToServerTicks, _delayToClientTicks;
-    private long _requests, _bytesToServer, _bytesToClient, _accepted;
+    private long _requests, _scriptCalls, _bytesToServer, _bytesToClient, _accepted;
 
     private TcpProxy(int serverPort, int port)
     {
@@ -47,6 +47,9 @@ public sealed class TcpProxy : IAsyncDisposable
 
     /// <summary>How many commands were sent to the server.</summary>
     public long Requests => Interlocked.Read(ref _requests);
+
+    /// <summary>How many of them ran a script. A client that connects in the background sends only other commands.</summary>
+    public long ScriptCalls => Interlocked.Read(ref _scriptCalls);
 
     /// <summary>How many bytes went to the server.</summary>
     public long BytesToServer => Interlocked.Read(ref _bytesToServer);
@@ -202,7 +205,12 @@ public sealed class TcpProxy : IAsyncDisposable
         await Task.WhenAll(running);
     }
 
-    internal void CountRequest() => Interlocked.Increment(ref _requests);
+    internal void CountRequest(ReadOnlySpan<byte> request)
+    {
+        Interlocked.Increment(ref _requests);
+        if (request.IndexOf("\r\nEVAL"u8) >= 0)
+            Interlocked.Increment(ref _scriptCalls);
+    }
 
     internal void CountToServer(int bytes) => Interlocked.Add(ref _bytesToServer, bytes);
 

@@ -76,11 +76,11 @@ public sealed class AmbiguousAcquireTests : IAsyncLifetime
     {
         await using var others = Providers.Open(_server);
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var requests = _proxy.Requests;
+        var requests = _proxy.ScriptCalls;
         _proxy.HoldReplies();
         using var cancel = new CancellationTokenSource();
         var acquire = _locks.Mutex("order:42").TryAcquireAsync(cancel.Token).AsTask();
-        await Eventually.BecomesTrueAsync(() => _proxy.Requests > requests, "the request was sent");
+        await Eventually.BecomesTrueAsync(() => _proxy.ScriptCalls > requests, "the request was sent");
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => acquire.WaitAsync(TimeSpan.FromSeconds(20)));
 

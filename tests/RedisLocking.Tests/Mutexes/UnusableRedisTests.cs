@@ -88,7 +88,9 @@ public sealed class UnusableRedisTests
     public async Task Asking_for_a_password_that_it_was_not_given(string given)
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "secret" });
-        await using var locks = Open($"{server.Endpoint},connectTimeout=1000{given}");
+
+        // If its first attempt times out, version 2 of the client reports that timeout for good.
+        await using var locks = Open($"{server.Endpoint},connectTimeout=15000{given}");
 
         // The client needs some attempts to find out. After a single one it may only know that it could not connect.
         var message = "";

@@ -30,7 +30,7 @@ public sealed class BatchingQueueTests : IAsyncLifetime
     [Fact]
     public async Task Acquires_and_releases_that_come_together_travel_together()
     {
-        var before = _peer.Network.Requests;
+        var before = _peer.Network.ScriptCalls;
         var leases = await Task.WhenAll(await TravelAsync()).WithPatience();
         leases.ShouldAllBe(lease => lease != null);
         leases.Select(lease => lease!.FencingToken).ShouldBeUnique();
@@ -43,7 +43,7 @@ public sealed class BatchingQueueTests : IAsyncLifetime
 
         (await Task.WhenAll(releases).WithPatience()).ShouldAllBe(ours => ours);
         LargestCall("release").ShouldBe(64);
-        (_peer.Network.Requests - before).ShouldBeLessThan(Count / 2);
+        (_peer.Network.ScriptCalls - before).ShouldBeLessThan(Count / 2);
         (await _server.KeysAsync()).ShouldBe(["locks:token"]);
     }
 

@@ -35,9 +35,9 @@ public sealed class AbandonedAskTests : IAsyncLifetime
         var waiting = _b.Locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromMilliseconds(300)).AsTask();
         await _b.UntilJoinedAsync();
         _b.Network.HoldReplies();
-        var before = _b.Network.Requests;
+        var before = _b.Network.ScriptCalls;
         _time.Advance(TimeSpan.FromMilliseconds(270));
-        await Eventually.BecomesTrueAsync(() => _b.Network.Requests > before, "it has asked again");
+        await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "it has asked again");
         _time.Advance(TimeSpan.FromMilliseconds(60));
         await _server.CliAsync("PERSIST", $"{Key}:queue"); // Its own TTL would hide a place that stays.
 
@@ -59,14 +59,14 @@ public sealed class AbandonedAskTests : IAsyncLifetime
         await _server.CliAsync("SCRIPT", "FLUSH");
         await _server.CliAsync("SCRIPT", "LOAD", MutexScripts.All.Leave.Text);
         _b.Network.HoldReplies();
-        var before = _b.Network.Requests;
+        var before = _b.Network.ScriptCalls;
         _time.Advance(TimeSpan.FromMinutes(10));
         lost.Lost.IsCancellationRequested.ShouldBeTrue();
-        await Eventually.BecomesTrueAsync(() => _b.Network.Requests > before, "the lost lock is asked for");
-        before = _b.Network.Requests;
+        await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the lost lock is asked for");
+        before = _b.Network.ScriptCalls;
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
-        await Eventually.BecomesTrueAsync(() => _b.Network.Requests > before, "the place is left before it was taken");
+        await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the place is left before it was taken");
 
         var run = await _server.ScriptsRunAsync();
         _b.Network.PassReplies();

@@ -96,9 +96,9 @@ public sealed class GivingUpTests : IAsyncLifetime
         await _server.UntilQueuedAsync(Key, places: 0);
 
         // Nobody waits here any more, so the next one is answered by Redis.
-        var before = _b.Network.Requests;
+        var before = _b.Network.ScriptCalls;
         (await _b.Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
-        _b.Network.Requests.ShouldBeGreaterThan(before);
+        _b.Network.ScriptCalls.ShouldBeGreaterThan(before);
     }
 
     [Fact]

@@ -85,9 +85,9 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await Server.UntilQueuedAsync(Key);
 
         var began = TimeProvider.System.GetTimestamp();
-        var before = b.Network.Requests;
+        var before = b.Network.ScriptCalls;
         await Task.Delay(TimeSpan.FromSeconds(1.2));
-        var asks = b.Network.Requests - before;
+        var asks = b.Network.ScriptCalls - before;
         var most = (int)(TimeProvider.System.GetElapsedTime(began) / TimeSpan.FromMilliseconds(250)) + 1;
         await holder.DisposeAsync();
 

@@ -23,13 +23,13 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var served = new List<(int Waiter, FencingToken Token, string LeaseId)>();
         var waiters = Enumerable.Range(0, count).Select(WaitAndLeaveAsync).ToArray();
-        var before = here.Network.Requests;
+        var before = here.Network.ScriptCalls;
 
         await holder.DisposeAsync();
         await Task.WhenAll(waiters).WithPatience();
 
         // Tokens for those who wait, 2,048 at a time, and the last release; the two more are renewals, should this take 10 s.
-        (here.Network.Requests - before).ShouldBeInRange(topUps + 1, topUps + 3);
+        (here.Network.ScriptCalls - before).ShouldBeInRange(topUps + 1, topUps + 3);
         served.Select(one => one.Waiter).ShouldBe(Enumerable.Range(0, count));
         FencingToken[] tokens = [holder.FencingToken, .. served.Select(one => one.Token)];
         tokens.ShouldBeInOrder(SortDirection.Ascending);

@@ -122,10 +122,20 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         using var cancellation = new CancellationTokenSource();
 
         // The user loses the right to its channel, and with it the subscription, without the connection's end; then it is
-        // given back. Only an ask notices.
+        // given back. Only an ask notices. The client tries several times while it connects again, so the right comes back
+        // only when the refusals have stopped.
         await server.CliAsync("ACL", "SETUSER", "default", "resetchannels");
         await server.UntilUnheardAsync(b);
-        await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("ACL", "LOG")).ToString().Contains(b.WakeChannel, StringComparison.Ordinal), "the client was refused its channel");
+        async Task<bool> WasRefusedAsync() => (await server.CliAsync("ACL", "LOG")).ToString().Contains(b.WakeChannel, StringComparison.Ordinal);
+        await Eventually.BecomesTrueAsync(WasRefusedAsync, "the client was refused its channel");
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                await server.CliAsync("ACL", "LOG", "RESET");
+                await Task.Delay(500);
+                return !await WasRefusedAsync();
+            },
+            "the client has stopped trying");
         await server.CliAsync("ACL", "SETUSER", "default", "allchannels");
         (await server.IsHeardAsync(b)).ShouldBeFalse();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();

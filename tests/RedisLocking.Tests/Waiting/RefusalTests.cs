@@ -30,12 +30,12 @@ public sealed class RefusalTests : IAsyncLifetime
     public async Task A_lock_that_is_held_here_is_refused_without_a_command()
     {
         await using var holder = await _here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var before = _here.Network.Requests;
+        var before = _here.Network.ScriptCalls;
 
         for (var duplicate = 0; duplicate < 1_000; duplicate++)
             (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
 
-        _here.Network.Requests.ShouldBe(before);
+        _here.Network.ScriptCalls.ShouldBe(before);
     }
 
     [Fact]
@@ -45,12 +45,12 @@ public sealed class RefusalTests : IAsyncLifetime
         using var cancellation = new CancellationTokenSource();
         var waiting = _here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(5), cancellation.Token).AsTask();
         await _here.UntilJoinedAsync();
-        var before = _here.Network.Requests;
+        var before = _here.Network.ScriptCalls;
 
         for (var duplicate = 0; duplicate < 1_000; duplicate++)
             (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
 
-        _here.Network.Requests.ShouldBe(before);
+        _here.Network.ScriptCalls.ShouldBe(before);
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
     }
@@ -117,13 +117,13 @@ public sealed class RefusalTests : IAsyncLifetime
     /// <summary>Starts so many acquires of one lock before the first has its answer; returns them and how many commands they sent.</summary>
     private async Task<(Task<ILockLease?>[] Duplicates, long Requests)> TogetherAsync(int count)
     {
-        var before = _here.Network.Requests;
+        var before = _here.Network.ScriptCalls;
         _here.Network.HoldReplies();
         var duplicates = Enumerable.Range(0, count).Select(_ => _here.Locks.Mutex("order:42").TryAcquireAsync().AsTask()).ToArray();
-        await Eventually.BecomesTrueAsync(() => _here.Network.Requests > before, "the first attempt was sent");
+        await Eventually.BecomesTrueAsync(() => _here.Network.ScriptCalls > before, "the first attempt was sent");
         duplicates.ShouldAllBe(duplicate => !duplicate.IsCompleted);
         _here.Network.PassReplies();
         await Task.WhenAll(duplicates).ContinueWith(_ => { }, TaskScheduler.Default).WithPatience();
-        return (duplicates, _here.Network.Requests - before);
+        return (duplicates, _here.Network.ScriptCalls - before);
     }
 }
