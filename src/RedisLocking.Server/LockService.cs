@@ -96,6 +96,7 @@ internal static class LockService
         services.AddSingleton<LockEvents>();
         services.AddSingleton<LockSurvey>();
         services.AddSingleton<LockOverview>();
+        services.AddSingleton<WaitSurvey>();
         services.AddHostedService<LockPoller>();
         services.AddLimits();
 
@@ -160,6 +161,7 @@ internal static class LockService
         api.MapEvents();
         api.MapContention();
         api.MapOverview();
+        api.MapWaits();
         api.MapStatus();
         api.MapValues();
         api.MapValueListing();

@@ -26,6 +26,9 @@ internal interface ILockBackend : IAsyncDisposable
     /// <summary>The held locks whose names begin with the prefix. A lock may be returned twice if others change at the same time.</summary>
     IAsyncEnumerable<LockSeen> ListAsync(string prefix, CancellationToken cancellationToken);
 
+    /// <summary>The callers that hold locks and wait for one whose name begins with the prefix, the longest wait first.</summary>
+    Task<IReadOnlyList<WaitSeen>> ListWaitsAsync(string prefix, CancellationToken cancellationToken);
+
     /// <summary>Follows the events of these locks until it is cancelled.</summary>
     /// <param name="prefix">The beginning of the names.</param>
     /// <param name="interval">How often to read the locks, if the store does not send events.</param>

@@ -12,6 +12,9 @@ internal sealed record LockSeen(string Name, string Type, IReadOnlyList<HolderSe
 /// <summary>One lease of a lock.</summary>
 internal sealed record HolderSeen(string LeaseId, string? Owner, string? Machine, int? ProcessId, bool Detached, string? Mode, DateTimeOffset? Since, double? ExpiresIn);
 
+/// <summary>A caller that waits for a lock while it holds others: a <see cref="LockWait"/> as the lock service describes it.</summary>
+internal sealed record WaitSeen(string Name, IReadOnlyList<string> Holds, string? Owner, string Machine, int ProcessId, double Waited, IReadOnlyList<HolderSeen> Holders);
+
 /// <summary>A lease that was found by its handle.</summary>
 internal sealed record LeaseSeen(string Name, string? Owner, long Token, double ExpiresIn);
 

@@ -16,4 +16,5 @@ internal sealed record LeaseReleased(bool Released);
 [JsonSerializable(typeof(LockBroken))]
 [JsonSerializable(typeof(EventSeen))]
 [JsonSerializable(typeof(IReadOnlyList<LockSeen>))]
+[JsonSerializable(typeof(IReadOnlyList<WaitSeen>))]
 internal sealed partial class CommandJson : JsonSerializerContext;

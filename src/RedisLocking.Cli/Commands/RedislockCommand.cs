@@ -46,6 +46,7 @@ internal static class RedislockCommand
         new ReleaseCommand().Create(host),
         new ListCommand().Create(host),
         new WatchCommand().Create(host),
+        new WaitsCommand().Create(host),
         new BreakCommand().Create(host),
         new BenchCommand().Create(host),
         CompletionsCommand.Create(host),

@@ -64,6 +64,12 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock,
             yield return Seen.Lock(one);
     }
 
+    public async Task<IReadOnlyList<WaitSeen>> ListWaitsAsync(string prefix, CancellationToken cancellationToken)
+    {
+        var waits = await _locks.Administration.ListWaitsAsync(cancellationToken).ConfigureAwait(false);
+        return [.. waits.Where(wait => wait.Name.Value.StartsWith(prefix, StringComparison.Ordinal)).Select(Seen.Wait)];
+    }
+
     public IAsyncEnumerable<EventSeen> WatchAsync(string prefix, TimeSpan interval, CancellationToken cancellationToken) =>
         new LockDifferences(cancel => ListAsync(prefix, cancel), clock).EveryAsync(interval, cancellationToken);
 

@@ -13,6 +13,15 @@ internal static class Seen
         info.Waiters,
         info.Permits);
 
+    public static WaitSeen Wait(LockWait wait) => new(
+        wait.Name.Value,
+        [.. wait.Holds.Select(name => name.Value)],
+        wait.Owner,
+        wait.Machine,
+        wait.ProcessId,
+        wait.Waited.TotalSeconds,
+        [.. wait.Holders.Select(Holder)]);
+
     public static HolderSeen Holder(LockHolder holder) => new(
         holder.LeaseId,
         holder.Owner,

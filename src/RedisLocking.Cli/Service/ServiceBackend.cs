@@ -57,6 +57,12 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, TimeSpan timeo
         while (cursor is not null);
     }
 
+    public async Task<IReadOnlyList<WaitSeen>> ListWaitsAsync(string prefix, CancellationToken cancellationToken)
+    {
+        var body = await GetAsync("*", HttpMethod.Get, $"v1/waits?prefix={Uri.EscapeDataString(prefix)}", ServiceJson.Default.WaitsBody, cancellationToken).ConfigureAwait(false);
+        return body?.Waits ?? throw _client.Unavailable("*", "has no list of waits");
+    }
+
     public IAsyncEnumerable<EventSeen> WatchAsync(string prefix, TimeSpan interval, CancellationToken cancellationToken) =>
         new EventStream(_client, timeout, clock).ReadAsync(prefix, cancellationToken);
 

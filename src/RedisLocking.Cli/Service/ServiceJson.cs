@@ -12,6 +12,9 @@ internal sealed record GrantedBody(string Lease, string Name, long Token, double
 /// <summary>A page of locks.</summary>
 internal sealed record LocksBody(IReadOnlyList<LockSeen> Locks, string? Next);
 
+/// <summary>The list of waits.</summary>
+internal sealed record WaitsBody(IReadOnlyList<WaitSeen> Waits);
+
 /// <summary>Problem details (RFC 9457).</summary>
 internal sealed record ProblemBody(string? Type, string? Title, string? Detail)
 {
@@ -31,6 +34,7 @@ internal sealed record ProblemBody(string? Type, string? Title, string? Detail)
 [JsonSerializable(typeof(LeaseSeen))]
 [JsonSerializable(typeof(LockSeen))]
 [JsonSerializable(typeof(LocksBody))]
+[JsonSerializable(typeof(WaitsBody))]
 [JsonSerializable(typeof(LockBroken))]
 [JsonSerializable(typeof(EventSeen))]
 [JsonSerializable(typeof(ProblemBody))]

@@ -14,13 +14,5 @@ internal static class LockListing
             AnsiConsole.Write(Of(locks));
     }
 
-    public static Table Of(IReadOnlyList<LockSeen> locks)
-    {
-        var table = new Table().RoundedBorder().Expand();
-        foreach (var title in LockRow.Titles)
-            table.AddColumn(title);
-        foreach (var row in LockRow.Of(locks))
-            table.AddRow([.. row.Cells.Select(cell => new Text(cell))]);
-        return table;
-    }
+    public static Table Of(IReadOnlyList<LockSeen> locks) => TextTable.Of(LockRow.Titles, LockRow.Of(locks).Select(row => row.Cells));
 }

@@ -24,15 +24,17 @@ internal sealed record LockRow(string Lock, string Type, string Holder, string E
             : seen.Holders.Select(holder => new LockRow(name, holder.Mode is { } mode ? $"{type} ({mode})" : type, Who(holder), EndsInOf(holder), waiters));
     }
 
-    public static string Who(HolderSeen holder)
+    public static string Who(HolderSeen holder) => Who(holder.Owner, holder.Machine, holder.ProcessId);
+
+    public static string Who(string? owner, string? machine, int? processId)
     {
-        var process = holder.Machine is null ? "" : string.Create(CultureInfo.InvariantCulture, $"{holder.Machine}/{holder.ProcessId}");
-        return (holder.Owner, process) switch
+        var process = machine is null ? "" : string.Create(CultureInfo.InvariantCulture, $"{machine}/{processId}");
+        return (owner, process) switch
         {
             (null, "") => "somebody with a handle",
             (null, _) => process,
-            (var owner, "") => owner,
-            var (owner, _) => $"{owner} ({process})",
+            (_, "") => owner,
+            _ => $"{owner} ({process})",
         };
     }
 

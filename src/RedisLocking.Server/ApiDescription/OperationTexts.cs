@@ -14,6 +14,7 @@ internal static class OperationTexts
         ["GET /v1/locks/{name}"] = ("getLock", null),
         ["DELETE /v1/locks/{name}"] = ("forceReleaseLock", "The code of the holders goes on. Only a resource that compares fencing tokens refuses their later writes."),
         ["GET /v1/overview"] = ("searchLocks", "For dashboards. What is shown of a lock is read from the store, and which locks there are may be some seconds old."),
+        ["GET /v1/waits"] = ("listWaits", "Lists callers of the .NET library on the same Redis, and no clients of this service. `prefix` applies to the lock that a caller waits for."),
         ["GET /v1/leases/{lease}"] = ("getLease", null),
         ["PUT /v1/leases/{lease}"] = ("renewLease", "`410` is final: stop working, because somebody else may hold the lock. After a `503`, try again until the TTL is over."),
         ["DELETE /v1/leases/{lease}"] = ("releaseLease", null),

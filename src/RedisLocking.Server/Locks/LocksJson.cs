@@ -10,5 +10,6 @@ namespace RedisLocking.Server.Locks;
 [JsonSerializable(typeof(LockPageAnswer))]
 [JsonSerializable(typeof(ForcedAnswer))]
 [JsonSerializable(typeof(OverviewAnswer))]
+[JsonSerializable(typeof(WaitsAnswer))]
 [JsonSerializable(typeof(string[]))]
 internal sealed partial class LocksJson : JsonSerializerContext;

@@ -12,6 +12,8 @@ namespace RedisLocking.Chart.Tests.Monitoring;
 /// <summary>The dashboard shows what there is: each of its queries finds what it asks for among the metrics of a service that has seen everything.</summary>
 public sealed class DashboardTests(ChartTools tools)
 {
+    private const string Deadlocks = "Deadlocks";
+
     [Fact]
     public async Task Every_query_asks_for_metrics_and_labels_that_the_service_exports()
     {
@@ -28,10 +30,10 @@ public sealed class DashboardTests(ChartTools tools)
     }
 
     [Fact]
-    public void Every_query_asks_for_the_chosen_servers_and_names_its_lines_by_what_it_sums_by()
+    public void Every_query_about_the_service_asks_for_the_chosen_servers_and_names_its_lines_by_what_it_sums_by()
     {
         Dashboard.Queries.ShouldNotBeEmpty();
-        foreach (var (panel, expression, legend) in Dashboard.Queries)
+        foreach (var (panel, expression, legend) in Dashboard.Queries.Where(query => query.Panel != Deadlocks))
         {
             var asked = Dashboard.Read(expression).ToList();
             asked.ShouldNotBeEmpty(panel);
@@ -40,6 +42,10 @@ public sealed class DashboardTests(ChartTools tools)
                 Dashboard.LabelsOf(legend).ShouldBeSubsetOf(asked.SelectMany(one => one.By), panel);
         }
     }
+
+    [Fact]
+    public void Deadlocks_are_counted_in_all_jobs_because_the_service_has_no_victims() =>
+        Dashboard.Queries.Single(query => query.Panel == Deadlocks).Expression.ShouldEndWith("(redislocking_deadlocks_total)");
 
     [Fact]
     public void Its_variables_look_for_metrics_that_its_queries_use()

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
@@ -17,6 +18,20 @@ public sealed class TerminalTests(RedisServerFixture redis)
         shown.ShouldContain("held by");
         shown.ShouldContain("table:[red]a");
         shown.ShouldContain("[o]");
+    }
+
+    [Fact]
+    public async Task The_waits_are_a_table()
+    {
+        await Redislock.RunAsync(redis.Server, "acquire", "--key", "w:[red]a", "--ttl", "10m", "--owner", "o");
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString });
+        await using var caller = new WaitingCaller(locks, "w:b", "w:[red]a");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.ListWaitsAsync()).Count > 0, "the wait is listed");
+
+        var shown = await TypeAsync("", "waits", "w:");
+
+        shown.ShouldContain("waits for");
+        shown.ShouldContain("w:[red]a");
     }
 
     [Theory]

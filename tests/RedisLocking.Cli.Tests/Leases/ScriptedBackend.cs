@@ -19,6 +19,8 @@ internal sealed class ScriptedBackend(Func<int, Task<bool>> renew) : ILockBacken
 
     public IAsyncEnumerable<LockSeen> ListAsync(string prefix, CancellationToken cancellationToken) => throw new NotSupportedException();
 
+    public Task<IReadOnlyList<WaitSeen>> ListWaitsAsync(string prefix, CancellationToken cancellationToken) => throw new NotSupportedException();
+
     public IAsyncEnumerable<EventSeen> WatchAsync(string prefix, TimeSpan interval, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     public Task<LockSeen?> FindLockAsync(LockName name, CancellationToken cancellationToken) => throw new NotSupportedException();

@@ -64,12 +64,12 @@ internal sealed class DashboardService : IAsyncDisposable
         await _service.DisposeAsync();
     }
 
-    private static string Path(string name) => $"/v1/locks/{Uri.EscapeDataString(name)}";
-
-    private static string[] Key(int index, string name, string key, string scope) =>
+    public static string[] Key(int index, string name, string key, string scope) =>
     [
         $"Service:ApiKeys:{index}:Name={name}",
         $"Service:ApiKeys:{index}:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}",
         $"Service:ApiKeys:{index}:Scopes:0={scope}",
     ];
+
+    private static string Path(string name) => $"/v1/locks/{Uri.EscapeDataString(name)}";
 }

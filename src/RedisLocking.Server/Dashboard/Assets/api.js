@@ -36,6 +36,7 @@ export async function ask(path, { method = "GET", signal = null, key = session.k
 
 export const readService = (key = session.key) => ask("v1/service", { key });
 export const readContention = signal => ask("v1/contention", { signal });
+export const readWaits = signal => ask("v1/waits", { signal });
 export const readLock = async (name, signal) => ask(pathOf("locks", name), { signal });
 export const readHistory = async (name, signal) => ask(pathOf("history", name), { signal });
 export const forceRelease = async (name, leaseId) => ask(`${pathOf("locks", name)}?${new URLSearchParams({ lease: leaseId })}`, { method: "DELETE" });

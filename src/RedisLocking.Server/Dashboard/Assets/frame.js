@@ -9,9 +9,10 @@ import { openLocks } from "./locks.js";
 import { keepFresh } from "./refresh.js";
 import { currentRoute } from "./route.js";
 import { trouble } from "./trouble.js";
+import { openWaits } from "./waits.js";
 
 const main = document.getElementById("main");
-const openers = { locks: openLocks, lock: openLock, contention: openContention };
+const openers = { locks: openLocks, lock: openLock, contention: openContention, waits: openWaits };
 
 /** Shows the page that the address names, until it is closed. Calls refused(problem) if the service no longer accepts the key. */
 export function openFrame(service, refused) {

@@ -36,9 +36,10 @@ export function showLive(isLive) {
 }
 
 export function markPage(page) {
-  const [locks, contention] = pages.children;
+  const [locks, contention, waits] = pages.children;
   mark(locks, page === "locks");
   mark(contention, page === "contention");
+  mark(waits, page === "waits");
 }
 
 function mark(link, isCurrent) {

@@ -1,0 +1,36 @@
+using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Values;
+using Spectre.Console;
+
+namespace RedisLocking.Cli.Tables;
+
+/// <summary>The waits as a table on a terminal, or as lines with tabs between the cells.</summary>
+internal static class WaitTable
+{
+    private static readonly string[] Titles = ["waiter", "holds", "waits for", "held by", "waited"];
+
+    public static void Write(IReadOnlyList<WaitSeen> waits)
+    {
+        if (waits.Count == 0)
+            AnsiConsole.WriteLine("no caller waits for a lock while it holds another");
+        else
+            AnsiConsole.Write(TextTable.Of(Titles, waits.Select(Cells)));
+    }
+
+    public static void WriteLines(IReadOnlyList<WaitSeen> waits, TextWriter output)
+    {
+        foreach (var wait in waits)
+            output.WriteLine(string.Join('\t', Cells(wait)));
+    }
+
+    private static string[] Cells(WaitSeen wait) =>
+    [
+        LockRow.Who(wait.Owner, wait.Machine, wait.ProcessId),
+        string.Join(", ", wait.Holds.Select(Escape)),
+        Escape(wait.Name),
+        string.Join(", ", wait.Holders.Select(LockRow.Who)),
+        DurationText.Rounded(TimeSpan.FromSeconds(Math.Max(wait.Waited, 0))),
+    ];
+
+    private static string Escape(string name) => new LockName(name).ToString();
+}

@@ -1,0 +1,58 @@
+// The page of the callers that wait for a lock while they hold others.
+import { readWaits } from "./api.js";
+import { make, say } from "./dom.js";
+import { duration, many } from "./format.js";
+import { ownerNodes, placeNodes } from "./holder.js";
+import { nameNodes } from "./names.js";
+import { lockAddress } from "./route.js";
+import { arrange, makeRow, makeTable } from "./table.js";
+
+const title = "Who waits for whom";
+const columns = [["Waiter", "who-cell"], ["Holds", "name labelled"], ["Waits for", "name labelled"], ["Held by", "who-cell"], ["Waited", "number"]];
+const mostLines = 5; // A caller may hold a thousand locks.
+
+export function openWaits() {
+  const table = makeTable("Waits, the longest first", columns);
+  const summary = make("p", { className: "summary quiet", textContent: "Callers of the .NET library that hold locks and have waited for another one for more than a moment." });
+  const note = make("p", { className: "empty", hidden: true, textContent: "No caller waits for a lock while it holds another." });
+  let rows = [];
+
+  // An unchanged wait keeps its row, and with it the focus and the selection. Waits have no id, and two of them may look the same.
+  async function read(signal) {
+    const { waits } = await readWaits(signal);
+    const previous = Map.groupBy(rows, row => row.face);
+    rows = waits.map(wait => {
+      const face = JSON.stringify({ ...wait, waited: null, holders: wait.holders.map(holder => [holder.leaseId, holder.mode]) });
+      const row = previous.get(face)?.shift() ?? { face, element: makeRow(table, cellsOf(wait)) };
+      say(row.element.lastElementChild, duration(wait.waited));
+      return row;
+    });
+    arrange(table, rows.map(row => row.element));
+    table.element.hidden = waits.length === 0;
+    note.hidden = waits.length > 0;
+  }
+
+  table.element.hidden = true;
+  const element = make("section", { "aria-labelledby": "heading" },
+    make("div", { className: "title" }, make("h1", { id: "heading", tabIndex: -1, textContent: title })),
+    summary, table.element, note);
+  return { element, title, prefix: "", read, due() {}, heard() {} };
+}
+
+const cellsOf = wait => [
+  [callerLine({ ...wait, mode: null })],
+  lines(wait.holds, lockLine, "locks that this key may not see"),
+  [lockLine(wait.name)],
+  lines(wait.holders, callerLine, "no holder"),
+  [],
+];
+
+function lines(items, lineOf, textIfEmpty) {
+  if (items.length === 0) return [quietLine(textIfEmpty)];
+  const first = items.slice(0, mostLines).map(lineOf);
+  return items.length > mostLines ? [...first, quietLine(`and ${many(items.length - mostLines, "other")}`)] : first;
+}
+
+const callerLine = caller => make("span", { className: "line who" }, ...ownerNodes(caller), ...placeNodes(caller));
+const lockLine = name => make("span", { className: "line" }, make("a", { href: lockAddress(name) }, make("bdi", {}, ...nameNodes(name))));
+const quietLine = text => make("span", { className: "line quiet", textContent: text });

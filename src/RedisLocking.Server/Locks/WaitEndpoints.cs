@@ -1,0 +1,31 @@
+using System.Security.Claims;
+using RedisLocking.Server.ApiKeys;
+using RedisLocking.Server.Names;
+using RedisLocking.Server.Overview;
+using RedisLocking.Server.Problems;
+
+namespace RedisLocking.Server.Locks;
+
+/// <summary><c>/v1/waits</c>: who waits for whom.</summary>
+internal static class WaitEndpoints
+{
+    public static void MapWaits(this IEndpointRouteBuilder api) => api.MapGet("/waits", ListAsync)
+        .WithTags("Operators").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix")).WithSummary("Lists the callers that wait for a lock while they hold others.")
+        .Produces<WaitsAnswer>().Problems();
+
+    private static async Task<IResult> ListAsync(HttpContext context, WaitSurvey survey, string? prefix = null)
+    {
+        var waits = await survey.ReadAsync(context.RequestAborted);
+        var visible = waits.Where(wait => wait.Name.Value.StartsWith(prefix ?? "", StringComparison.Ordinal) && context.User.MayUse(wait.Name.Value));
+        return TypedResults.Ok(new WaitsAnswer([.. visible.Select(wait => Describe(wait, context.User))]));
+    }
+
+    private static WaitAnswer Describe(LockWait wait, ClaimsPrincipal caller) => new(
+        wait.Name.Value,
+        [.. wait.Holds.Select(name => name.Value).Where(caller.MayUse)],
+        wait.Owner,
+        wait.Machine,
+        wait.ProcessId,
+        wait.Waited.TotalSeconds,
+        HolderAnswer.Of(wait.Holders));
+}

@@ -1,0 +1,43 @@
+using System.Text.Json;
+using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.Server.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Commands;
+
+/// <summary><c>redislock waits</c>.</summary>
+public sealed class WaitsTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_wait_is_a_line_or_json_over_redis_and_over_the_service(bool usesService)
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = usesService ? await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}") : null;
+        Task<Redislock.Ended> RunAsync(params string[] arguments) => service?.RunAsync(arguments) ?? Redislock.RunAsync(redis, arguments);
+        await RunAsync("acquire", "--key", "a&b\n", "--ttl", "10m", "--owner", "job 7");
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
+        await using var caller = new WaitingCaller(locks, "c\td", "a&b\n");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.ListWaitsAsync()).Count == 1, "the wait is listed");
+
+        var cells = (await RunAsync("waits")).Output.Split('\t');
+        var wait = JsonDocument.Parse((await RunAsync("waits", "a&b", "--json")).Output).RootElement.EnumerateArray().ShouldHaveSingleItem();
+        var none = await RunAsync("waits", "a&c", "--json");
+
+        cells[..^1].ShouldBe([$"checkout ({wait.GetProperty("machine")}/{Environment.ProcessId})", "c\\u0009d", "a&b\\u000A", "job 7"]);
+        wait.EnumerateObject().Select(field => field.Name).ShouldBe(["name", "holds", "owner", "machine", "processId", "waited", "holders"]);
+        wait.GetProperty("holds")[0].GetString().ShouldBe("c\td");
+        wait.GetProperty("waited").GetDouble().ShouldBeInRange(0.5, 300);
+        (none.ExitCode, none.Output).ShouldBe((0, "[]\n"));
+    }
+
+    [Fact]
+    public async Task An_outage_is_not_an_empty_list()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await redis.KillAsync();
+
+        (await Redislock.RunAsync(redis, "waits", "--timeout", "1s")).ExitCode.ShouldBe(69);
+    }
+}

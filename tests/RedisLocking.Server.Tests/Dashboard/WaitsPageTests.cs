@@ -1,0 +1,49 @@
+using Microsoft.Playwright;
+using RedisLocking.Server.Tests.Hosting;
+using static Microsoft.Playwright.Assertions;
+
+namespace RedisLocking.Server.Tests.Dashboard;
+
+/// <summary>The page of who waits for whom.</summary>
+public sealed class WaitsPageTests(DashboardBrowser browser)
+{
+    [Fact]
+    public async Task A_wait_is_shown_and_keeps_the_focus_until_it_ends()
+    {
+        await using var service = await DashboardService.StartOpenAsync();
+        await service.TakeAsync("order:42", owner: "job-7");
+        await browser.VisitAsync(service, async page =>
+        {
+            await page.Link("Waits").ClickAsync();
+            await Expect(page.Link("Waits")).ToHaveAttributeAsync("aria-current", "page");
+            await using (new WaitingCaller(service.Locks, "customer:7", "order:42"))
+            {
+                var cells = page.Page.Locator("tbody tr > *");
+                await Expect(cells).ToContainTextAsync(["checkout", "customer:7", "order:42", "job-7"]);
+                await Expect(page.Link("order:42")).ToHaveAttributeAsync("href", DashboardPage.AddressOf("order:42"));
+                await page.Link("order:42").FocusAsync();
+                await Expect(cells.Last).Not.ToHaveTextAsync(await cells.Last.InnerTextAsync());
+                await Expect(page.Link("order:42")).ToBeFocusedAsync();
+            }
+
+            await Expect(page.Page.GetByText("No caller waits")).ToBeVisibleAsync();
+        });
+    }
+
+    [Fact]
+    public async Task Names_and_labels_stay_text_and_fit_a_phone()
+    {
+        const string markup = "<img src=x>";
+        var name = markup.PadRight(LockName.MaxBytes, 'n');
+        await using var service = await DashboardService.StartOpenAsync();
+        await service.TakeAsync(name, owner: markup.PadRight(90, 'o'));
+        await using var caller = new WaitingCaller(service.Locks, markup + "\u202E", name, owner: markup);
+        await browser.VisitAsync(service, async page =>
+        {
+            await Expect(page.Page.GetByRole(AriaRole.Rowheader)).ToContainTextAsync(markup);
+            await Expect(page.Page.GetByRole(AriaRole.Cell)).ToContainTextAsync([markup + @"\u{202e}", name, markup]);
+            await Expect(page.Page.Locator("main img")).ToHaveCountAsync(0);
+            (await page.Page.Locator("html").EvaluateAsync<int>("html => html.scrollWidth - html.clientWidth")).ShouldBe(0);
+        }, "#/waits", new() { ViewportSize = new() { Width = 320, Height = 700 } });
+    }
+}
