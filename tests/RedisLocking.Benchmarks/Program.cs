@@ -24,8 +24,8 @@ if (args is [WorkerProgram.Verb])
 IScenario[] scenarios =
 [
     new PairScenario(), new AdapterScenario(), new HandoffScenario(), new DrainScenario(), new RefuseScenario(), new HeldScenario(), new GrowthScenario(),
-    new ReadWriteScenario(), new SemaphoreScenario(), new MultiScenario(), new QuorumScenario(), new ListScenario(), new RequestScenario(),
-    new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(), new MicroScenario(),
+    new ReadWriteScenario(), new SemaphoreScenario(), new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),
+    new RequestScenario(), new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(), new MicroScenario(),
 ];
 string[] names = [.. scenarios.Select(scenario => scenario.Name)];
 

@@ -49,6 +49,21 @@ internal sealed class EtcdServer : IAsyncDisposable
         return server;
     }
 
+    /// <summary>Returns null if etcd is not installed.</summary>
+    public static async Task<string?> TryReadVersionAsync(CancellationToken stop)
+    {
+        try
+        {
+            using var process = Process.Start(new ProcessStartInfo("etcd", "--version") { RedirectStandardOutput = true })!;
+            // etcd Version: 3.4.23
+            return (await process.StandardOutput.ReadToEndAsync(stop)).Split('\n')[0].Split(':')[^1].Trim();
+        }
+        catch (System.ComponentModel.Win32Exception)
+        {
+            return null;
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         _process.Kill();

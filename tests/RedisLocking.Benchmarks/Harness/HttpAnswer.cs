@@ -4,7 +4,7 @@ using System.Text;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>What the lock service answered, as far as a load generator looks at it.</summary>
+/// <summary>What a server answered, as far as a load generator looks at it.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct HttpAnswer(int Status, string? Location)
 {

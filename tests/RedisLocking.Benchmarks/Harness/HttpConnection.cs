@@ -13,8 +13,12 @@ internal sealed class HttpConnection : IDisposable
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly byte[] _answer = new byte[16 * 1024];
     private readonly string _host;
+    private int _length;
 
     private HttpConnection(string host) => _host = host;
+
+    /// <summary>The headers and the body of the last answer. The next request overwrites them.</summary>
+    public ReadOnlySpan<byte> LastAnswer => _answer.AsSpan(0, _length);
 
     public static async Task<HttpConnection> OpenAsync(Uri address)
     {
@@ -30,14 +34,14 @@ internal sealed class HttpConnection : IDisposable
         var request = string.Create(CultureInfo.InvariantCulture, $"{method} {path} HTTP/1.1\r\nHost: {_host}\r\n{body}Content-Length: {json.Length}\r\n\r\n{json}");
         await _socket.SendAsync(Encoding.ASCII.GetBytes(request));
 
-        var length = 0;
+        _length = 0;
         while (true)
         {
-            var read = await _socket.ReceiveAsync(_answer.AsMemory(length));
+            var read = await _socket.ReceiveAsync(_answer.AsMemory(_length));
             if (read == 0)
-                throw new IOException("The lock service closed the connection.");
-            length += read;
-            if (HttpAnswer.TryRead(_answer.AsSpan(0, length), out var answer))
+                throw new IOException("The server closed the connection.");
+            _length += read;
+            if (HttpAnswer.TryRead(LastAnswer, out var answer))
                 return answer;
         }
     }

@@ -1,3 +1,4 @@
+using RedisLocking.Optimistic;
 using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Harness;
@@ -5,6 +6,9 @@ namespace RedisLocking.Benchmarks.Harness;
 /// <summary>A connection. Every one of a run has the same settings, ours and the baselines'.</summary>
 internal sealed class RedisClient : IAsyncDisposable
 {
+    // A machine that is busy with something else makes figures worse, and must not end the run.
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
+
     private RedisClient(ConnectionMultiplexer connection) => Connection = connection;
 
     public ConnectionMultiplexer Connection { get; }
@@ -23,9 +27,10 @@ internal sealed class RedisClient : IAsyncDisposable
     }
 
     /// <summary>A provider on this connection, which baselines use too.</summary>
-    public RedisLockProvider Provide(string keyPrefix, TimeProvider? time = null) =>
-        // A machine that is busy with something else makes figures worse, and must not end the run.
-        new(Connection, new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = TimeSpan.FromSeconds(10) }, time);
+    public RedisLockProvider Provide(string keyPrefix, TimeProvider? time = null, DeadlockOptions? deadlocks = null) =>
+        new(Connection, new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, Deadlocks = deadlocks ?? new() }, time);
+
+    public RedisVersionedStore OpenStore(string keyPrefix) => new(Connection, new RedisStoreOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline });
 
     /// <summary>Closes the connection. On a thread of its own: closing waits for the client's reader, on which awaits go on.</summary>
     public ValueTask DisposeAsync() => new(Task.Run(Connection.Dispose));

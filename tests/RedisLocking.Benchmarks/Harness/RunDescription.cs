@@ -13,13 +13,14 @@ internal static class RunDescription
     {
         await using var redis = await run.ConnectAsync();
         var server = (string?)await redis.Database.ExecuteAsync("INFO", "server") ?? "";
+        var etcd = await EtcdServer.TryReadVersionAsync(run.Stop) is { } version ? $", etcd {version}" : "";
         return
         [
             ("machine", $"{Environment.ProcessorCount} × {Processor()}"),
             ("system", $"{RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}"),
             ("server", Field(server, "valkey_version") is { } valkey ? $"Valkey {valkey}" : $"Redis {Field(server, "redis_version")}"),
             ("client", Package<ConnectionMultiplexer>("StackExchange.Redis")),
-            ("peers", $"{Package<RedisDistributedLock>("DistributedLock.Redis")}, {Package<RedLockFactory>("RedLock.net")}"),
+            ("peers", $"{Package<RedisDistributedLock>("DistributedLock.Redis")}, {Package<RedLockFactory>("RedLock.net")}{etcd}"),
             ("rounds", $"{run.Options.Rounds}{(run.Options.Quick ? ", too short for figures" : "")}"),
         ];
     }

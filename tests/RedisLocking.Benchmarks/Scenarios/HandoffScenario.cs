@@ -1,10 +1,8 @@
 using System.Diagnostics;
-using System.Net;
 using RedisLocking.Benchmarks.Harness;
 using RedisLocking.Benchmarks.Participants;
 using RedisLocking.Benchmarks.Reporting;
 using RedisLocking.Benchmarks.Workers;
-using RedisLocking.TestSupport;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
@@ -14,7 +12,6 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// </summary>
 internal sealed class HandoffScenario : IScenario
 {
-    private static readonly TimeSpan HalfOfOneMillisecond = TimeSpan.FromMilliseconds(0.5);
     private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(5);
 
     // A hand-off has a waiter: one that asked later than this before the release may not have been in the queue.
@@ -34,20 +31,9 @@ internal sealed class HandoffScenario : IScenario
     {
         yield return await MeasureAsync(run, "2 processes", run.Endpoint);
 
-        if (LoopbackPort(run.Endpoint) is { } port)
-        {
-            await using var proxy = TcpProxy.Start(port);
-            proxy.DelayToServer = proxy.DelayToClient = HalfOfOneMillisecond;
+        await using var proxy = Network.TryAddOneMillisecond(run.Endpoint);
+        if (proxy is not null)
             yield return await MeasureAsync(run, "2 processes, 1 ms of network", proxy.Endpoint);
-        }
-    }
-
-    // A server elsewhere has its network already, and the proxy stands in front of local ones only.
-    private static int? LoopbackPort(string endpoint)
-    {
-        var colon = endpoint.LastIndexOf(':');
-        var host = endpoint[..colon];
-        return host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address)) ? int.Parse(endpoint[(colon + 1)..]) : null;
     }
 
     private async Task<Measurement> MeasureAsync(BenchmarkRun run, string title, string endpoint)

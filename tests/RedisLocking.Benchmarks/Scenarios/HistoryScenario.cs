@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Globalization;
-using System.Threading.Channels;
 using RedisLocking.Benchmarks.Harness;
 using RedisLocking.Benchmarks.Reporting;
 using RedisLocking.Optimistic;
@@ -10,32 +8,40 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// <summary>What the history of versioned values costs a write, and how long a change takes until a watch has it, beside etcd.</summary>
 internal sealed class HistoryScenario : IScenario
 {
+    public const int KeptVersions = 100;
+
     private const int Workers = 64;
     private const int Keys = 100;
-    private const int KeptVersions = 100;
 
     // The history keeps the versions of the last minute in any case. Revisions are microseconds.
     private const long TwoMinutes = 120_000_000;
-
-    private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(3);
 
     public string Name => "history";
 
     public string Summary => "writes with a history, and watches";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(20);
+    public TimeSpan Takes => TimeSpan.FromSeconds(45);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
         yield return await WriteAsync(run, redis);
-        yield return await WatchAsync(run, redis);
+
+        await using var etcd = await EtcdServer.TryStartAsync(run.Stop);
+        yield return await WatchDelays.MeasureAsync(run, new Measurement(Name, "2 processes", "µs"), run.Endpoint, etcd?.Address);
+
+        await using var toRedis = Network.TryAddOneMillisecond(run.Endpoint);
+        if (toRedis is null)
+            yield break;
+        await using var toEtcd = etcd is null ? null : Network.TryAddOneMillisecond(etcd.Address.Authority);
+        yield return await WatchDelays.MeasureAsync(
+            run, new Measurement(Name, "2 processes, 1 ms of network", "µs"), toRedis.Endpoint, toEtcd is null ? null : new Uri($"http://{toEtcd.Endpoint}"));
     }
 
     private async Task<Measurement> WriteAsync(BenchmarkRun run, RedisClient redis)
     {
-        await using var kept = Open(redis, run.KeyPrefix + "-kept");
-        await using var plain = Open(redis, run.KeyPrefix + "-plain");
+        await using var kept = redis.OpenStore(run.KeyPrefix + "-kept");
+        await using var plain = redis.OpenStore(run.KeyPrefix + "-plain");
         await kept.History.EnableAsync(new HistoryLimits { MaxVersions = KeptVersions }, run.Stop);
         for (var version = 0; version <= KeptVersions; version++)
             await kept.ChangeAllAsync([.. Enumerable.Range(0, Keys).Select(key => EntryChange.Put($"{key}", version))], run.Stop);
@@ -81,75 +87,4 @@ internal sealed class HistoryScenario : IScenario
         var info = await redis.Connection.GetServers()[0].InfoAsync("cpu");
         return TimeSpan.FromSeconds(info.SelectMany(section => section).Where(one => one.Key is "used_cpu_user" or "used_cpu_sys").Sum(one => double.Parse(one.Value, CultureInfo.InvariantCulture)));
     }
-
-    private async Task<Measurement> WatchAsync(BenchmarkRun run, RedisClient redis)
-    {
-        await using var other = await run.ConnectAsync();
-        await using var writer = Open(redis, run.KeyPrefix + "-watched");
-        await using var watcher = Open(other, run.KeyPrefix + "-watched");
-        await writer.History.EnableAsync(new HistoryLimits { MaxVersions = KeptVersions }, run.Stop);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(run.Stop);
-        var turn = run.Turn(seconds: 1, quickSeconds: 0.1);
-
-        await using var etcd = await EtcdServer.TryStartAsync(run.Stop);
-        using var client = etcd is null ? null : new EtcdClient(etcd.Address);
-        using var watchingClient = etcd is null ? null : new EtcdClient(etcd.Address);
-        var first = await writer.PutAsync("a", 0, run.Stop);
-        var ours = Arrivals(watcher.WatchAsync<int>(KeyRange.Key("a"), first.ModifyRevision, ending.Token).Select(_ => Stopwatch.GetTimestamp()));
-        var theirs = watchingClient is null ? null : Arrivals(watchingClient.WatchAsync("a", ending.Token));
-        if (theirs is not null)
-            await theirs.ReadAsync(run.Stop);
-
-        var rounds = await Rounds.AlternateAsync(
-            run.Options.Rounds, run.Stop,
-            [
-                () => DelaysAsync(async () => await writer.PutAsync("a", 1), ours, turn, run.Stop),
-                () => DelaysAsync(() => redis.Database.PingAsync(), arrivals: null, turn, run.Stop),
-                .. client is null ? Array.Empty<Func<Task<IReadOnlyList<double>>>>() : [() => DelaysAsync(() => client.PutAsync("a", "1", run.Stop), theirs, turn, run.Stop)],
-            ]);
-        await ending.CancelAsync();
-        await writer.History.DisableAsync(run.Stop);
-
-        var measurement = new Measurement(Name, "a change reaches a watch", "µs").Add("watch of the store", rounds[0].Select(round => round.Median()), P99(rounds[0]));
-        if (client is not null)
-            measurement.Add("watch of etcd", rounds[2].Select(round => round.Median()), P99(rounds[2]));
-        return measurement.Add("idle round trip (PING)", rounds[1].Select(round => round.Median()), P99(rounds[1]));
-    }
-
-    private static (string, double) P99(IReadOnlyList<IReadOnlyList<double>> rounds) => ("p99", rounds.SelectMany(round => round).Percentile(0.99));
-
-    // The times from the call to the arrival at the watch, or without a watch to the answer.
-    private static async Task<IReadOnlyList<double>> DelaysAsync(Func<Task> change, ChannelReader<long>? arrivals, TimeSpan turn, CancellationToken stop)
-    {
-        var delays = new List<double>();
-        for (var clock = new TurnClock(turn); clock.IsRunning || delays.Count == 0;)
-        {
-            await Task.Delay(Idle, stop);
-            while (arrivals?.TryRead(out _) == true)
-            {
-                // What came before this change.
-            }
-
-            var began = Stopwatch.GetTimestamp();
-            var changed = change();
-            var arrived = arrivals is null ? 0 : await arrivals.ReadAsync(stop);
-            await changed;
-            delays.Add(Stopwatch.GetElapsedTime(began, arrivals is null ? Stopwatch.GetTimestamp() : arrived).TotalMicroseconds);
-        }
-
-        return delays;
-    }
-
-    private static ChannelReader<long> Arrivals(IAsyncEnumerable<long> times)
-    {
-        var arrivals = Channel.CreateUnbounded<long>();
-        _ = Task.Run(async () =>
-        {
-            await foreach (var time in times)
-                arrivals.Writer.TryWrite(time);
-        });
-        return arrivals.Reader;
-    }
-
-    private static RedisVersionedStore Open(RedisClient redis, string prefix) => new(redis.Connection, new RedisStoreOptions { KeyPrefix = prefix, OperationDeadline = TimeSpan.FromSeconds(10) });
 }

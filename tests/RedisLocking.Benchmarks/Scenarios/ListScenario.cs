@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Pages of the list of a million locks that are held, beside the bare SCAN of as many keys.</summary>
+/// <summary>Pages of the list of a million locks that are held, beside the bare SCAN of as many keys. Then a million entries of a versioned store.</summary>
 internal sealed class ListScenario : IScenario
 {
     private const int PageSize = 100;
@@ -22,9 +22,9 @@ internal sealed class ListScenario : IScenario
 
     public string Name => "list";
 
-    public string Summary => "list a million held locks, in pages";
+    public string Summary => "list a million held locks and a million entries, in pages";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(20);
+    public TimeSpan Takes => TimeSpan.FromSeconds(70);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -57,6 +57,8 @@ internal sealed class ListScenario : IScenario
                 .Add("ListAsync", [ours.Microseconds(fraction) / 1000], ("slow log entries", slow))
                 .Add("SCAN", [raw.Microseconds(fraction) / 1000]);
         }
+
+        yield return await EntryListings.MeasureAsync(run, Name, count);
     }
 
     private static async Task ForAllAsync(RedisClient redis, BenchmarkRun run, int count, string script)

@@ -5,7 +5,7 @@ namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
 /// Acquire and release through the lock service, over HTTP on loopback. Beside them, the library does the same with a handle, and the service answers two
-/// requests that do nothing. Then 1,000 clients wait for one lock.
+/// requests that do nothing. etcd is the peer, if it is installed. Then 1,000 clients wait for one lock.
 /// </summary>
 internal sealed class ServiceScenario : IScenario
 {
@@ -16,19 +16,22 @@ internal sealed class ServiceScenario : IScenario
 
     public string Summary => "acquire and release through the lock service over HTTP";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(25);
+    public TimeSpan Takes => TimeSpan.FromSeconds(65);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
         await using var locks = redis.Provide(run.KeyPrefix);
         await using var service = await ServiceProcess.StartAsync(run.Endpoint, run.KeyPrefix);
+        await using var etcdServer = await EtcdServer.TryStartAsync(run.Stop);
+        using var etcd = etcdServer is null ? null : new EtcdLocks(etcdServer.Address);
 
         foreach (var workers in run.Options.Workers ?? UsualWorkers)
         {
             yield return await CompareAsync(
                 run, workers == 1 ? "1 client" : $"{workers} clients", workers,
                 ("lock service", worker => service.PairAsync(worker, $"service:{worker}", waits: false)),
+                ("etcd", etcd is null ? null : worker => etcd.PairAsync(worker, $"etcd:{worker}")),
                 ("two empty requests", service.SendTwoEmptyAsync),
                 ("library", worker => PairAsync(locks, $"library:{worker}", TimeSpan.Zero)));
         }
@@ -36,12 +39,14 @@ internal sealed class ServiceScenario : IScenario
         yield return await CompareAsync(
             run, $"{Waiting} clients, one lock", Waiting,
             ("lock service", worker => service.PairAsync(worker, "service:one", waits: true)),
+            ("etcd", etcd is null ? null : worker => etcd.PairAsync(worker, "etcd:one")),
             ("library", _ => PairAsync(locks, "library:one", TimeSpan.FromMinutes(1))));
     }
 
-    private async Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, params (string Name, Func<int, Task> Pair)[] compared)
+    private async Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, params (string Name, Func<int, Task>? Pair)[] candidates)
     {
-        var rounds = await Rounds.AlternateAsync(run.Options.Rounds, run.Stop, [.. compared.Select(one => (Func<Task<LoadResult>>)(() => TurnAsync(run, workers, one.Pair)))]);
+        var compared = Array.FindAll(candidates, one => one.Pair is not null);
+        var rounds = await Rounds.AlternateAsync(run.Options.Rounds, run.Stop, [.. compared.Select(one => (Func<Task<LoadResult>>)(() => TurnAsync(run, workers, one.Pair!)))]);
         var measurement = new Measurement(Name, title, "pairs/s");
         foreach (var (one, turns) in compared.Zip(rounds))
             measurement = measurement.Add(one.Name, turns.Select(turn => turn.PerSecond));

@@ -10,6 +10,10 @@ namespace RedisLocking.Benchmarks.Workers;
 [JsonDerivedType(typeof(DrainRequest), "drain")]
 [JsonDerivedType(typeof(HoldRequest), "hold")]
 [JsonDerivedType(typeof(MixRequest), "mix")]
+[JsonDerivedType(typeof(WatchStoreRequest), "watch-store")]
+[JsonDerivedType(typeof(WatchEtcdRequest), "watch-etcd")]
+[JsonDerivedType(typeof(NextChangeRequest), "next-change")]
+[JsonDerivedType(typeof(DeadlockRequest), "deadlock")]
 internal abstract record WorkerRequest;
 
 /// <summary>What a worker answers, as a line of JSON.</summary>
@@ -21,6 +25,8 @@ internal abstract record WorkerRequest;
 [JsonDerivedType(typeof(DrainReply), "drained")]
 [JsonDerivedType(typeof(HoldReply), "held")]
 [JsonDerivedType(typeof(MixReply), "mixed")]
+[JsonDerivedType(typeof(ChangeReply), "changed")]
+[JsonDerivedType(typeof(DeadlockReply), "deadlocked")]
 internal abstract record WorkerReply;
 
 internal sealed record DoneReply : WorkerReply;
@@ -128,3 +134,45 @@ internal enum Mix
 /// <param name="WriterWaits">The writers'.</param>
 /// <param name="Held">What was held and when, as [from, until] in pairs; only of permits.</param>
 internal sealed record MixReply(long InTime, Dictionary<int, long> Waits, Dictionary<int, long> WriterWaits, IReadOnlyList<long> Held) : WorkerReply;
+
+/// <summary>Watch a key of a versioned store, after a revision. A worker has one watch, which ends with the process.</summary>
+internal sealed record WatchStoreRequest(string KeyPrefix, string Key, long After) : WorkerRequest;
+
+/// <summary>Watch a key of etcd instead, from now on.</summary>
+internal sealed record WatchEtcdRequest(Uri Address, string Key) : WorkerRequest;
+
+/// <summary>Wait until the watch has its next change.</summary>
+internal sealed record NextChangeRequest : WorkerRequest;
+
+/// <param name="At">When the watch returned the change.</param>
+internal sealed record ChangeReply(long At) : WorkerReply;
+
+/// <summary>Let tasks take random pairs of locks one by one.</summary>
+/// <param name="Options">How their provider treats deadlocks.</param>
+/// <param name="Locks">How many locks they choose from.</param>
+/// <param name="Tasks">How many tasks there are.</param>
+/// <param name="Wait">How long a task waits for a lock at most.</param>
+/// <param name="StartAt">When they all start, in every process.</param>
+/// <param name="Length">How long they begin new waits.</param>
+internal sealed record DeadlockRequest(DeadlockOptions Options, int Locks, int Tasks, TimeSpan Wait, long StartAt, TimeSpan Length) : WorkerRequest;
+
+/// <param name="InTime">Pairs that were completed before the end.</param>
+/// <param name="Waits">All waits for a second lock, and the failed waits for a first one.</param>
+internal sealed record DeadlockReply(long InTime, IReadOnlyList<RecordedWait> Waits) : WorkerReply;
+
+/// <param name="Held">The lock that the task held during the wait, if any.</param>
+/// <param name="Wanted">The lock that it waited for.</param>
+/// <param name="From">When the acquire was called.</param>
+/// <param name="Until">When it had returned or thrown.</param>
+/// <param name="Outcome">How the wait ended.</param>
+internal sealed record RecordedWait(int? Held, int Wanted, long From, long Until, WaitOutcome Outcome);
+
+internal enum WaitOutcome
+{
+    Granted,
+
+    /// <summary>The wait failed before its limit.</summary>
+    Interrupted,
+
+    TimedOut,
+}

@@ -11,6 +11,7 @@ internal sealed class Worker : IAsyncDisposable
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(60);
 
     private readonly CountingTime _time = new();
+    private readonly WatchWork _watch = new();
     private RedisClient? _redis;
     private ILockProvider? _locks;
     private RawLock? _raw;
@@ -29,11 +30,16 @@ internal sealed class Worker : IAsyncDisposable
         DrainRequest drain => new DrainWork(_participants![drain.Participant]).RunAsync(drain, ended),
         MixRequest mix => new MixWork(_locks!).RunAsync(mix, ended),
         HoldRequest hold => new HoldWork(Redis, _locks!, _raw!, _keyPrefix, _time).RunAsync(hold, ended),
+        WatchStoreRequest watch => Task.FromResult(_watch.Start(Redis, watch, ended)),
+        WatchEtcdRequest watch => _watch.StartAsync(watch, ended),
+        NextChangeRequest => _watch.NextAsync(ended),
+        DeadlockRequest deadlock => new DeadlockWork(Redis, _keyPrefix, deadlock).RunAsync(ended),
         _ => throw new InvalidDataException($"{request} is no request that a worker knows."),
     };
 
     public async ValueTask DisposeAsync()
     {
+        await _watch.Completion;
         if (_held is not null)
             await _held.DisposeAsync();
         _participants?.Dispose();

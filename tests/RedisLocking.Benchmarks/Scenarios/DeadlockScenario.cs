@@ -1,0 +1,57 @@
+using System.Diagnostics;
+using RedisLocking.Benchmarks.Harness;
+using RedisLocking.Benchmarks.Reporting;
+using RedisLocking.Benchmarks.Workers;
+
+namespace RedisLocking.Benchmarks.Scenarios;
+
+/// <summary>Workers of several processes take random pairs of locks one by one, with and without the detection of deadlocks.</summary>
+internal sealed class DeadlockScenario : IScenario
+{
+    private const int Processes = 4;
+    private const int TasksEach = 8;
+    private const int Locks = 64;
+
+    // Every process has its request and its provider by then, so that all start together.
+    private static readonly TimeSpan Ahead = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(1);
+
+    public string Name => "deadlock";
+
+    public string Summary => "take random pairs of locks one by one, with and without detection";
+
+    public TimeSpan Takes => TimeSpan.FromSeconds(190);
+
+    public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
+    {
+        var early = new DeadlockOptions { SearchAfter = TimeSpan.FromMilliseconds(100) };
+        (string, DeadlockOptions)[] compared = [("default options", new()), ("SearchAfter = 100 ms", early), ("Detect = false", new() { Detect = false })];
+        var (length, limit) = (run.Turn(seconds: 60, quickSeconds: 3), run.Turn(seconds: 30, quickSeconds: 3));
+        await using var workers = await run.StartWorkersAsync(Processes);
+        await TakeTurnAsync(workers, early, WarmUp, WarmUp);
+
+        var measurement = new Measurement(Name, $"{Processes * TasksEach} workers, {Processes} processes, {Locks} locks", "pairs/s");
+        foreach (var (name, options) in compared)
+        {
+            var replies = await TakeTurnAsync(workers, options, length, limit);
+            RecordedWait[] waits = [.. replies.SelectMany(reply => reply.Waits)];
+            var cycles = WaitCycles.Find(waits);
+            measurement.Add(
+                name,
+                [replies.Sum(reply => reply.InTime) / length.TotalSeconds],
+                ("cycles", cycles.Durations.Count),
+                ("longest cycle ms", cycles.Durations.DefaultIfEmpty().Max().TotalMilliseconds),
+                ("cycles without exactly one victim", cycles.NotOneVictim),
+                ("victims outside cycles", cycles.VictimsOutside),
+                ("timeouts", waits.Count(wait => wait.Outcome == WaitOutcome.TimedOut)));
+        }
+
+        yield return measurement;
+    }
+
+    private static Task<DeadlockReply[]> TakeTurnAsync(WorkerPool workers, DeadlockOptions options, TimeSpan length, TimeSpan wait)
+    {
+        var startAt = Stopwatch.GetTimestamp() + (long)(Ahead.TotalSeconds * Stopwatch.Frequency);
+        return workers.AskAllAsync<DeadlockReply>(_ => new DeadlockRequest(options, Locks, TasksEach, wait, startAt, length), takes: length + wait);
+    }
+}

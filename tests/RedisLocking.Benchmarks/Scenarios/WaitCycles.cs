@@ -1,0 +1,52 @@
+using System.Diagnostics;
+using RedisLocking.Benchmarks.Workers;
+
+namespace RedisLocking.Benchmarks.Scenarios;
+
+/// <summary>The deadlocks of a turn, found by replaying the waits that the workers recorded.</summary>
+/// <param name="Durations">For each cycle, the time from the start of its last wait until one of its waits ended.</param>
+/// <param name="NotOneVictim">How many cycles had no victim or several.</param>
+/// <param name="VictimsOutside">How many interrupted waits were never part of a cycle.</param>
+internal sealed record WaitCycles(IReadOnlyList<TimeSpan> Durations, int NotOneVictim, int VictimsOutside)
+{
+    public static WaitCycles Find(IReadOnlyList<RecordedWait> waits)
+    {
+        var durations = new List<TimeSpan>();
+        var waitOfHolder = new Dictionary<int, RecordedWait>();
+        var cycleOfVictim = new Dictionary<RecordedWait, int>();
+        foreach (var wait in waits.OrderBy(wait => wait.From))
+        {
+            if (wait.Held is not { } held)
+                continue;
+            if (waitOfHolder.TryGetValue(held, out var previous) && previous.Until > wait.From)
+                throw new InvalidOperationException($"Two workers held lock {held} at the same time.");
+            waitOfHolder[held] = wait;
+            if (FindCycleClosedBy(wait, waitOfHolder) is not { } cycle)
+                continue;
+
+            // A wait can survive one cycle and become part of another. A victim counts for its last cycle.
+            foreach (var victim in cycle.Where(IsVictim))
+                cycleOfVictim[victim] = durations.Count;
+            durations.Add(Stopwatch.GetElapsedTime(wait.From, cycle.Min(member => member.Until)));
+        }
+
+        var withOneVictim = cycleOfVictim.Values.CountBy(cycle => cycle).Count(victims => victims.Value == 1);
+        return new WaitCycles(durations, durations.Count - withOneVictim, waits.Count(IsVictim) - cycleOfVictim.Count);
+    }
+
+    private static bool IsVictim(RecordedWait wait) => wait.Outcome == WaitOutcome.Interrupted;
+
+    private static List<RecordedWait>? FindCycleClosedBy(RecordedWait newest, Dictionary<int, RecordedWait> waitOfHolder)
+    {
+        List<RecordedWait> path = [newest];
+        while (waitOfHolder.TryGetValue(path[^1].Wanted, out var next) && next.Until > newest.From)
+        {
+            // A path that returns to another wait has only run into an older cycle.
+            if (path.Contains(next))
+                return next == newest ? path : null;
+            path.Add(next);
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,70 @@
+using System.Diagnostics;
+using RedisLocking.Benchmarks.Harness;
+using RedisLocking.Benchmarks.Reporting;
+using RedisLocking.Benchmarks.Workers;
+using RedisLocking.Optimistic;
+
+namespace RedisLocking.Benchmarks.Scenarios;
+
+/// <summary>The time from a put in this process until a watch in another process has the change.</summary>
+internal static class WatchDelays
+{
+    private const string Key = "a";
+
+    private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(3);
+
+    /// <summary>Adds the store, etcd if it has an address, and an idle round trip to Redis.</summary>
+    public static async Task<Measurement> MeasureAsync(BenchmarkRun run, Measurement measurement, string redisEndpoint, Uri? etcdAddress)
+    {
+        var prefix = run.KeyPrefix + "-watched";
+        await using var redis = await RedisClient.OpenAsync(redisEndpoint);
+        await using var store = redis.OpenStore(prefix);
+        using var etcd = etcdAddress is null ? null : new EtcdClient(etcdAddress);
+        await using var watchers = await run.StartWorkersAsync(etcd is null ? 1 : 2, redisEndpoint);
+
+        await store.History.EnableAsync(new HistoryLimits { MaxVersions = HistoryScenario.KeptVersions }, run.Stop);
+        var first = await store.PutAsync(Key, 0, run.Stop);
+        await watchers[0].AskAsync<DoneReply>(new WatchStoreRequest(prefix, Key, first.ModifyRevision));
+        List<(string Name, Func<Task<TimeSpan>> Sample)> compared =
+            [("watch of the store", () => ChangeAsync(watchers[0], async () => await store.PutAsync(Key, 1), run.Stop))];
+        if (etcd is not null)
+        {
+            await watchers[1].AskAsync<DoneReply>(new WatchEtcdRequest(etcdAddress!, Key));
+            compared.Add(("watch of etcd", () => ChangeAsync(watchers[1], () => etcd.PutAsync(Key, "1", run.Stop), run.Stop)));
+        }
+
+        compared.Add(("idle round trip (PING)", async () => Stopwatch.GetElapsedTime(0, (await watchers[0].AskAsync<PingReply>(new PingRequest(Idle))).Ticks)));
+
+        var turn = run.Turn(seconds: 1, quickSeconds: 0.1);
+        var rounds = await Rounds.AlternateAsync(run.Options.Rounds, run.Stop, [.. compared.Select(one => (Func<Task<List<double>>>)(() => SampleAsync(one.Sample, turn)))]);
+        await store.History.DisableAsync(run.Stop);
+
+        var roundTrip = rounds[^1].Median(round => round.Median());
+        foreach (var (one, turns) in compared.Zip(rounds))
+        {
+            double[] medians = [.. turns.Select(delays => delays.Median())];
+            measurement.Add(one.Name, medians, ("p99", turns.SelectMany(delays => delays).Percentile(0.99)), ("round trips", medians.Median() / roundTrip));
+        }
+
+        return measurement;
+    }
+
+    private static async Task<List<double>> SampleAsync(Func<Task<TimeSpan>> sample, TimeSpan turn)
+    {
+        var delays = new List<double>();
+        for (var clock = new TurnClock(turn); clock.IsRunning || delays.Count == 0;)
+            delays.Add((await sample()).TotalMicroseconds);
+        return delays;
+    }
+
+    private static async Task<TimeSpan> ChangeAsync(WorkerProcess watcher, Func<Task> put, CancellationToken stop)
+    {
+        // The request goes out before the pause, so that the watcher is idle again when the change arrives.
+        var arrival = watcher.AskAsync<ChangeReply>(new NextChangeRequest());
+        await Task.Delay(Idle, stop);
+        var began = Stopwatch.GetTimestamp();
+        await put();
+        var delay = Stopwatch.GetElapsedTime(began, (await arrival).At);
+        return delay > TimeSpan.Zero ? delay : throw new InvalidOperationException("A watch reported a change before the put.");
+    }
+}

@@ -1,0 +1,72 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using RedisLocking.Benchmarks.Harness;
+
+namespace RedisLocking.Benchmarks.Workers;
+
+/// <summary>Tasks of one process that take random pairs of locks one by one, and record their waits.</summary>
+internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, DeadlockRequest request)
+{
+    private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(1);
+
+    // A wait that fails this close to its limit is a timeout, because timers are less exact than the stopwatch.
+    private static readonly TimeSpan TimerError = TimeSpan.FromMilliseconds(50);
+
+    private readonly long _end = request.StartAt + (long)(request.Length.TotalSeconds * Stopwatch.Frequency);
+    private readonly ConcurrentQueue<RecordedWait> _waits = new();
+    private long _pairs;
+
+    private bool IsRunning => Stopwatch.GetTimestamp() < _end;
+
+    public async Task<WorkerReply> RunAsync(CancellationToken ended)
+    {
+        await using var locks = redis.Provide(keyPrefix, deadlocks: request.Options);
+        var untilStart = Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), request.StartAt);
+        await Task.Delay(untilStart > TimeSpan.Zero ? untilStart : TimeSpan.Zero, ended);
+        await Task.WhenAll(Enumerable.Range(0, request.Tasks).Select(_ => Task.Run(
+            async () =>
+            {
+                while (IsRunning)
+                    await TakePairAsync(locks, ended);
+            },
+            ended)));
+        return new DeadlockReply(_pairs, [.. _waits]);
+    }
+
+    // Both calls of AcquireAsync are in this method, because a flow does not hold a lease that another async method has acquired.
+    private async Task TakePairAsync(RedisLockProvider locks, CancellationToken ended)
+    {
+        var first = Random.Shared.Next(request.Locks);
+        var second = (first + Random.Shared.Next(1, request.Locks)) % request.Locks;
+        int? held = null;
+        var (wanted, asked) = (first, Stopwatch.GetTimestamp());
+        ILockLease? firstLease = null;
+        try
+        {
+            firstLease = await locks.Mutex($"deadlock:{first}").AcquireAsync(request.Wait, ended);
+            await Task.Delay(Work, ended);
+            if (!IsRunning)
+                return;
+
+            (held, wanted, asked) = (first, second, Stopwatch.GetTimestamp());
+            await using var secondLease = await locks.Mutex($"deadlock:{second}").AcquireAsync(request.Wait, ended);
+            Record(WaitOutcome.Granted);
+            await Task.Delay(Work, ended);
+            if (IsRunning)
+                Interlocked.Increment(ref _pairs);
+        }
+        catch (LockConflictException)
+        {
+            // The clock decides and not the type of the exception, so that the records are independent of the detection.
+            Record(Stopwatch.GetElapsedTime(asked) < request.Wait - TimerError ? WaitOutcome.Interrupted : WaitOutcome.TimedOut);
+        }
+        finally
+        {
+            // The release follows the record, so that the first lock was held throughout the recorded wait.
+            if (firstLease is not null)
+                await firstLease.DisposeAsync();
+        }
+
+        void Record(WaitOutcome outcome) => _waits.Enqueue(new RecordedWait(held, wanted, asked, Stopwatch.GetTimestamp(), outcome));
+    }
+}

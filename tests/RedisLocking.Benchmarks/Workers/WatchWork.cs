@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using System.Threading.Channels;
+using RedisLocking.Benchmarks.Harness;
+using RedisLocking.Optimistic;
+
+namespace RedisLocking.Benchmarks.Workers;
+
+/// <summary>Watches one key, and records when each change arrives.</summary>
+internal sealed class WatchWork
+{
+    private readonly Channel<long> _arrivals = Channel.CreateUnbounded<long>();
+
+    /// <summary>Completes when the watch has ended and closed its client.</summary>
+    public Task Completion { get; private set; } = Task.CompletedTask;
+
+    public WorkerReply Start(RedisClient redis, WatchStoreRequest request, CancellationToken ended)
+    {
+        Completion = WatchAsync();
+        return new DoneReply();
+
+        async Task WatchAsync()
+        {
+            await using var store = redis.OpenStore(request.KeyPrefix);
+            await RecordAsync(store.WatchAsync<int>(KeyRange.Key(request.Key), request.After, ended).Select(_ => Stopwatch.GetTimestamp()));
+        }
+    }
+
+    public async Task<WorkerReply> StartAsync(WatchEtcdRequest request, CancellationToken ended)
+    {
+        Completion = WatchAsync();
+        // The first message confirms the watch.
+        await NextAsync(ended);
+        return new DoneReply();
+
+        async Task WatchAsync()
+        {
+            using var etcd = new EtcdClient(request.Address);
+            await RecordAsync(etcd.WatchAsync(request.Key, ended));
+        }
+    }
+
+    public async Task<WorkerReply> NextAsync(CancellationToken ended) => new ChangeReply(await _arrivals.Reader.ReadAsync(ended));
+
+    private async Task RecordAsync(IAsyncEnumerable<long> times)
+    {
+        try
+        {
+            await foreach (var time in times)
+                _arrivals.Writer.TryWrite(time);
+        }
+        catch (Exception failure)
+        {
+            _arrivals.Writer.Complete(failure);
+        }
+    }
+}
