@@ -41,7 +41,7 @@ internal sealed record RangeBody
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record AddBody
 {
-    /// <summary>How far to move. A negative number moves back, whoever has taken numbers in the meantime.</summary>
+    /// <summary>How far to move. A negative number moves back, even if other callers have taken numbers in the meantime.</summary>
     public long? Add { get; init; }
 
     /// <summary>

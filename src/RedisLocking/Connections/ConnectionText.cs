@@ -35,7 +35,7 @@ internal static class ConnectionText
         options.ReconnectRetryPolicy = new LinearRetry(ReconnectMilliseconds);
         options.AsyncTimeout = Math.Max(options.AsyncTimeout, ClientTimeoutMilliseconds);
 
-        // Finding the primary takes INFO, which client 3.x sends only in this mode. It gives no right that the Redis user lacks.
+        // The search for the primary needs INFO. Client 3.x sends INFO only with AllowAdmin. The permissions of the Redis user still apply.
         options.AllowAdmin = true;
         return options;
     }

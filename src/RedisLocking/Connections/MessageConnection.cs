@@ -46,7 +46,7 @@ internal static class MessageConnection
         if ((string?)settings.ChannelPrefix is not { Length: > 0 } prefix)
             return null;
 
-        // If the password contains a comma, its second half is read as a server. Nothing must be sent to it.
+        // If the password contains a comma, the client takes the rest of it for an address. Never connect to that address.
         if (!settings.EndPoints.ToHashSet().SetEquals(client.GetEndPoints(configuredOnly: true)))
         {
             logger.MessagesUnheard(prefix);

@@ -18,7 +18,7 @@ internal sealed class Peer(ConfigurationOptions options) : IAsyncDisposable
     /// <summary>Whether the first attempt to connect has ended, and there is no connection now. A Sentinel that promotes a server closes the connections of its clients.</summary>
     public bool IsCutOff => _connecting is { IsCompleted: true } connected && (!connected.IsCompletedSuccessfully || !connected.Result.IsConnected);
 
-    /// <summary>Asks whether the server is a primary. Returns false while it is not connected. Waits for an unanswered question instead of asking again.</summary>
+    /// <summary>Asks whether the server is a primary. Returns false while it is not connected. Concurrent callers share one call.</summary>
     public Task<bool> IsPrimaryAsync()
     {
         if (_asking.IsCompleted)

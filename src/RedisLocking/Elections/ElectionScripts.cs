@@ -4,7 +4,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Elections;
 
-/// <summary>The scripts of elections: those of a mutex, which here also keep or withdraw the leader's value, and three of their own.</summary>
+/// <summary>The scripts of elections. Most of them extend a script of the mutex, so that it also keeps or removes the leader's value.</summary>
 internal static class ElectionScripts
 {
     private const string Token = "Scripting/token.lua";

@@ -32,7 +32,7 @@ internal interface IHoldOwner
     /// <exception cref="LockUnavailableException">Redis did not answer. If the script may have run, the hold is lost.</exception>
     Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl);
 
-    /// <summary>Releases the lock, to the next waiter of this process or in Redis.</summary>
+    /// <summary>Passes the lock to the next waiter of this process, or else releases it in Redis.</summary>
     /// <param name="hold">The hold.</param>
     /// <param name="answer">Receives whether the lock was still held.</param>
     void Release(Hold hold, TaskCompletionSource<bool> answer);

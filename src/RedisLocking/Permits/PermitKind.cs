@@ -5,7 +5,7 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Permits;
 
 /// <summary>A lock that several callers can hold at once: a reader's or writer's lock, or a semaphore.</summary>
-/// <remarks>Each caller has its own coordinator, so the queue in Redis has all callers of all processes in their order.</remarks>
+/// <remarks>Each caller has its own coordinator, and therefore its own place in the queue in Redis.</remarks>
 internal class PermitKind(string name, string idSuffix, LockStore store, ContentionServices services) : ScriptedKind(name, idSuffix, store, services)
 {
     public override bool IsSharedInProcess => false;

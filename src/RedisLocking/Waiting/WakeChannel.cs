@@ -57,8 +57,8 @@ internal sealed class WakeChannel : IWakeChannel
             return;
         try
         {
-            // If the subscriber is on another node than the one that was asked (in a Cluster, or on a replica), it is
-            // never counted, and subscribing again does not help. The pauses therefore get longer.
+            // A node counts only its own subscribers. If this process has subscribed on another node, subscribing again
+            // does not help. The pauses therefore get longer.
             var now = _clock.Now;
             if (now < _subscribeAgainAt)
                 return;

@@ -32,7 +32,7 @@ public interface ISequence
     ValueTask SetAsync(long number, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Moves the next number forward or back, whoever has taken numbers in the meantime. To return numbers that were not
+    /// Moves the next number forward or back, even if other callers have taken numbers in the meantime. To return numbers that were not
     /// used, call <see cref="TryReturnAsync"/>.
     /// </summary>
     /// <param name="amount">How far to move. Negative values move back.</param>

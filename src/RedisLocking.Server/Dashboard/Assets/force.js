@@ -40,7 +40,7 @@ function openDialog(place, name, lock, finished) {
     make("div", { id: "force-text" },
       make("p", { textContent: "It is taken away from:" }), list,
       make("p", {}, make("strong", { textContent: "Their code goes on running." }),
-        " They learn that the lock is lost, and who waits next gets it. What a holder still writes is refused only by a resource that compares ",
+        " They learn that the lock is lost, and the next waiter gets it. What a holder still writes is refused only by a resource that compares ",
         "fencing tokens: the token of this release is greater than theirs.")),
     note, make("div", { className: "buttons" }, cancel, confirm));
 
