@@ -1,9 +1,11 @@
+using System.Diagnostics.Metrics;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Connections;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Optimistic.Configuration;
+using RedisLocking.Optimistic.Diagnostics;
 using RedisLocking.Optimistic.History;
 using RedisLocking.Optimistic.Keys;
 using RedisLocking.Optimistic.Lifetimes;
@@ -27,6 +29,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IAsyncDisposable, IDi
 
     private readonly RedisConnection _connection;
     private readonly StoreKeys _keys;
+    private readonly StoreMetrics _metrics;
     private readonly StoreCalls _calls;
     private readonly EntryListing _listing;
     private readonly RedisStoreHistory _history;
@@ -39,7 +42,13 @@ public sealed class RedisVersionedStore : IVersionedStore, IAsyncDisposable, IDi
     /// <param name="loggerFactory">Creates the logger, with the category <c>RedisLocking.Optimistic</c>. Null logs nothing.</param>
     /// <exception cref="ArgumentException">An option is missing or out of range. The message names it.</exception>
     public RedisVersionedStore(RedisStoreOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null)
-        : this(RedisStoreOptionsRules.Validated(options, needsConnection: true), (clock, logger) => RedisConnection.To(options.ConnectionString!, clock, logger), timeProvider, loggerFactory)
+        : this(options, timeProvider, loggerFactory, meterFactory: null)
+    {
+    }
+
+    /// <summary>Same, with a factory for the meter <c>RedisLocking.Optimistic</c>. If it is null, the store creates the meter.</summary>
+    public RedisVersionedStore(RedisStoreOptions options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
+        : this(RedisStoreOptionsRules.Validated(options, needsConnection: true), (clock, logger) => RedisConnection.To(options.ConnectionString!, clock, logger), timeProvider, loggerFactory, meterFactory)
     {
     }
 
@@ -50,21 +59,28 @@ public sealed class RedisVersionedStore : IVersionedStore, IAsyncDisposable, IDi
     /// <param name="loggerFactory">Creates the logger, with the category <c>RedisLocking.Optimistic</c>. Null logs nothing.</param>
     /// <exception cref="ArgumentException">An option is out of range. The message names it.</exception>
     public RedisVersionedStore(IConnectionMultiplexer connection, RedisStoreOptions? options = null, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null)
-        : this(RedisStoreOptionsRules.Validated(options ?? new RedisStoreOptions(), needsConnection: false), (clock, logger) => RedisConnection.Of(connection, clock, logger), timeProvider, loggerFactory)
+        : this(connection, options, timeProvider, loggerFactory, meterFactory: null)
+    {
+    }
+
+    /// <summary>Same, with a factory for the meter <c>RedisLocking.Optimistic</c>. If it is null, the store creates the meter.</summary>
+    public RedisVersionedStore(IConnectionMultiplexer connection, RedisStoreOptions? options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
+        : this(RedisStoreOptionsRules.Validated(options ?? new RedisStoreOptions(), needsConnection: false), (clock, logger) => RedisConnection.Of(connection, clock, logger), timeProvider, loggerFactory, meterFactory)
     {
         ArgumentNullException.ThrowIfNull(connection);
     }
 
-    private RedisVersionedStore(RedisStoreOptions options, Func<MonotonicClock, ILogger, RedisConnection> connect, TimeProvider? timeProvider, ILoggerFactory? loggerFactory)
+    private RedisVersionedStore(RedisStoreOptions options, Func<MonotonicClock, ILogger, RedisConnection> connect, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
     {
         TimeProvider = timeProvider ?? TimeProvider.System;
         SerializerOptions = JsonSettings.Frozen(options.SerializerOptions);
         var clock = new MonotonicClock(TimeProvider);
         _connection = connect(clock, loggerFactory?.CreateLogger(LogCategory) ?? NullLogger.Instance);
         _keys = new StoreKeys(options.KeyPrefix, options.Partition);
-        _calls = new StoreCalls(new ScriptRunner(_connection, new KeySpace(options.KeyPrefix), clock), _keys, options.OperationDeadline);
+        _metrics = new StoreMetrics(meterFactory);
+        _calls = new StoreCalls(new ScriptRunner(_connection, new KeySpace(options.KeyPrefix), clock), _keys, _metrics, options.OperationDeadline);
         _listing = new EntryListing(_calls, _keys, _connection.Cluster);
-        _history = new RedisStoreHistory(_calls, _keys, _connection, clock);
+        _history = new RedisStoreHistory(_calls, _keys, _connection, clock, _metrics);
         _endedLeases = new EndedLeases(_history.RemoveEndedAsync);
     }
 
@@ -109,6 +125,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IAsyncDisposable, IDi
     {
         _disposed = true;
         _history.Dispose();
+        _metrics.Dispose();
         _connection.Dispose();
     }
 
@@ -117,6 +134,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IAsyncDisposable, IDi
     {
         _disposed = true;
         _history.Dispose();
+        _metrics.Dispose();
         return _connection.DisposeAsync();
     }
 }

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using RedisLocking.Optimistic.Diagnostics;
 using RedisLocking.Optimistic.Keys;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Calls;
 
 /// <summary>Sends calls to the store.</summary>
-internal sealed class StoreCalls(ScriptRunner runner, StoreKeys keys, TimeSpan operationDeadline)
+internal sealed class StoreCalls(ScriptRunner runner, StoreKeys keys, StoreMetrics metrics, TimeSpan operationDeadline)
 {
     private readonly CallSender _sender = new(runner, keys, operationDeadline);
     private readonly ConcurrentDictionary<CallKind, CallQueue> _queues = new();
@@ -18,10 +19,19 @@ internal sealed class StoreCalls(ScriptRunner runner, StoreKeys keys, TimeSpan o
     {
         cancellationToken.ThrowIfCancellationRequested();
         call.CancellationToken = cancellationToken;
-        call.Deadline = runner.Clock.Now + operationDeadline;
+        var began = runner.Clock.Now;
+        call.Deadline = began + operationDeadline;
         _queues.GetOrAdd(call.Kind, static (_, calls) => new CallQueue(calls._sender, calls.Runner), this).Send(call);
-        var answer = await call.Answer.ConfigureAwait(false);
-        return answer.Error is { } error ? throw call.Explain(error) : answer;
+        try
+        {
+            var answer = await call.Answer.ConfigureAwait(false);
+            return answer.Error is { } error ? throw call.Explain(error) : answer;
+        }
+        finally
+        {
+            if (metrics.MeasuresCalls && !call.Answer.IsCanceled)
+                metrics.Called(call.Kind.Script.Operation, call.Answer is { IsCompletedSuccessfully: true, Result.Error: null }, runner.Clock.Now - began);
+        }
     }
 
     private ScriptRunner Runner => runner;

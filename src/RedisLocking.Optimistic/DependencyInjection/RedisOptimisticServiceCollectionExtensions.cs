@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -97,16 +98,17 @@ public static class RedisOptimisticServiceCollectionExtensions
         var options = services.GetRequiredService<IOptionsMonitor<RedisStoreOptions>>().Get(name);
         var time = services.GetService<TimeProvider>();
         var loggers = services.GetService<ILoggerFactory>();
+        var meters = services.GetService<IMeterFactory>();
         if (connection is null && options.ConnectionString is not null)
-            return new RedisVersionedStore(options, time, loggers);
+            return new RedisVersionedStore(options, time, loggers, meters);
 
         var multiplexer = connection is not null ? connection(services) : services.GetService<IConnectionMultiplexer>();
         if (multiplexer is not null)
-            return new RedisVersionedStore(multiplexer, options, time, loggers);
+            return new RedisVersionedStore(multiplexer, options, time, loggers, meters);
 
         options.ConnectionString = services.GetService<IConfiguration>()?[ConnectionString.ConfigurationKey]
             ?? throw new InvalidOperationException($"The versioned store has no Redis: set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.ConnectionString)} or {ConnectionString.ConfigurationKey}, or register an {nameof(IConnectionMultiplexer)}.");
-        return new RedisVersionedStore(options, time, loggers);
+        return new RedisVersionedStore(options, time, loggers, meters);
     }
 
     private static Action<RedisStoreOptions> With(string connectionString, Action<RedisStoreOptions>? configure)

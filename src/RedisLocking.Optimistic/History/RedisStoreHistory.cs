@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using RedisLocking.Connections;
 using RedisLocking.Elections;
 using RedisLocking.Optimistic.Calls;
+using RedisLocking.Optimistic.Diagnostics;
 using RedisLocking.Optimistic.Keys;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;
@@ -10,7 +11,7 @@ using RedisLocking.Timing;
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>The history of a <see cref="RedisVersionedStore"/>.</summary>
-internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, RedisConnection connection, MonotonicClock clock) : IStoreHistory, IDisposable
+internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, RedisConnection connection, MonotonicClock clock, StoreMetrics metrics) : IStoreHistory, IDisposable
 {
     private const int IdsPerCall = 500;
     private const int NoHistory = 0, Compacted = 1, Unknown = 3;
@@ -53,7 +54,7 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
     public async ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
     {
         var read = await ReadPageAsync(after, last, limit, isWatch: false, cancellationToken).ConfigureAwait(false);
-        return read.Page ?? throw new HistoryCompactedException(read.OldestRevision);
+        return read.Page ?? throw Missed(read.OldestRevision);
     }
 
     /// <summary>Removes entries that have ended, as each call does.</summary>
@@ -114,7 +115,7 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
 
     public async IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var cursor = new ChangeCursor(this, after ?? ChangePosition.EndOf(await ReadLastRevisionAsync(cancellationToken).ConfigureAwait(false)));
+        using var cursor = new ChangeCursor(this, metrics, after ?? ChangePosition.EndOf(await ReadLastRevisionAsync(cancellationToken).ConfigureAwait(false)));
         ChangePage? page = await cursor.ReadAsync(cancellationToken).ConfigureAwait(false);
         int? slot = connection.Cluster.IsKnownToBeCluster ? storeKeys.Range(KeyRange.All).Slot : null;
         var signal = new LeaderChangeSignal(connection, _wheel.Value, clock, storeKeys.ChangedChannel(slot));
@@ -136,6 +137,13 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
             await Task.WhenAny(next, _closed.Task).WaitAsync(cancellationToken).ConfigureAwait(false);
             page = null;
         }
+    }
+
+    /// <summary>Counts a read of history that is no longer kept, and returns its exception.</summary>
+    public HistoryCompactedException Missed(long oldestRevision)
+    {
+        metrics.HistoryMissed();
+        return new HistoryCompactedException(oldestRevision);
     }
 
     public void Dispose()
@@ -197,12 +205,12 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
         return answer.NextNumber();
     }
 
-    private static void ThrowIfNotKept(long outcome, PartAnswer answer)
+    private void ThrowIfNotKept(long outcome, PartAnswer answer)
     {
         if (outcome == NoHistory)
             throw HistoryRules.NoHistory();
         if (outcome == Compacted)
-            throw new HistoryCompactedException(answer.NextNumber());
+            throw Missed(answer.NextNumber());
     }
 }
 

@@ -12,6 +12,9 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey pl
     // The largest value is as long. So a page has at most twice as many bytes.
     private const int MaxPageBytes = StoreLimits.MaxValueBytes;
 
+    // Redis serves no other client during a script. This many entries take it about 2 ms.
+    private const int MaxPageEntries = 250;
+
     private static readonly CallKind Lists = new(
         RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Calls/parts.lua", "Calls/record.lua", "Transactions/revision.lua", "Transactions/index.lua", "History/keep.lua", "Lifetimes/ends.lua", "Transactions/entries.lua", "Lifetimes/find.lua", "Lifetimes/remove.lua", "Listing/list.lua"),
         hasRevision: true, writes: false, maxCalls: 1);
@@ -47,7 +50,7 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey pl
         part.Add(first);
         part.Add(request.Range.IsSingle ? first : [(byte)'(', .. first.AsSpan(1), 0xff]);
         part.Add(request.After is { } after ? Encoding.UTF8.GetBytes($"({kind}{after}") : first);
-        part.Add(request.Limit);
+        part.Add(Math.Min(request.Limit, MaxPageEntries));
         part.Add(MaxPageBytes);
         part.Add(keys.Prefix);
         part.Add(keys.Partition ?? "");

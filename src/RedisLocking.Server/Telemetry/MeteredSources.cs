@@ -5,7 +5,7 @@ internal static class MeteredSources
 {
     public static readonly string[] Meters =
     [
-        "RedisLocking", ServiceMetrics.MeterName, "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.RateLimiting", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime",
+        "RedisLocking", "RedisLocking.Optimistic", ServiceMetrics.MeterName, "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.RateLimiting", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime",
     ];
 
     public static readonly string[] Activities = ["RedisLocking"];

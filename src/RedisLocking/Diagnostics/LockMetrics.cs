@@ -10,7 +10,7 @@ internal sealed class LockMetrics : IDisposable
 {
     public const string MeterName = "RedisLocking";
 
-    private static readonly InstrumentAdvice<double> Durations = new()
+    public static readonly InstrumentAdvice<double> Durations = new()
     {
         HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300],
     };
@@ -44,12 +44,12 @@ internal sealed class LockMetrics : IDisposable
         _holds = _meter.CreateHistogram("redislocking.hold.duration", "s", "From the grant to the lease's end, by kind.", advice: Durations);
         _releases = _meter.CreateCounter<long>("redislocking.releases", "{release}", "Releases, by kind and result.");
         _renewals = _meter.CreateCounter<long>("redislocking.renewals", "{renewal}", "Renewals, by kind and result.");
-        _lost = _meter.CreateCounter<long>("redislocking.leases.lost", "{lease}", "Leases that ended under their holder, by kind and reason.");
+        _lost = _meter.CreateCounter<long>("redislocking.leases.lost", "{lease}", "Leases that ended before their release, by kind and reason.");
         _held = _meter.CreateUpDownCounter<long>("redislocking.leases.held", "{lease}", "Leases held now, by kind.");
         _swept = _meter.CreateCounter<long>("redislocking.sweeps", "{lease}", "Leases without a holder in this process that were found in Redis and deleted.");
         _queueLengths = _meter.CreateHistogram("redislocking.queue.length", "{waiter}", "The waiters in front of a new one, by kind and queue: the queue of this process (local) or of all processes (remote).", advice: QueueLengths);
         _handOffs = _meter.CreateCounter<long>("redislocking.handoffs", "{handoff}", "Grants to waiters, by kind and way: local (inside the process), remote (by message) or promoted (found by asking).");
-        _expiredClaims = _meter.CreateCounter<long>("redislocking.claims.expired", "{claim}", "Grants by message that came too late to be taken, by kind.");
+        _expiredClaims = _meter.CreateCounter<long>("redislocking.claims.expired", "{claim}", "Hand-offs whose message arrived after the claim had ended, by kind.");
         _deadlocks = _meter.CreateCounter<long>("redislocking.deadlocks", "{deadlock}", "Deadlocks whose victim was in this process, by the kind of lock that it waited for.");
         _locksPerCall = _meter.CreateHistogram("redislocking.call.locks", "{lock}", "Locks that shared a script call, by operation.", advice: LocksPerCall);
     }

@@ -33,9 +33,6 @@ internal sealed record BatchedScript(RedisScript Script, bool TakesToken, bool T
     /// <summary>The session of all calls, if KEYS ends with one.</summary>
     public RedisKey? Session { get; init; }
 
-    /// <summary>The name of the script's file without folder and extension, such as <c>acquire</c>.</summary>
-    public string Operation { get; } = Path.GetFileNameWithoutExtension(Script.Name);
-
     public int KeyCount(int locks) => (TakesToken ? 1 : 0) + (locks * (1 + (TakesQueue ? 1 : 0) + (TakesLeader ? 1 : 0))) + (Session is null ? 0 : 1);
 
     public int ArgumentCount(int locks) => CommonCount + locks;

@@ -103,7 +103,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled
     [SuppressMessage("Reliability", "CA2012", Justification = "The awaiter is kept; its result is taken once, in Complete.")]
     private void Start(ScriptBatch batch)
     {
-        _metrics.Shared(_script.Operation, batch.Count);
+        _metrics.Shared(_script.Script.Operation, batch.Count);
         batch.Answer = _sender.SendAsync(batch).ConfigureAwait(false).GetAwaiter();
     }
 

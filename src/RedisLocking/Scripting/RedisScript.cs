@@ -15,6 +15,7 @@ internal sealed class RedisScript
     private RedisScript(string name, string text)
     {
         Name = name;
+        Operation = Path.GetFileNameWithoutExtension(name);
         Text = text;
         Hash = Digest(text);
         All[Convert.ToHexString(Hash).ToLowerInvariant()] = this;
@@ -22,6 +23,9 @@ internal sealed class RedisScript
 
     /// <summary>The name of the file, such as <c>Mutexes/acquire.lua</c>.</summary>
     public string Name { get; }
+
+    /// <summary>The name without folder and extension, for metrics.</summary>
+    public string Operation { get; }
 
     public string Text { get; }
 

@@ -27,7 +27,7 @@ internal static class EntryListings
         var measurement = new Measurement(scenario, $"{count:N0} entries of a store", "s");
         await AddAsync("first page, which builds the index", async () => await store.ListAsync<int>(KeyRange.Prefix(Prefix), cancellationToken: run.Stop));
         await AddAsync("all, in pages of 100", () => ListAllAsync(store, count, pageSize: 100, run.Stop));
-        await AddAsync("all, in pages of 1,000", () => ListAllAsync(store, count, pageSize: 1000, run.Stop));
+        await AddAsync("all, in the largest pages", () => ListAllAsync(store, count, pageSize: 1000, run.Stop));
         return measurement;
 
         async Task AddAsync(string name, Func<Task> list)

@@ -10,6 +10,7 @@ public sealed partial class TelemetryTests
     [Theory]
     [InlineData("RedisLocking", "src/RedisLocking/Diagnostics/LockMetrics.cs")]
     [InlineData("RedisLocking.AspNetCore", "src/RedisLocking.AspNetCore/Diagnostics/RequestMetrics.cs")]
+    [InlineData("RedisLocking.Optimistic", "src/RedisLocking.Optimistic/Diagnostics/StoreMetrics.cs")]
     [InlineData("RedisLocking.Server", "src/RedisLocking.Server/Telemetry/ServiceMetrics.cs")]
     public void A_meters_table_has_its_instruments(string meter, string source)
     {

@@ -5,7 +5,7 @@ public sealed class OptimisticLayerTests
 {
     private static readonly LayerTable Table = new(
         ["Shared"],
-        ["Configuration", "Keys"],
+        ["Configuration", "Diagnostics", "Keys"],
         ["Calls"],
         ["History", "Lifetimes", "Listing", "Sequences", "Transactions"],
         [SourceFolders.Root],

@@ -16,6 +16,30 @@ public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternT
         (await StoreA.GetAsOfAsync<int>("price", label))!.Value.ShouldBe(7);
     }
 
+    [Fact]
+    public async Task A_deadlock_has_one_victim()
+    {
+        var foo = await HoldingFlow.StartAsync(() => LocksA.Mutex("Foo").AcquireAsync(TimeSpan.Zero));
+        var bar = await HoldingFlow.StartAsync(() => LocksB.Mutex("Bar").AcquireAsync(TimeSpan.Zero));
+
+        (await Task.WhenAll(EditAsync(foo, LocksA.Mutex("Bar")), EditAsync(bar, LocksB.Mutex("Foo"))).WithPatience()).ShouldBe([true, false], ignoreOrder: true);
+
+        static async Task<bool> EditAsync(HoldingFlow<ILockLease> flow, IDistributedLock other)
+        {
+            await using ILockLease? first = flow.Lease, second = await flow.Start(() => other.TryAcquireAsync(Timeout.InfiniteTimeSpan));
+            return second is not null;
+        }
+    }
+
+    [Fact]
+    public async Task Locks_are_taken_in_alphabetical_order()
+    {
+        await using var locks = new InMemoryLockProvider(new() { Deadlocks = { OutOfOrder = LockRuleAction.Refuse } });
+        await using var foo = await locks.Mutex("Foo").AcquireAsync(TimeSpan.FromSeconds(5));
+
+        await Should.ThrowAsync<LockOrderException>(async () => await locks.Mutex("Bar").AcquireAsync(TimeSpan.FromSeconds(5)));
+    }
+
     // UPDATE … WHERE id = ? AND NOT EXISTS (SELECT … FROM lock WHERE somebody else has one)
     [Fact]
     public async Task Pessimistic_offline_lock_with_readers_and_writers()

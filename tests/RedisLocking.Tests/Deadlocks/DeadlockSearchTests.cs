@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using RedisLocking.Tests.Diagnostics;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Deadlocks;

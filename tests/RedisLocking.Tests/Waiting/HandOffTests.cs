@@ -1,4 +1,3 @@
-using RedisLocking.Tests.Diagnostics;
 using RedisLocking.TestSupport;
 using StackExchange.Redis;
 

@@ -3,7 +3,6 @@ using RedisLocking.Mutexes;
 using RedisLocking.Permits;
 using RedisLocking.Scripting;
 using RedisLocking.Sessions;
-using RedisLocking.Tests.Diagnostics;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;

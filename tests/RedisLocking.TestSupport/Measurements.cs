@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 
-namespace RedisLocking.Tests.Diagnostics;
+namespace RedisLocking.TestSupport;
 
 /// <summary>What one provider's meter measured, tags and all.</summary>
-internal sealed class Measurements : IMeterFactory
+public sealed class Measurements : IMeterFactory
 {
     private readonly Lock _gate = new();
     private readonly MeterListener _listener = new();

@@ -1,0 +1,41 @@
+using System.Diagnostics.Metrics;
+using RedisLocking.Diagnostics;
+
+namespace RedisLocking.Optimistic.Diagnostics;
+
+/// <summary>The meter <c>RedisLocking.Optimistic</c>.</summary>
+internal sealed class StoreMetrics : IDisposable
+{
+    public const string MeterName = "RedisLocking.Optimistic";
+
+    private readonly Meter? _ownMeter;
+    private readonly Histogram<double> _calls;
+    private readonly UpDownCounter<long> _watches;
+    private readonly Counter<long> _changes;
+    private readonly Counter<long> _compacted;
+
+    public StoreMetrics(IMeterFactory? factory)
+    {
+        // A factory disposes the meters that it creates.
+        var meter = factory?.Create(MeterName) ?? (_ownMeter = new Meter(MeterName));
+        _calls = meter.CreateHistogram("redislocking.store.call.duration", "s", "From a call to its answer, by operation and result.", advice: LockMetrics.Durations);
+        _watches = meter.CreateUpDownCounter<long>("redislocking.store.watches", "{watch}", "Watches that are open now.");
+        _changes = meter.CreateCounter<long>("redislocking.store.watch.changes", "{change}", "Changes that watches have read.");
+        _compacted = meter.CreateCounter<long>("redislocking.store.history.misses", "{read}", "Reads and watches that needed history which is no longer kept.");
+    }
+
+    public bool MeasuresCalls => _calls.Enabled;
+
+    public void Called(string operation, bool succeeded, TimeSpan duration) =>
+        _calls.Record(duration.TotalSeconds, new(LockTags.Operation, operation), new(LockTags.Result, succeeded ? "answered" : "failed"));
+
+    public void WatchOpened() => _watches.Add(1);
+
+    public void WatchEnded() => _watches.Add(-1);
+
+    public void Watched(int changes) => _changes.Add(changes);
+
+    public void HistoryMissed() => _compacted.Add(1);
+
+    public void Dispose() => _ownMeter?.Dispose();
+}

@@ -1,0 +1,75 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Optimistic.Tests;
+
+public sealed class StoreMetricsTests : IAsyncLifetime
+{
+    private readonly Measurements _measured = new();
+    private RedisServer _server = null!;
+    private ServiceProvider _services = null!;
+
+    private IVersionedStore Store => _services.GetRequiredService<IVersionedStore>();
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await RedisServer.StartAsync();
+        _services = new ServiceCollection().AddSingleton<IMeterFactory>(_measured)
+            .AddRedisOptimisticStore(_server.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(20)).BuildServiceProvider();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _services.DisposeAsync();
+        await _server.DisposeAsync();
+        _measured.Dispose();
+    }
+
+    [Fact]
+    public async Task Calls_are_measured_by_operation_and_result()
+    {
+        await Store.PutAsync("a", 1);
+        await Store.Sequence("invoice").NextAsync(1);
+        await _server.CliAsync("SET", "store:{b}", "of another program");
+        await Should.ThrowAsync<StoreUnavailableException>(async () => await Store.PutAsync("b", 1));
+
+        (Calls("transact", "answered"), Calls("sequence", "answered"), Calls("transact", "failed")).ShouldBe((1, 1, 1));
+    }
+
+    [Fact]
+    public async Task A_large_listing_is_read_in_short_calls()
+    {
+        await Store.CountAsync(KeyRange.All);
+        await Task.WhenAll(Enumerable.Range(0, 600).Select(async index => await Store.PutAsync($"key:{index}", index)));
+        var before = Calls("list", "answered");
+
+        (await Store.ListAsync<int>(KeyRange.All, limit: 1000)).Entries.Count.ShouldBe(250);
+
+        Calls("list", "answered").ShouldBe(before + 1);
+        (await Store.ListAllAsync<int>(KeyRange.All).CountAsync()).ShouldBe(600);
+    }
+
+    [Fact]
+    public async Task Watches_their_changes_and_reads_of_compacted_history_are_counted()
+    {
+        await Store.History.EnableAsync(new HistoryLimits());
+        var (first, second) = ((await Store.PutAsync("a", 1)).ModifyRevision, (await Store.PutAsync("a", 2)).ModifyRevision);
+
+        await using (var watch = Store.WatchAsync<int>(KeyRange.All, after: first).GetAsyncEnumerator())
+        {
+            (await watch.MoveNextAsync()).ShouldBeTrue();
+            _measured.Sum("redislocking.store.watches", "").ShouldBe(1);
+        }
+
+        await Store.History.CompactAsync(second);
+        await Should.ThrowAsync<HistoryCompactedException>(async () => await Store.GetAsOfAsync<int>("a", first));
+
+        _measured.Sum("redislocking.store.watches", "").ShouldBe(0);
+        _measured.Sum("redislocking.store.watch.changes", "").ShouldBe(1);
+        _measured.Sum("redislocking.store.history.misses", "").ShouldBe(1);
+    }
+
+    private int Calls(string operation, string result) =>
+        _measured.Count("redislocking.store.call.duration", $"redislocking.operation={operation} redislocking.result={result}");
+}
