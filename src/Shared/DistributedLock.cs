@@ -35,9 +35,9 @@ internal abstract class DistributedLock : IDistributedLock
             : AcquireDetachedCoreAsync(wait, cancellationToken);
     }
 
-    /// <summary>Acquires one of several locks. The request for all of them has been checked already.</summary>
+    /// <summary>Acquires one of several locks. The request for all of them has been checked and added to the flow already.</summary>
     public ValueTask<ILockLease> AcquirePartAsync(TimeSpan wait, CancellationToken cancellationToken) =>
-        AcquireUnchecked(wait, OnConflict.Throw, cancellationToken)!;
+        cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease>(cancellationToken) : AcquireCoreAsync(wait, OnConflict.Throw, cancellationToken)!;
 
     /// <summary>Whether the lease is for this lock, or for one of its parts.</summary>
     public virtual bool IsLockOf(LockLease lease) => lease.Name == Name && lease.Rules == Rules;

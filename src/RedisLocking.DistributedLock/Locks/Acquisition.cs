@@ -54,6 +54,19 @@ internal static class Acquisition
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private static async ValueTask<IDistributedSynchronizationHandle> HandleOrThrowAsync(IDistributedLock one, TimeSpan timeout, CancellationToken cancellationToken) =>
-        await HandleAsync(one, timeout, cancellationToken).ConfigureAwait(false) ?? throw NotAcquired(one.Name, timeout);
+    private static async ValueTask<IDistributedSynchronizationHandle> HandleOrThrowAsync(IDistributedLock one, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return new LockHandle(await one.AcquireAsync(timeout, cancellationToken).ConfigureAwait(false));
+        }
+        catch (Exception deadlock) when (deadlock is LockHeldByFlowException or LockDeadlockException)
+        {
+            throw new DeadlockException(deadlock.Message, deadlock);
+        }
+        catch (LockConflictException)
+        {
+            throw NotAcquired(one.Name, timeout);
+        }
+    }
 }

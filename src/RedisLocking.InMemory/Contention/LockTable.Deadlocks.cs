@@ -1,13 +1,12 @@
 using RedisLocking.Deadlocks;
 using RedisLocking.Flows;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 
 namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    private readonly List<LongWait> _longWaits = [];
+    private readonly Dictionary<LockWaiter, LongWait> _longWaits = [];
     private long _lastWaitNumber;
 
     /// <summary>The clock of <see cref="GetLongWaits"/>.</summary>
@@ -24,9 +23,9 @@ internal sealed partial class LockTable
     }
 
     /// <summary>Starts the timer for the search. Returns null if the wait cannot be part of a deadlock, or ends before the search.</summary>
-    private Alarm? StartSearchTimer(LockWaiter waiter, TimeSpan wait, OnConflict onConflict) =>
+    private Alarm? StartSearchTimer(LockWaiter waiter, TimeSpan wait) =>
         Rules.Searches(wait) && waiter.Request.Kind != LockKind.Election && FlowLeases.Of(Rules) is [_, ..] held
-            ? StartSearchTimer(new LongWait(waiter, onConflict, held, Now, Interlocked.Increment(ref _lastWaitNumber)))
+            ? StartSearchTimer(new LongWait(waiter, held, Now, Interlocked.Increment(ref _lastWaitNumber)))
             : null;
 
     private Alarm StartSearchTimer(LongWait wait)
@@ -42,32 +41,30 @@ internal sealed partial class LockTable
         Dictionary<WaitRecord, LongWait> waits;
         lock (_gate)
         {
-            _longWaits.RemoveAll(static wait => !wait.Waiter.IsQueued_NeedsGate());
-            _longWaits.Add(added);
-            var holds = added.Held.Select(lease => lease.Name).ToHashSet();
-            if (!_longWaits.Exists(wait => holds.Contains(wait.Waiter.Name)))
+            if (!added.Waiter.IsQueued_NeedsGate())
+                return;
+            _longWaits[added.Waiter] = added;
+            if (!added.Held.Any(lease => _held.GetValueOrDefault(lease.Name)?.Waiters.Any(_longWaits.ContainsKey) == true))
                 return;
             waits = DescribeLongWaits_NeedsGate();
         }
 
         foreach (var cycle in WaitGraph.FindCycles(waits.Keys))
-            Abort(waits[cycle[0]], WaitGraph.ToException(cycle, Now));
+        {
+            var victim = waits[cycle[0]].Waiter;
+            if (Leave(victim) is not null)
+                victim.Refuse(WaitGraph.ToException(cycle, Now));
+        }
     }
 
-    private void Abort(LongWait victim, LockDeadlockException deadlock)
+    private void EndSearch(LockWaiter waiter)
     {
-        if (Leave(victim.Waiter) is null)
-            return;
-
-        Rules.Logger.Deadlocked(deadlock.Name, deadlock.Message);
-        if (victim.OnConflict == OnConflict.Throw)
-            victim.Waiter.Refuse(deadlock);
-        else
-            victim.Waiter.End(LockAttempt.Conflict(holderExpiresIn: null));
+        lock (_gate)
+            _longWaits.Remove(waiter);
     }
 
     private Dictionary<WaitRecord, LongWait> DescribeLongWaits_NeedsGate() =>
-        _longWaits.Where(wait => wait.Waiter.IsQueued_NeedsGate())
+        _longWaits.Values.Where(wait => wait.Waiter.IsQueued_NeedsGate())
             .Select(wait => (Record: Describe_NeedsGate(wait), wait))
             .Where(described => described.Record.Holds.Count > 0)
             .ToDictionary();
@@ -84,5 +81,5 @@ internal sealed partial class LockTable
         Owner = wait.Waiter.Terms.Owner,
     };
 
-    private sealed record LongWait(LockWaiter Waiter, OnConflict OnConflict, LockLease[] Held, TimeSpan Since, long Number);
+    private sealed record LongWait(LockWaiter Waiter, LockLease[] Held, TimeSpan Since, long Number);
 }

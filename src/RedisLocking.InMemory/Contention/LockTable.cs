@@ -46,9 +46,25 @@ internal sealed partial class LockTable : ILeaseTable
     {
         using var timeout = wait == Timeout.InfiniteTimeSpan ? null : new Alarm(Time, Time.GetTimestamp(), wait, () => TimeOut(waiter));
         timeout?.Start();
-        using var search = StartSearchTimer(waiter, wait, onConflict);
+        using var search = StartSearchTimer(waiter, wait);
         using var cancellation = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), null);
-        return (await waiter.Outcome.ConfigureAwait(false)).ToLease(waiter.Name, wait, onConflict);
+        try
+        {
+            return (await waiter.Outcome.ConfigureAwait(false)).ToLease(waiter.Name, wait, onConflict);
+        }
+        catch (LockDeadlockException deadlock)
+        {
+            // Logged here, because the timer that found the deadlock must not run the application's code.
+            Rules.Logger.Deadlocked(deadlock.Name, deadlock.Message);
+            if (onConflict == OnConflict.ReturnNull)
+                return null;
+            throw;
+        }
+        finally
+        {
+            if (search is not null)
+                EndSearch(waiter);
+        }
     }
 
     /// <summary>Closes the table: grants no more locks, ends every wait, and signals every holder. Held locks stay held until they are released.</summary>

@@ -25,8 +25,15 @@ internal sealed partial class LockCoordinator
         if (!TryRemove(waiter))
             return;
 
-        Host.Metrics.Deadlocked(Kind);
-        Host.Logger.Deadlocked(Name, deadlock.Message);
-        waiter.EndAsVictim(deadlock);
+        try
+        {
+            Host.Metrics.Deadlocked(Kind);
+            Host.Logger.Deadlocked(Name, deadlock.Message);
+        }
+        finally
+        {
+            // Even if a logger throws, because no timeout finds the waiter any more.
+            waiter.EndAsVictim(deadlock);
+        }
     }
 }

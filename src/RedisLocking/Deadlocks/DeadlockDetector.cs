@@ -27,7 +27,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
 
     // After this time, a provider of a quorum tries its first server again.
-    private static readonly TimeSpan FallbackTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FallbackTime = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly List<LongWait> _waits = [];
@@ -69,7 +69,9 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
             if (waits is not null)
             {
                 refreshAt = host.Clock.Now + RefreshInterval;
-                await SearchOrLogAsync(waits).ConfigureAwait(false);
+
+                // A logger or a meter listener of the application may throw. That must not end all later searches.
+                await SearchOrLogAsync(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
             await Task.Delay(_pause, host.Clock.Provider).ConfigureAwait(false);
@@ -102,12 +104,13 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         }
         catch (StoreFailure failure)
         {
-            if (!_hasFailed && !host.IsClosing)
-                host.Logger.DeadlockSearchFailed(failure.Message);
-            _hasFailed = true;
             _hasReport = false; // It ends by its TTL.
             _clock = null;
             _fallback = ((_fallback.Index + 1) % stores.Count, host.Clock.Now + FallbackTime);
+            if (_hasFailed || host.IsClosing)
+                return;
+            _hasFailed = true;
+            host.Logger.DeadlockSearchFailed(failure.Message);
         }
     }
 

@@ -12,7 +12,7 @@ namespace RedisLocking.Flows;
 internal sealed class FlowEntry
 {
     /// <summary>How many requests a flow remembers. Each request reads the whole list, and a flow may hold a million locks.</summary>
-    public const int MaxEntries = 64;
+    private const int MaxEntries = 64;
 
     private static readonly AsyncLocal<FlowEntry?> Latest = new();
 
@@ -39,16 +39,18 @@ internal sealed class FlowEntry
     public static FlowEntry Add(DistributedLock? passedOn = null)
     {
         var earlier = FirstHeld(Latest.Value);
-        var count = 1;
+        var count = 0;
         for (var entry = earlier; entry is not null; entry = entry._earlier)
         {
             // Other flows may read or shorten the list at the same time. That is safe, because an ended lease stays ended.
-            entry._earlier = ++count < MaxEntries ? FirstHeld(entry._earlier) : null;
+            entry._earlier = FirstHeld(entry._earlier);
+            count++;
             if (passedOn is not null && Holds(entry._lease, passedOn))
-                earlier = entry._earlier;
+                (earlier, count) = (entry._earlier, 0);
         }
 
-        return Latest.Value = new FlowEntry(earlier);
+        // A full list loses its latest entry. Removing an older one would take it from the flows that share it.
+        return Latest.Value = new FlowEntry(count < MaxEntries ? earlier : earlier!._earlier);
     }
 
     /// <summary>Records the result of the request.</summary>

@@ -86,6 +86,7 @@ internal abstract class JointLock : DistributedLock
             {
                 var index = Order[taken];
                 leases[index] = await Locks[index].AcquirePartAsync(wait.Left, cancellationToken).ConfigureAwait(false);
+                FlowLeases.Lend(leases[index]);
             }
 
             return JointAttempt.Granted(leases);

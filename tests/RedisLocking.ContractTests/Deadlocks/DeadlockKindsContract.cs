@@ -146,6 +146,18 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     }
 
     [Fact]
+    public async Task A_caller_that_waits_for_the_last_of_a_hundred_locks_holds_all_others()
+    {
+        var (waiting, working) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("lock:99")));
+        var finished = FinishAsync(waiting, Locks.AllOf([.. Enumerable.Range(0, 100).Select(index => Locks.Mutex($"lock:{index}"))]));
+
+        (await ListedAsync(1))[0].Holds.Count.ShouldBe(100);
+
+        await working.DisposeAsync();
+        (await VictimsAsync(finished)).ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task Locks_of_a_session_take_part_and_the_session_stays_open()
     {
         await using var session = await Locks.OpenSessionAsync();

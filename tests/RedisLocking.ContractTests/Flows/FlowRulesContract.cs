@@ -31,13 +31,14 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
     }
 
     [Fact]
-    public async Task A_flow_remembers_its_latest_64_leases()
+    public async Task A_flow_remembers_its_first_63_leases_and_the_latest()
     {
         for (var index = 0; index <= 64; index++)
             await Locks.Mutex($"lock:{index}").AcquireAsync(TimeSpan.Zero);
 
-        await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex("lock:1").TryAcquireAsync().WithPatience());
-        (await Locks.Mutex("lock:0").TryAcquireAsync()).ShouldBeNull();
+        foreach (var index in new[] { 0, 62, 64 })
+            await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex($"lock:{index}").TryAcquireAsync().WithPatience());
+        (await Locks.Mutex("lock:63").TryAcquireAsync()).ShouldBeNull();
     }
 
     [Fact]

@@ -54,6 +54,15 @@ public sealed class LockOrderTests : IDisposable
     }
 
     [Fact]
+    public async Task The_victim_of_a_deadlock_gets_the_exception_of_the_old_library()
+    {
+        using var deadlock = _ours.Deadlock("a");
+        var adapted = new DistributedSynchronizationProvider(_both).CreateLock("a");
+
+        await Should.ThrowAsync<Medallion.Threading.DeadlockException>(() => adapted.AcquireAsync(TimeSpan.FromMinutes(5)).WithPatience());
+    }
+
+    [Fact]
     public async Task A_joint_lock_of_which_one_part_is_held_in_the_old_library_takes_none()
     {
         using var somebodyElse = _old.Hold("b");

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -25,6 +26,26 @@ public sealed class DeadlockSearchTests
         measured.Sum("redislocking.deadlocks", "redislocking.lock.kind=mutex").ShouldBe(1);
         log.Count("Deadlock: this caller holds").ShouldBe(1);
         await Eventually.BecomesTrueAsync(async () => await server.KeysAsync() is ["locks:token"], "the reports have ended");
+    }
+
+    [Fact]
+    public async Task A_meter_listener_that_throws_leaves_no_victim_waiting()
+    {
+        await using var server = await RedisServer.StartAsync();
+        using var meters = new Measurements();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Name == "redislocking.deadlocks" && instrument.Meter.Scope == meters)
+                listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((_, _, _, _) => throw new InvalidOperationException("A bug of the application."));
+        listener.Start();
+        await using var locks = new RedisLockProvider(Options(server.ConnectionString), meterFactory: meters);
+        var slot = locks.Semaphore("smtp", 1);
+
+        for (var deadlock = 0; deadlock < 2; deadlock++)
+            (await slot.RunAsync(Long, (_, ct) => slot.TryAcquireAsync(Long, ct).AsTask()).WithPatience()).ShouldBeNull();
     }
 
     [Theory]
