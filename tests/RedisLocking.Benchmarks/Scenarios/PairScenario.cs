@@ -14,7 +14,7 @@ internal sealed class PairScenario : IScenario
 
     public string Summary => "acquire and release free locks";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(45);
+    public TimeSpan Takes => TimeSpan.FromSeconds(80);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
