@@ -22,7 +22,7 @@ internal sealed partial class LockCoordinator : IHoldOwner
             _id = leaseId;
             _stage = Stage.Held;
             _hold = hold = new Hold(this, leaseId, _terms, until);
-            lease = _kind.NewLease(hold, token, _grants.Next());
+            lease = NewLease_NeedsGate(hold, token, Now);
         }
 
         hold.GiveTo(lease);
@@ -142,7 +142,14 @@ internal sealed partial class LockCoordinator : IHoldOwner
         _stage = Stage.Held;
         if (how is not null)
             Host.Metrics.HandedOff(Kind, how);
-        return Step.Give(hold, _kind.NewLease(hold, hold.Tokens.Take(), _grants.Next()), next);
+        return Step.Give(hold, NewLease_NeedsGate(hold, hold.Tokens.Take(), now), next);
+    }
+
+    private RedisLease NewLease_NeedsGate(Hold hold, FencingToken token, TimeSpan now)
+    {
+        var lease = _kind.NewLease(hold, token, _grants.Next());
+        lease.GrantedAt = now;
+        return lease;
     }
 
     private int ExpectTokens_NeedsGate(Hold hold)

@@ -23,7 +23,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     /// <summary>Whether metrics or traces are collected.</summary>
     public bool IsObserved => Host.Metrics.MeasuresWaits || LockActivities.HasListeners;
 
-    protected virtual bool IsOfSession => false;
+    public virtual bool IsOfSession => false;
 
     private LeaseHost Host => kind.Host;
 

@@ -19,14 +19,14 @@ internal class RedisLease : LockLease
     {
         _hold = hold;
         _pass = pass;
-        GrantedAt = Host.Clock.Now;
     }
 
     public override LockName Name => _hold.Keys.Name;
 
     public string Kind => _hold.Kind;
 
-    public TimeSpan GrantedAt { get; }
+    /// <summary>The coordinator sets it before any other code gets the lease.</summary>
+    public TimeSpan GrantedAt { get; set; }
 
     public override string LeaseId => _pass == 0 ? _hold.Id : string.Create(CultureInfo.InvariantCulture, $"{_hold.Id}.{_pass}");
 

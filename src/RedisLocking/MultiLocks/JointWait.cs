@@ -69,7 +69,7 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
     ILockLease? IValueTaskSource<ILockLease?>.GetResult(short token)
     {
         Unregister();
-        return _end.GetResult(token).ToLease(order, Wait, OnConflict);
+        return AddToFlow(_end.GetResult(token).ToLease(order, Wait, OnConflict));
     }
 
     ValueTaskSourceStatus IValueTaskSource<ILockLease?>.GetStatus(short token) => _end.GetStatus(token);

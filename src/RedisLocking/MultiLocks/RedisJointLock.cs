@@ -1,4 +1,5 @@
 using RedisLocking.Contention;
+using RedisLocking.Flows;
 using RedisLocking.Locks;
 
 namespace RedisLocking.MultiLocks;
@@ -9,27 +10,32 @@ internal class RedisJointLock(RedisLock[] locks, JointCalls calls) : JointLock(l
     // If locks are measured or traced, each is acquired separately.
     private bool IsObserved => locks[0].IsObserved;
 
-    protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
-    {
-        if (wait == TimeSpan.Zero || IsObserved)
-            return base.AcquireCoreAsync(wait, onConflict, cancellationToken);
+    protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
+        wait == TimeSpan.Zero || IsObserved || locks[0].IsOfSession
+            ? base.AcquireInFlowAsync(wait, onConflict, cancellationToken)
+            : WaitAsync(wait, onConflict, Rules.AddEntry(this, wait), cancellationToken);
 
+    protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
+        wait == TimeSpan.Zero || IsObserved ? base.AcquireCoreAsync(wait, onConflict, cancellationToken) : WaitAsync(wait, onConflict, entry: null, cancellationToken);
+
+    protected override async ValueTask<JointAttempt> TakeAllAsync(CancellationToken cancellationToken) =>
+        await calls.TakeAllAsync(locks).ConfigureAwait(false) ?? await TakeInOrderAsync(cancellationToken).ConfigureAwait(false);
+
+    private ValueTask<ILockLease?> WaitAsync(TimeSpan wait, OnConflict onConflict, FlowEntry? entry, CancellationToken cancellationToken)
+    {
         // If this process already holds or waits for the first lock, one call cannot take all of them. The waiter then
         // joins the local queue.
-        var waiter = new JointWait(locks, Order, calls.Table, wait, onConflict, cancellationToken);
+        var waiter = new JointWait(locks, Order, calls.Table, wait, onConflict, cancellationToken) { Entry = entry };
         return calls.Table.TryJoin(locks[Order[0]], waiter)
             ? waiter.Joined(calls.Now)
             : TakeAllOrWaitAsync(waiter, new WaitBudget(calls.Time, wait), onConflict, cancellationToken);
     }
-
-    protected override async ValueTask<JointAttempt> TakeAllAsync(CancellationToken cancellationToken) =>
-        await calls.TakeAllAsync(locks).ConfigureAwait(false) ?? await TakeInOrderAsync(cancellationToken).ConfigureAwait(false);
 
     private async ValueTask<ILockLease?> TakeAllOrWaitAsync(JointWait waiter, WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         var attempt = await TakeAllAsync(cancellationToken).ConfigureAwait(false);
         return attempt.Leases is null
             ? await waiter.Begin(wait.Left, calls.Now).ConfigureAwait(false)
-            : attempt.ToLease(Order, wait.Whole, onConflict);
+            : waiter.AddToFlow(attempt.ToLease(Order, wait.Whole, onConflict));
     }
 }

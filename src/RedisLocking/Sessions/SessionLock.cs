@@ -8,7 +8,7 @@ namespace RedisLocking.Sessions;
 /// <summary>A lock of a session. It works like any other, but if the session has ended, the caller gets an exception that says so.</summary>
 internal sealed class SessionLock(RedisSession session, LockKind kind, LockKeys keys, LeaseTerms terms, LockTable table) : RedisLock(kind, keys, terms, table)
 {
-    protected override bool IsOfSession => true;
+    public override bool IsOfSession => true;
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {

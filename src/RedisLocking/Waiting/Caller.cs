@@ -1,5 +1,4 @@
 using System.Threading.Tasks.Sources;
-using RedisLocking.Flows;
 using RedisLocking.Locks;
 
 namespace RedisLocking.Waiting;
@@ -10,9 +9,6 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
     private ManualResetValueTaskSourceCore<LockAttempt> _end = new() { RunContinuationsAsynchronously = true };
 
     public ValueTask<ILockLease?> Task => new(this, _end.Version);
-
-    /// <summary>Gets the lease before the caller continues.</summary>
-    public FlowEntry? Entry { get; set; }
 
     public override void End(LockAttempt attempt)
     {
@@ -29,9 +25,7 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
     public ILockLease? GetResult(short token)
     {
         Unregister();
-        var lease = _end.GetResult(token).ToLease(Queue.Name, Wait, OnConflict);
-        Entry?.Complete(lease);
-        return lease;
+        return AddToFlow(_end.GetResult(token).ToLease(Queue.Name, Wait, OnConflict));
     }
 
     public ValueTaskSourceStatus GetStatus(short token) => _end.GetStatus(token);

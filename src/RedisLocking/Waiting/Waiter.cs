@@ -40,6 +40,9 @@ internal abstract class Waiter : IScheduled
     /// <summary>When the wait began.</summary>
     public TimeSpan Began { get; private set; }
 
+    /// <summary>The entry of the caller's flow that gets the lease. Null if other code completes it.</summary>
+    public FlowEntry? Entry { get; set; }
+
     public bool HasEnded => _ended;
 
     /// <summary>The lease settings that this waiter requests in its current queue.</summary>
@@ -167,6 +170,13 @@ internal abstract class Waiter : IScheduled
 
     /// <summary>Called by the waiting caller when it continues.</summary>
     protected void Unregister() => _registration.Unregister();
+
+    /// <summary>Completes <see cref="Entry"/>, and returns the lease.</summary>
+    public ILockLease? AddToFlow(ILockLease? lease)
+    {
+        Entry?.Complete(lease);
+        return lease;
+    }
 
     private void Schedule(TimeSpan afterBeginning)
     {

@@ -78,9 +78,10 @@ internal sealed class FlowEntry
         if (lease is LockLease single)
             return single.IsHeld && (wanted is null || wanted.IsLockOf(single));
 
-        for (var index = 0; index < lease?.Parts.Count; index++)
+        var parts = lease?.Parts;
+        for (var index = 0; index < parts?.Count; index++)
         {
-            if (Holds(lease.Parts[index], wanted))
+            if (Holds(parts[index], wanted))
                 return true;
         }
 
