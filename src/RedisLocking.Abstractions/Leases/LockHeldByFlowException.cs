@@ -8,7 +8,7 @@ namespace RedisLocking;
 /// A flow holds the leases of
 /// <see cref="DistributedLockExtensions.RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
 /// and of the adapters, as <see cref="ILockLeaseAccessor"/> shows them. Permits of one semaphore do not exclude each
-/// other.
+/// other. If <see cref="DeadlockOptions.Recursion"/> refuses it, a request also fails for a lock that the flow has acquired itself.
 /// </remarks>
 public sealed class LockHeldByFlowException : InvalidOperationException
 {

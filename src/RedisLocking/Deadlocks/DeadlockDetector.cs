@@ -116,6 +116,9 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
 
     private async Task SearchAsync(ReportStore store, LongWait[] waits)
     {
+        if (!_hasReport && !Array.Exists(waits, wait => wait.HasLeases))
+            return;
+
         _clock ??= (await store.ReadAsync().ConfigureAwait(false)).Clock;
         var own = Describe(waits, _clock.Value);
         if (own.Count == 0 && !_hasReport)

@@ -14,6 +14,9 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
 
     public bool HasEnded => waiter.HasEnded;
 
+    /// <summary>False if the flow has only leases of other providers, or waits for the first of several locks.</summary>
+    public bool HasLeases => held.Length > 0 || waiter.Queue.Describe(waiter) is { Taken.Length: > 0 };
+
     /// <summary>Returns null if the waiter holds nothing, or is not known to wait for another holder.</summary>
     /// <param name="clock">Redis' clock.</param>
     /// <param name="now">A time before this call, on the provider's clock.</param>

@@ -50,6 +50,7 @@ public sealed class DeadlockSearchTests
 
     [Theory]
     [InlineData("holds nothing")]
+    [InlineData("is for the first of several")]
     [InlineData("is short")]
     [InlineData("does not search")]
     public async Task A_wait_that_cannot_be_a_victim_sends_no_command_for_the_search(string wait)
@@ -59,10 +60,10 @@ public sealed class DeadlockSearchTests
         options.Deadlocks = new() { Detect = wait != "does not search", SearchAfter = wait == "is short" ? Long / 2 : SearchAfter };
         await using var locks = new RedisLockProvider(options);
         var working = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(Long));
-        await using var held = wait == "holds nothing" ? null : await locks.Mutex("a").AcquireAsync(Long);
+        await using var held = wait is "holds nothing" or "is for the first of several" ? null : await locks.Mutex("a").AcquireAsync(Long);
         await server.CliAsync("CONFIG", "SET", "slowlog-log-slower-than", "0");
 
-        var waiting = locks.Mutex("b").AcquireAsync(Long).AsTask();
+        var waiting = (wait == "is for the first of several" ? locks.AllOf("b", "c") : locks.Mutex("b")).AcquireAsync(Long).AsTask();
         await Task.Delay(8 * SearchAfter);
         await working.DisposeAsync();
         await (await waiting.WithPatience()).DisposeAsync();
