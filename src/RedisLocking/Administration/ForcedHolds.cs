@@ -24,8 +24,8 @@ internal sealed class ForcedHolds(LeaseHost host, Func<Hold, LockStore> storeOf)
     /// </summary>
     private async Task LookAsync(ForcedMessage forced)
     {
-        var holds = host.Wheel.Entries().OfType<Hold>()
-            .Where(hold => hold.Keys.Lock == forced.LockKey && hold.Lease is { } lease && lease.FencingToken < forced.Token)
+        var holds = host.HoldsOfLock(forced.LockKey)
+            .Where(hold => hold.Lease is { } lease && lease.FencingToken < forced.Token)
             .ToList();
         if (holds is not [var one, ..])
             return;

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Connections;
 using RedisLocking.Diagnostics;
@@ -85,17 +86,21 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
         CountReleased();
     }
 
-    /// <summary>Ends all leases of the lock with a smaller token. It searches all holds, because this is rare, and an index would cost memory for each hold.</summary>
+    /// <summary>Ends all leases of the lock with a smaller token.</summary>
     public void Forced(string lockKey, FencingToken token)
     {
-        foreach (var hold in Wheel.Entries().OfType<Hold>())
-        {
-            if (hold.Keys.Lock == lockKey)
-                hold.LoseTo(token);
-        }
+        foreach (var hold in HoldsOfLock(lockKey))
+            hold.LoseTo(token);
     }
 
-    /// <summary>The holds of a session. Searches all holds, like <see cref="Forced"/>.</summary>
+    /// <summary>The holds of a lock. It searches all holds, because this is rare, and an index would cost memory for each hold.</summary>
+    public IEnumerable<Hold> HoldsOfLock(string lockKey)
+    {
+        var key = Encoding.UTF8.GetBytes(lockKey);
+        return Wheel.Entries().OfType<Hold>().Where(hold => hold.Keys.LockBytes.AsSpan().SequenceEqual(key));
+    }
+
+    /// <summary>The holds of a session. Searches all holds, like <see cref="HoldsOfLock"/>.</summary>
     public List<Hold> HoldsOf(Hold session) => [.. Wheel.Entries().OfType<Hold>().Where(hold => hold.Session == session)];
 
     /// <summary>Signals all leases as lost. The timer continues for holders that release now. The task completes when all leases are released.</summary>
