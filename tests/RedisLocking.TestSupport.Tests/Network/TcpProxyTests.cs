@@ -69,21 +69,16 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task What_is_held_can_pass_while_later_replies_are_held()
+    public async Task A_connection_counts_as_held_until_its_reply_passes()
     {
         await using var client = await ConnectAsync();
         _proxy.HoldReplies();
-        var first = client.SendAsync("SET", _key, "first");
-        await Eventually.BecomesTrueAsync(() => _proxy.HeldConnections == 1, "the first reply is held");
+        var reply = client.SendAsync("SET", _key, "value");
+        await Eventually.BecomesTrueAsync(() => _proxy.HeldConnections == 1, "the reply is held");
 
-        _proxy.PassHeldReplies();
-        (await first).Text.ShouldBe("OK");
-        var second = client.SendAsync("SET", _key, "second");
-        await Eventually.BecomesTrueAsync(() => _proxy.HeldConnections == 1, "the second reply is held");
-
-        second.IsCompleted.ShouldBeFalse();
         _proxy.PassReplies();
-        (await second).Text.ShouldBe("OK");
+
+        (await reply).Text.ShouldBe("OK");
         await Eventually.BecomesTrueAsync(() => _proxy.HeldConnections == 0, "nothing is held any more");
     }
 

@@ -57,7 +57,7 @@ public sealed class TcpProxy : IAsyncDisposable
     /// <summary>How many bytes went to clients.</summary>
     public long BytesToClient => Interlocked.Read(ref _bytesToClient);
 
-    /// <summary>How many connections have a reply that is held back now.</summary>
+    /// <summary>How many connections have a reply that is held back now. That includes the handshake of a client that connects in the background.</summary>
     public int HeldConnections => Replies.Held;
 
     /// <summary>How many connections clients ever opened.</summary>
@@ -99,9 +99,6 @@ public sealed class TcpProxy : IAsyncDisposable
 
     /// <summary>Lets held replies and all later ones pass.</summary>
     public void PassReplies() => Replies.Open();
-
-    /// <summary>Lets pass what is held now, and goes on holding what comes.</summary>
-    public void PassHeldReplies() => Replies.OpenOnce();
 
     /// <summary>Holds back what clients send: the server hears nothing, and what it still says arrives.</summary>
     public void HoldRequests() => Commands.Close();

@@ -25,12 +25,7 @@ internal sealed class TrafficGate
         }
     }
 
-    public void Close() => Interlocked.CompareExchange(ref _closed, NewClosed(), null);
+    public void Close() => Interlocked.CompareExchange(ref _closed, new(TaskCreationOptions.RunContinuationsAsynchronously), null);
 
     public void Open() => Interlocked.Exchange(ref _closed, null)?.SetResult();
-
-    /// <summary>Lets pass what is held, and is closed again for whatever comes, with no moment between.</summary>
-    public void OpenOnce() => Interlocked.Exchange(ref _closed, NewClosed())?.SetResult();
-
-    private static TaskCompletionSource NewClosed() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -83,8 +83,9 @@ public sealed class JointCallTests : IAsyncLifetime
     {
         await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithPatience();
         _peer.Network.HoldReplies();
+        var before = _peer.Network.ScriptCalls;
         var three = _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().AsTask();
-        await Eventually.BecomesTrueAsync(() => _peer.Network.HeldConnections > 0, "the call has been answered");
+        await Eventually.BecomesTrueAsync(() => _peer.Network.ScriptCalls > before, "the call was sent");
 
         var one = _peer.Locks.Mutex("a").TryAcquireAsync().AsTask();
         _peer.Network.PassReplies();

@@ -132,7 +132,7 @@ public sealed class BatchingQueueTests : IAsyncLifetime
 
     /// <summary>
     /// Starts the acquires of n0, n1, … while replies are held: the first few go at once, and the others wait for company.
-    /// Lets one round of replies pass, so that they travel; and the rest when <paramref name="run"/> is done.
+    /// The first answer lets them travel. Their own answer is held until <paramref name="run"/> is done.
     /// </summary>
     private async Task<Task<ILockLease?>[]> TravelAsync((int Index, CancellationToken Token)? cancelled = null, Func<Task>? run = null)
     {
@@ -141,9 +141,12 @@ public sealed class BatchingQueueTests : IAsyncLifetime
             .Select(index => _peer.Locks.Mutex($"n{index}").TryAcquireAsync(cancelled is { } one && one.Index == index ? one.Token : default).AsTask())
             .ToArray();
 
-        await Eventually.BecomesTrueAsync(() => _peer.Network.HeldConnections > 0, "the first call was answered");
-        _peer.Network.PassHeldReplies();
+        await Eventually.BecomesTrueAsync(async () => (await _server.KeysAsync()).Contains("locks:{n0}"), "the first call has run");
+        _peer.Network.HoldRequests();
+        _peer.Network.PassReplies();
         await Eventually.BecomesTrueAsync(() => LargestCall("acquire") == 64, "64 locks travel in one call");
+        _peer.Network.HoldReplies();
+        _peer.Network.PassRequests();
         if (run is not null)
             await run();
         _peer.Network.PassReplies();

@@ -81,13 +81,14 @@ public sealed class GivingUpTests : IAsyncLifetime
         var leaving = _b.Locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromMilliseconds(400)).AsTask();
         await _b.UntilJoinedAsync();
         _b.Network.HoldReplies();
+        var answered = _b.Network.ScriptCalls;
         await Eventually.BecomesTrueAsync(
             () =>
             {
                 _time.Advance(TimeSpan.FromMilliseconds(10));
-                return _b.Network.HeldConnections > 0;
+                return _b.Network.ScriptCalls > answered;
             },
-            "an ask was answered");
+            "an ask was sent");
         _time.Advance(TimeSpan.FromMilliseconds(500));
         leaving.IsCompleted.ShouldBeFalse();
         _b.Network.PassReplies();
