@@ -69,20 +69,6 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Fact]
-    public async Task A_connection_counts_as_held_until_its_reply_passes()
-    {
-        await using var client = await ConnectAsync();
-        _proxy.HoldReplies();
-        var reply = client.SendAsync("SET", _key, "value");
-        await Eventually.BecomesTrueAsync(() => _proxy.HeldConnections == 1, "the reply is held");
-
-        _proxy.PassReplies();
-
-        (await reply).Text.ShouldBe("OK");
-        await Eventually.BecomesTrueAsync(() => _proxy.HeldConnections == 0, "nothing is held any more");
-    }
-
-    [Fact]
     public async Task A_detained_command_runs_when_it_is_delivered_after_what_was_sent_since()
     {
         await using var client = await ConnectAsync();

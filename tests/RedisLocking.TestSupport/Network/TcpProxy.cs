@@ -57,9 +57,6 @@ public sealed class TcpProxy : IAsyncDisposable
     /// <summary>How many bytes went to clients.</summary>
     public long BytesToClient => Interlocked.Read(ref _bytesToClient);
 
-    /// <summary>How many connections have a reply that is held back now. That includes the handshake of a client that connects in the background.</summary>
-    public int HeldConnections => Replies.Held;
-
     /// <summary>How many connections clients ever opened.</summary>
     public long Accepted => Interlocked.Read(ref _accepted);
 

@@ -4,26 +4,8 @@ namespace RedisLocking.TestSupport;
 internal sealed class TrafficGate
 {
     private TaskCompletionSource? _closed;
-    private int _held;
 
-    /// <summary>How many connections have come to the gate and are held.</summary>
-    public int Held => Volatile.Read(ref _held);
-
-    public async Task PassAsync(CancellationToken cancellationToken)
-    {
-        if (Volatile.Read(ref _closed) is not { } closed)
-            return;
-
-        Interlocked.Increment(ref _held);
-        try
-        {
-            await closed.Task.WaitAsync(cancellationToken);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _held);
-        }
-    }
+    public Task PassAsync(CancellationToken cancellationToken) => Volatile.Read(ref _closed)?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
 
     public void Close() => Interlocked.CompareExchange(ref _closed, new(TaskCreationOptions.RunContinuationsAsynchronously), null);
 

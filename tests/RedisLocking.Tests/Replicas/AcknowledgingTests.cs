@@ -121,7 +121,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     [Fact]
     public async Task A_grant_whose_time_is_over_meanwhile_starts_nobody()
     {
-        var waiting = await GrantedAsync(Long, ttl: TimeSpan.FromMilliseconds(200));
+        var waiting = await GrantedAsync(Long, ttl: TimeSpan.FromSeconds(2));
         await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "its time is over");
 
         _network.PassReplies();
@@ -195,8 +195,9 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     private async Task<Task<ILockLease>> GrantedAsync(TimeSpan wait, TimeSpan? ttl = null, RedisLockProvider? locks = null, CancellationToken cancellationToken = default)
     {
         _network.HoldReplies();
+        var before = _network.ScriptCalls;
         var asking = (locks ?? _locks).Mutex("order:42", new LeaseOptions { Ttl = ttl }).AcquireAsync(wait, cancellationToken).AsTask();
-        await Eventually.BecomesTrueAsync(() => _network.HeldConnections > 0, "the acknowledgement is held back");
+        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > before, "the acknowledgement was requested");
         return asking;
     }
 
