@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>What one provider's meter measured, tags and all.</summary>
+/// <summary>What the meters of one provider or application measured, tags and all.</summary>
 public sealed class Measurements : IMeterFactory
 {
     private readonly Lock _gate = new();
@@ -10,11 +10,13 @@ public sealed class Measurements : IMeterFactory
     private readonly List<Meter> _meters = [];
     private readonly List<(string Instrument, double Value, string Tags)> _all = [];
 
-    public Measurements()
+    /// <summary>Starts to listen.</summary>
+    /// <param name="factory">The factory whose meters count. Default: this object.</param>
+    public Measurements(IMeterFactory? factory = null)
     {
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (ReferenceEquals(instrument.Meter.Scope, this))
+            if (ReferenceEquals(instrument.Meter.Scope, factory ?? this))
                 listener.EnableMeasurementEvents(instrument);
         };
         _listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Add(instrument, value, tags));
@@ -48,7 +50,10 @@ public sealed class Measurements : IMeterFactory
     /// <summary>The instrument's measurements for these tags, in their order.</summary>
     public double[] Values(string instrument, string tags) => [.. Of(instrument).Where(one => one.Tags == tags).Select(one => one.Value)];
 
-    public string[] Tags(string instrument) => [.. Of(instrument).Select(one => one.Tags).Distinct().Order(StringComparer.Ordinal)];
+    /// <summary>The tags of each of the instrument's measurements, in their order.</summary>
+    public string[] TagsInOrder(string instrument) => [.. Of(instrument).Select(one => one.Tags)];
+
+    public string[] Tags(string instrument) => [.. TagsInOrder(instrument).Distinct().Order(StringComparer.Ordinal)];
 
     private List<(string Instrument, double Value, string Tags)> Of(string instrument)
     {

@@ -29,7 +29,7 @@ public sealed class RequestMetricsTests
         await app.Http.PostAsync("open", ["a"]);
 
         string[] results = ["executed", "replayed", "reused", "invalid", "unavailable"];
-        measured.Of("redislocking.idempotent.requests").ShouldBe(
+        measured.TagsInOrder("redislocking.idempotent.requests").ShouldBe(
             [.. results.Select(result => $"http.route=/orders redislocking.policy=default redislocking.result={result}"), "http.route=/open redislocking.policy=own redislocking.result=proceeded"]);
     }
 
@@ -57,7 +57,7 @@ public sealed class RequestMetricsTests
         await app.Http.PostAsync("orders/7", null);
         await app.Http.PostAsync("open/7", null);
 
-        measured.Of("redislocking.requests").ShouldBe(
+        measured.TagsInOrder("redislocking.requests").ShouldBe(
             [
                 "http.route=/orders/{id} redislocking.policy=default redislocking.result=granted",
                 "http.route=/orders/{id} redislocking.policy=default redislocking.result=conflict",
@@ -66,8 +66,9 @@ public sealed class RequestMetricsTests
                 "http.route=/orders/{id} redislocking.policy=default redislocking.result=unavailable",
                 "http.route=/open/{id} redislocking.policy=open redislocking.result=proceeded",
             ]);
-        measured.Of("redislocking.request.wait.duration").ShouldBe(measured.Of("redislocking.requests").Where(tags => !tags.Contains("invalid", StringComparison.Ordinal)));
-        measured.Of("redislocking.request.hold.duration").ShouldBe(
+        measured.TagsInOrder("redislocking.request.wait.duration").ShouldBe(
+            measured.TagsInOrder("redislocking.requests").Where(tags => !tags.Contains("invalid", StringComparison.Ordinal)));
+        measured.TagsInOrder("redislocking.request.hold.duration").ShouldBe(
             ["http.route=/orders/{id} redislocking.policy=default", "http.route=/own redislocking.policy=own"]);
     }
 
@@ -86,7 +87,7 @@ public sealed class RequestMetricsTests
         await Should.ThrowAsync<OperationCanceledException>(() => answer);
         await Eventually.BecomesTrueAsync(() => app.Logs.Ours(LogLevel.Debug).Any(), "the server noticed");
 
-        measured.Of("redislocking.requests").ShouldBe(["http.route=/ redislocking.policy=own redislocking.result=cancelled"]);
+        measured.TagsInOrder("redislocking.requests").ShouldBe(["http.route=/ redislocking.policy=own redislocking.result=cancelled"]);
     }
 
     [Fact]
@@ -99,46 +100,7 @@ public sealed class RequestMetricsTests
 
         await app.Http.GetAsync("");
 
-        measured.Values("redislocking.request.wait.duration").ShouldBe([0]);
-        measured.Values("redislocking.request.hold.duration").ShouldBe([3]);
-    }
-
-    /// <summary>What one application's meter measured, in order, with its tags in order of name.</summary>
-    private sealed class Measurements : IDisposable
-    {
-        private readonly Lock _gate = new();
-        private readonly MeterListener _listener = new();
-        private readonly List<(string Instrument, double Value, string Tags)> _all = [];
-
-        public Measurements(IMeterFactory factory)
-        {
-            _listener.InstrumentPublished = (instrument, listener) =>
-            {
-                if (instrument.Meter.Name == "RedisLocking.AspNetCore" && ReferenceEquals(instrument.Meter.Scope, factory))
-                    listener.EnableMeasurementEvents(instrument);
-            };
-            _listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Add(instrument, value, tags));
-            _listener.SetMeasurementEventCallback<double>((instrument, value, tags, _) => Add(instrument, value, tags));
-            _listener.Start();
-        }
-
-        public IEnumerable<string> Of(string instrument) => All(instrument).Select(one => one.Tags);
-
-        public IEnumerable<double> Values(string instrument) => All(instrument).Select(one => one.Value);
-
-        public void Dispose() => _listener.Dispose();
-
-        private List<(string Instrument, double Value, string Tags)> All(string instrument)
-        {
-            lock (_gate)
-                return [.. _all.Where(one => one.Instrument == instrument)];
-        }
-
-        private void Add(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
-        {
-            var text = string.Join(' ', tags.ToArray().OrderBy(tag => tag.Key, StringComparer.Ordinal).Select(tag => $"{tag.Key}={tag.Value}"));
-            lock (_gate)
-                _all.Add((instrument.Name, value, text));
-        }
+        measured.Values("redislocking.request.wait.duration", "http.route=/ redislocking.policy=default redislocking.result=granted").ShouldBe([0]);
+        measured.Values("redislocking.request.hold.duration", "http.route=/ redislocking.policy=default").ShouldBe([3]);
     }
 }

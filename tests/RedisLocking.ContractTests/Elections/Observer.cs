@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Elections;
 
-/// <summary>Somebody who observes an election, and what he was told.</summary>
+/// <summary>Observes an election, and records its changes.</summary>
 internal sealed class Observer : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
@@ -20,13 +20,18 @@ internal sealed class Observer : IAsyncDisposable
         }
     }
 
+    public LeaderInfo? Last => Told is [.., var last] ? last.Leader : null;
+
+    /// <summary>The token of each new leader.</summary>
+    public IReadOnlyList<FencingToken> Tokens => [.. Told.Where(change => change.IsOtherLeader).Select(change => change.Leader?.FencingToken).OfType<FencingToken>()];
+
     /// <summary>The values in the order in which they were told; "-" where nobody led.</summary>
     public string Values => string.Join(' ', Told.Select(change => change.Leader?.Value ?? "-"));
 
-    /// <summary>Ends when he gives up observing, with why.</summary>
+    /// <summary>Ends when the observation ends, with its exception.</summary>
     public Task Ended => _observing;
 
-    /// <summary>Waits until the last that he was told is this.</summary>
+    /// <summary>Waits until the last change has this value.</summary>
     /// <param name="last">The value; null: nobody leads.</param>
     public async Task HearsAsync(string? last)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RedisLocking.ContractTests.Elections;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Elections;
