@@ -27,7 +27,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     }
 
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
-        (long)await Scripts.RunAsync(ElectionScripts.Pin, _ => [keys.Lock, keys.Leader], [leaseId, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false) == 1;
+        (long)await Scripts.RunAsync(ElectionScripts.Pin, _ => [keys.LockBytes, keys.Leader], [leaseId, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false) == 1;
 
     /// <summary>Proclaims a value. Returns false if Redis no longer has the hold.</summary>
     /// <exception cref="StoreFailure">Redis did not answer.</exception>
@@ -37,7 +37,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     /// <exception cref="StoreFailure">Redis did not answer.</exception>
     public async Task<bool> ProclaimAsync(LockKeys keys, string leaseId, FencingToken token, TimeSpan ttl, long revision, string value) =>
         (long)await Scripts.RunAsync(
-            ElectionScripts.Proclaim, _ => [keys.Lock, keys.Leader], [leaseId, token.Value, revision, value, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false) == 1;
+            ElectionScripts.Proclaim, _ => [keys.LockBytes, keys.Leader], [leaseId, token.Value, revision, value, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false) == 1;
 
     /// <summary>
     /// Reserves the number of a proclamation for a detached lease, because any process may proclaim. Returns 0 if Redis
@@ -45,13 +45,13 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     /// </summary>
     /// <exception cref="StoreFailure">Redis did not answer.</exception>
     public async Task<long> NumberAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
-        (long)await Scripts.RunAsync(ElectionScripts.Number, _ => [keys.Lock, keys.Leader], [leaseId, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false);
+        (long)await Scripts.RunAsync(ElectionScripts.Number, _ => [keys.LockBytes, keys.Leader], [leaseId, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false);
 
     /// <summary>Gets the current leader, or null if there is none.</summary>
     /// <exception cref="StoreFailure">Redis did not answer, or the name is held as another kind of lock.</exception>
     public async Task<Proclamation?> LookAsync(LockKeys keys)
     {
-        var told = (RedisResult[])(await Scripts.RunAsync(ElectionScripts.Look, _ => [keys.Lock, keys.Leader], []).ConfigureAwait(false))!;
+        var told = (RedisResult[])(await Scripts.RunAsync(ElectionScripts.Look, _ => [keys.LockBytes, keys.Leader], []).ConfigureAwait(false))!;
         return told is [var token, var since, var revision, var value]
             ? new Proclamation(new LeaderInfo((string)value!, new FencingToken(Number(token)), DateTimeOffset.FromUnixTimeMilliseconds(Number(since))), Number(revision))
             : null;

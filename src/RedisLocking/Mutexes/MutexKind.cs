@@ -18,7 +18,7 @@ internal class MutexKind(LockStore store, ContentionServices services, string id
     public override bool GrantsToHandles => Acks is null && DetachedSuffix.Length == 0;
 
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
-        (long)await Scripts.RunAsync(MutexScripts.Pin, _ => [keys.Lock], [leaseId, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false) == 1;
+        (long)await Scripts.RunAsync(MutexScripts.Pin, _ => [keys.LockBytes], [leaseId, LeaseClock.Milliseconds(ttl)]).ConfigureAwait(false) == 1;
 
-    public override Condition PinnedBy(LockKeys keys, string leaseId) => Condition.StringEqual(keys.Lock, leaseId + Mark);
+    public override Condition PinnedBy(LockKeys keys, string leaseId) => Condition.StringEqual(keys.LockBytes, leaseId + Mark);
 }

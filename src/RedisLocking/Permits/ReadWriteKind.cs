@@ -10,7 +10,7 @@ internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks lock
     : PermitKind(mode == LockMode.Read ? "read" : "write", idSuffix, store, services)
 {
     /// <summary>Pinning turns a single holder into a set, which stays one while the lock is held. The set of a writer has no other holder.</summary>
-    public override Condition? PinnedBy(LockKeys keys, string leaseId) => mode == LockMode.Write ? Condition.SortedSetContains(keys.Lock, leaseId) : null;
+    public override Condition? PinnedBy(LockKeys keys, string leaseId) => mode == LockMode.Write ? Condition.SortedSetContains(keys.LockBytes, leaseId) : null;
 
     public override RedisLease NewLease(Hold hold, FencingToken token, int pass) => new ReadWriteLease(mode, locks, hold, token, pass);
 }
