@@ -3,7 +3,7 @@ using RedisLocking.Optimistic;
 
 namespace Transfers.Orders;
 
-/// <summary>An order and its lines under one version: whoever adds a line adds it to the order that he has seen.</summary>
+/// <summary>An order and its lines under one version: a line is added only to the version that the caller has read.</summary>
 public sealed class OrderDesk(IVersionedStore store)
 {
     private const string Head = "head";

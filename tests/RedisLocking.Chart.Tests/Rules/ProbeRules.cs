@@ -2,7 +2,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>Whoever runs for long is asked how he is, at a port that he opens and under a path that the service answers.</summary>
+/// <summary>Each long-running container has probes, at a port that it opens and on a path that the service answers.</summary>
 internal static class ProbeRules
 {
     private static readonly Dictionary<string, string[]> Paths = new()

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>What the store refuses of a holder who was paused between his look at the lease and his write.</summary>
+/// <summary>What the store refuses of a holder that was paused between checking its lease and writing.</summary>
 public abstract class DocumentStoreContract
 {
     private static readonly LockName Lock = new("document:1");
