@@ -128,8 +128,7 @@ internal sealed class ClientWatch(
 
     private void DropRival()
     {
-        if (_rival is { } dropped)
-            _ = dropped.ContinueWith(static late => late.Exception is null ? late.Result.CloseAsync(allowCommandsToComplete: false) : Task.CompletedTask, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+        _ = ClientClosing.AbortAsync(_rival);
         _rival = null;
     }
 

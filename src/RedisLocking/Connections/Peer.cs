@@ -26,13 +26,7 @@ internal sealed class Peer(ConfigurationOptions options) : IAsyncDisposable
         return _asking;
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        if (_connecting.IsCompletedSuccessfully)
-            await _connecting.Result.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
-        else
-            _ = _connecting.ContinueWith(static late => late.Exception is null ? late.Result.CloseAsync(allowCommandsToComplete: false) : Task.CompletedTask, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
-    }
+    public ValueTask DisposeAsync() => new(ClientClosing.AbortAsync(_connecting));
 
     private static async Task<ConnectionMultiplexer> ConnectAsync(ConfigurationOptions options)
     {

@@ -14,6 +14,7 @@ namespace RedisLocking.Connections;
 internal sealed class RedisConnection : IAsyncDisposable, IDisposable
 {
     private readonly Lock _gate = new();
+    private readonly MonotonicClock _clock;
     private readonly ILogger _logger;
     private readonly Func<Task<IConnectionMultiplexer>> _open;
     private readonly Func<int> _database;
@@ -32,6 +33,7 @@ internal sealed class RedisConnection : IAsyncDisposable, IDisposable
         _database = database;
         _ours = ours;
         _search = new PrimarySearch(clock);
+        _clock = clock;
         _logger = logger;
     }
 
@@ -126,7 +128,7 @@ internal sealed class RedisConnection : IAsyncDisposable, IDisposable
         if (Spare is not null)
             await Spare.DisposeAsync().ConfigureAwait(false);
         if (multiplexer is not null)
-            await multiplexer.CloseAsync().ConfigureAwait(false);
+            await ClientClosing.DrainAsync(multiplexer, _clock).ConfigureAwait(false);
     }
 
     private static RedisConnection Followed(ConfigurationOptions options, MonotonicClock clock, ILogger logger)
@@ -158,7 +160,7 @@ internal sealed class RedisConnection : IAsyncDisposable, IDisposable
         lock (_gate)
             closed = _disposed;
         if (closed && _ours)
-            await multiplexer.CloseAsync().ConfigureAwait(false);
+            await multiplexer.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
         ObjectDisposedException.ThrowIf(closed, typeof(ILockProvider));
         foreach (var act in _whenOpened)
             act(multiplexer);

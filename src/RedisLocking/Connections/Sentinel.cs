@@ -32,15 +32,7 @@ internal sealed class Sentinel(ConfigurationOptions options, Action onEvent) : I
         return _asking;
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        if (_connecting is not { } connecting)
-            return;
-        if (connecting.IsCompletedSuccessfully)
-            await connecting.Result.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
-        else
-            _ = connecting.ContinueWith(static late => late.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
-    }
+    public ValueTask DisposeAsync() => new(ClientClosing.AbortAsync(_connecting));
 
     private async Task<SentinelAnswer> AskOnceAsync(string service)
     {

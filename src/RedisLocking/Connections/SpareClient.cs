@@ -26,7 +26,7 @@ internal sealed class SpareClient(ConfigurationOptions options) : IAsyncDisposab
         {
             if (_isClosed || endPoints.SequenceEqual(_endPoints))
                 return;
-            _ = CloseAsync(_connecting);
+            _ = ClientClosing.AbortAsync(_connecting);
             _endPoints = endPoints;
             _connecting = ConnectAsync(ConnectionText.WithThreads(options, endPoints));
         }
@@ -36,11 +36,7 @@ internal sealed class SpareClient(ConfigurationOptions options) : IAsyncDisposab
     {
         lock (_gate)
             _isClosed = true;
-        var closing = CloseAsync(_connecting);
-
-        // A client that is still connecting is closed later, because the caller should not wait for a server that is down.
-        if (_connecting is { IsCompleted: true })
-            await closing.ConfigureAwait(false);
+        await ClientClosing.AbortAsync(_connecting).ConfigureAwait(false);
     }
 
     private static async Task<IConnectionMultiplexer> ConnectAsync(ConfigurationOptions options)
@@ -48,14 +44,5 @@ internal sealed class SpareClient(ConfigurationOptions options) : IAsyncDisposab
         // Connecting resolves names and may block for a while.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         return await ConnectionMultiplexer.ConnectAsync(options).ConfigureAwait(false);
-    }
-
-    private static async Task CloseAsync(Task<IConnectionMultiplexer>? connecting)
-    {
-        if (connecting is null)
-            return;
-        await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (connecting.IsCompletedSuccessfully)
-            await connecting.Result.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
     }
 }

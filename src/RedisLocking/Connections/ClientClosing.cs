@@ -1,0 +1,41 @@
+using RedisLocking.Timing;
+using StackExchange.Redis;
+
+namespace RedisLocking.Connections;
+
+/// <summary>Closes our own clients, so that a server that does not answer cannot hold up the caller.</summary>
+internal static class ClientClosing
+{
+    // The client itself would wait for its AsyncTimeout, which ConnectionText makes longer than a process gets to shut down.
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Closes the client when its calls are answered, or after <see cref="DrainTimeout"/>.</summary>
+    public static async Task DrainAsync(IConnectionMultiplexer client, MonotonicClock clock)
+    {
+        try
+        {
+            await client.CloseAsync().WaitAsync(DrainTimeout, clock.Provider).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            await client.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Closes the client, if there is one, without waiting for its calls. A client that is still connecting is closed later.</summary>
+    public static Task AbortAsync<TClient>(Task<TClient>? connecting)
+        where TClient : IConnectionMultiplexer
+    {
+        if (connecting is null)
+            return Task.CompletedTask;
+        var closing = CloseWhenConnectedAsync();
+        return connecting.IsCompleted ? closing : Task.CompletedTask;
+
+        async Task CloseWhenConnectedAsync()
+        {
+            await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (connecting.IsCompletedSuccessfully)
+                await connecting.Result.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
+        }
+    }
+}
