@@ -9,7 +9,8 @@ public sealed class HandleTextTests
 {
     private const int ChecksumBytes = 4;
 
-    private static readonly DetachedGrant Grant = new(new LockName("document:42"), "", "ada", TimeSpan.FromMinutes(2), new FencingToken(1_767_225_600_000_000), DetachedGrant.NewSecret());
+    // The secret is fixed, because one test reads its first byte as a kind, and a random byte may be a valid one.
+    private static readonly DetachedGrant Grant = new(new LockName("document:42"), "", "ada", TimeSpan.FromMinutes(2), new FencingToken(1_767_225_600_000_000), "0123456789abcdef"u8.ToArray());
 
     [Theory]
     [InlineData("", null)]
