@@ -12,11 +12,12 @@ public sealed class Measurements : IMeterFactory
 
     /// <summary>Starts to listen.</summary>
     /// <param name="factory">The factory whose meters count. Default: this object.</param>
-    public Measurements(IMeterFactory? factory = null)
+    /// <param name="meter">The name of the only meter that counts. Default: all count.</param>
+    public Measurements(IMeterFactory? factory = null, string? meter = null)
     {
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (ReferenceEquals(instrument.Meter.Scope, factory ?? this))
+            if (ReferenceEquals(instrument.Meter.Scope, factory ?? this) && (meter is null || instrument.Meter.Name == meter))
                 listener.EnableMeasurementEvents(instrument);
         };
         _listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Add(instrument, value, tags));

@@ -18,7 +18,7 @@ public sealed class RequestMetricsTests
             app.MapPost("/orders", () => "").RequireIdempotency();
             app.MapPost("/open", () => "").RequireIdempotency(new IdempotencyPolicy { WhenUnavailable = WhenUnavailable.Proceed });
         });
-        using var measured = new Measurements(app.Services.GetRequiredService<IMeterFactory>());
+        using var measured = Measure(app.Services);
 
         await app.Http.PostAsync("orders", ["a"]);
         await app.Http.PostAsync("orders", ["a"]);
@@ -45,7 +45,7 @@ public sealed class RequestMetricsTests
                 app.MapPost("/free", () => "");
             },
             locking => locking.AddPolicy("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
-        using var measured = new Measurements(app.Services.GetRequiredService<IMeterFactory>());
+        using var measured = Measure(app.Services);
 
         await app.Http.PostAsync("orders/7", null);
         await using (await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero))
@@ -77,7 +77,7 @@ public sealed class RequestMetricsTests
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapGet("/", () => "").RequireLock("a", new LockPolicy { Wait = Timeout.InfiniteTimeSpan }), onKestrel: true);
-        using var measured = new Measurements(app.Services.GetRequiredService<IMeterFactory>());
+        using var measured = Measure(app.Services);
         await using var held = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
         using var hangUp = new CancellationTokenSource();
         var answer = app.Http.GetAsync("", hangUp.Token);
@@ -96,11 +96,13 @@ public sealed class RequestMetricsTests
         var time = new ManualTime();
         await using var app = await TestApp.StartAsync(
             app => app.MapGet("/", () => time.Advance(TimeSpan.FromSeconds(3))).RequireLock("a"), services: services => services.AddSingleton<TimeProvider>(time));
-        using var measured = new Measurements(app.Services.GetRequiredService<IMeterFactory>());
+        using var measured = Measure(app.Services);
 
         await app.Http.GetAsync("");
 
         measured.Values("redislocking.request.wait.duration", "http.route=/ redislocking.policy=default redislocking.result=granted").ShouldBe([0]);
         measured.Values("redislocking.request.hold.duration", "http.route=/ redislocking.policy=default").ShouldBe([3]);
     }
+
+    private static Measurements Measure(IServiceProvider services) => new(services.GetRequiredService<IMeterFactory>(), "RedisLocking.AspNetCore");
 }
