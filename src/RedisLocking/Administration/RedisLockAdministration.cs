@@ -142,7 +142,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     {
         var reply = (RedisResult[])(await runner.RunAsync(
             AdministrationScripts.Inspect,
-            _ => [.. locks.Select(keys => (RedisKey)keys.LockBytes), .. locks.Select(keys => (RedisKey)keys.Queue)],
+            _ => [.. locks.Select(keys => (RedisKey)keys.LockBytes), .. locks.Select(keys => keys.QueueBytes)],
             [ILockAdministration.MaxHolders, mostWaiters],
             runner.Clock.Now + operationDeadline).ConfigureAwait(false))!;
         return ((long)reply[0], reply[1..]);
