@@ -64,7 +64,7 @@ public sealed class LostLeaderTests : IAsyncLifetime
     [Fact]
     public async Task Several_locks_of_a_lost_session_are_refused_and_free()
     {
-        var session = await _here.Locks.OpenSessionAsync(TimeSpan.FromMinutes(3)).AsTask().WithPatience();
+        await using var session = await _here.Locks.OpenSessionAsync(TimeSpan.FromMinutes(3)).AsTask().WithPatience();
         var both = session.AllOf(session.Mutex("a"), session.Mutex("b"));
         await (await both.AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
 
@@ -78,7 +78,7 @@ public sealed class LostLeaderTests : IAsyncLifetime
     [Fact]
     public async Task The_key_of_a_leader_has_the_TTL_of_its_session()
     {
-        var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
+        await using var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
         await session.Election("billing").CampaignAsync("first").WithPatience();
 
         (await _server.CliAsync("PTTL", "locks:{billing}")).Number.ShouldBeInRange(1, (long)Short.TotalMilliseconds);
