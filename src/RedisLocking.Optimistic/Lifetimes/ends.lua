@@ -6,7 +6,7 @@
 --   ends    the entries, by their keys in Redis. The score is the time of the end in microseconds, or for an entry that ends
 --           with a lease, the negative number of the lease.
 --   leases  the leases: 'id lock'. The score is the number of the lease.
--- An 'x' before the revision says that they exist. RedisLocking 0.1.0 refuses such a revision, because it would read and keep
+-- An 'x' before the revision says that they exist. The first release refuses such a revision, because it would read and keep
 -- entries that have ended.
 --
 -- KEYS     of the calling script: the revision, whose name the functions get

@@ -8,7 +8,7 @@ namespace RedisLocking.Optimistic.Listing;
 /// <summary>Lists entries with the index in Redis, and builds the index if there is none.</summary>
 internal sealed class EntryListing(StoreCalls calls, StoreKeys keys, ClusterDetection cluster)
 {
-    // A build begins again after a failover, and after each write of a process of version 0.1.0.
+    // A build begins again after a failover, and after each write of a process of the first release.
     private const int MaxBuilds = 20;
 
     private const int AllSlots = -1;
@@ -62,5 +62,5 @@ internal sealed class EntryListing(StoreCalls calls, StoreKeys keys, ClusterDete
     }
 
     private static StoreUnavailableException Interrupted(StoreKey place) => new(
-        place.Name, "the index of the keys was interrupted again and again by processes with RedisLocking 0.1.0, which do not know it. Update them to list entries", mayHaveHappened: false);
+        place.Name, "the index of the keys was interrupted again and again by processes of the first release, which do not know it. Update them to list entries", mayHaveHappened: false);
 }

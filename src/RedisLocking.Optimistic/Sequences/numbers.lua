@@ -1,6 +1,6 @@
 -- The next numbers of sequences. The key of a sequence contains the next number, or one more than the maximum if the sequence is
 -- exhausted. Without a key, the next number is the minimum. A second key with ':range' at its end contains the range, as
--- 'minimum maximum cycles', if the sequence has one of its own. Version 0.1.0 does not know that key.
+-- 'minimum maximum cycles', if the sequence has one of its own. The first release does not know that key.
 --
 -- KEYS     of the calling script: the sequences
 -- ARGV     none

@@ -8,7 +8,7 @@
 -- again, its new version is therefore greater than every version before.
 -- A group is a hash. The field v1 contains 'revision members': the revision of the last change of a member, and the number
 -- of members. A group without members is deleted. The field changed contains 'revision key': the member that was changed last.
--- Version 0.1.0 does not write it, so it counts only if it has the revision of the group.
+-- The first release does not write it, so it counts only if it has the revision of the group.
 --
 -- KEYS     of the calling script: entries and groups, which are referred to by their position
 -- ARGV     none

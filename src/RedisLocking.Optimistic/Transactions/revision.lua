@@ -4,10 +4,10 @@
 -- never matches data that was written after it.
 --
 -- Zeros before the digits are marks: one says that the index of the keys is complete, and two that it is being built (see
--- Transactions/index.lua). Version 0.1.0 reads past them and writes the revision without them. So a missing mark also says
+-- Transactions/index.lua). The first release reads past them and writes the revision without them. So a missing mark also says
 -- that a process without an index has written.
 --
--- An 'h' before all of it says that the store has a history (see History/keep.lua). Version 0.1.0 refuses such a
+-- An 'h' before all of it says that the store has a history (see History/keep.lua). The first release refuses such a
 -- revision. So no process can write without adding to the history. In the same way, an 'x' says that some entries have a
 -- lifetime (see Lifetimes/ends.lua).
 --

@@ -7,7 +7,7 @@ namespace RedisLocking.Elections;
 
 /// <summary>
 /// An election whose leaderships end with a session. In Redis they are ordinary leaderships, with keys and renewals of their
-/// own, so processes of version 0.1.0 understand them.
+/// own, so processes of the first release understand them.
 /// </summary>
 internal sealed class SessionElectionKind(RedisSession session, LockStore store, ContentionServices services) : ElectionKind(store, services)
 {

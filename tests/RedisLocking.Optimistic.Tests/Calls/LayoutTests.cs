@@ -25,7 +25,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
         (await _server.CliAsync("HGET", "store:group:{order:42}", "v1")).Text!.ShouldEndWith(" 1");
     }
 
-    // Version 0.1.0 writes v1 alone.
+    // The first release writes v1 alone.
     [Fact]
     public async Task A_change_of_the_first_release_is_not_put_down_to_the_member_that_changed_before()
     {

@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Listing;
 
-/// <summary>Writes entries as RedisLocking 0.1.0 does: it reads past the marks of the revision, and stores the next one without them.</summary>
+/// <summary>Writes entries as the first release does: it reads past the marks of the revision, and stores the next one without them.</summary>
 internal static class FirstRelease
 {
     private const string Put = """

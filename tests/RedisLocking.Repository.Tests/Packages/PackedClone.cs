@@ -10,7 +10,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 public sealed class PackedClone : IAsyncLifetime
 {
     /// <summary>
-    /// The version of the packages. A machine may have unpacked the 0.1.0 of an earlier commit, which NuGet would take in place of the new one.
+    /// The version of the packages. A machine may have unpacked the same version of an earlier commit, which NuGet would take in place of the new one.
     /// </summary>
     public const string Version = "0.1.65534";
 
