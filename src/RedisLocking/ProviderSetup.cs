@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Connections;
 using RedisLocking.Development;
 using RedisLocking.Diagnostics;
@@ -14,9 +13,11 @@ namespace RedisLocking;
 /// <summary>What both providers create from their options and services, before they connect to a server.</summary>
 internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
 {
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
+
     public MonotonicClock Clock { get; } = new(timeProvider ?? TimeProvider.System);
 
-    public ILogger Logger { get; } = loggerFactory?.CreateLogger(LockLog.Category) ?? NullLogger.Instance;
+    public IsolatedLogger Logger { get; } = new(loggerFactory?.CreateLogger(LockLog.Category));
 
     public LockMetrics Metrics { get; } = new(meterFactory);
 
@@ -32,6 +33,10 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
         Traces = connection is null ? null : new HolderTraces(connection, Clock),
         Rules = new FlowRules(options.Deadlocks, Logger, options.DevelopmentHelp == true ? NewWatch() : null),
     };
+
+    /// <summary>Waits for queued log lines and measurements. The timeout is in real time, because an injected clock may stand still.</summary>
+    public async Task FlushTelemetryAsync() =>
+        await Task.WhenAll(Logger.FlushAsync(), Metrics.FlushAsync()).WaitAsync(FlushTimeout, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private FlowWatch NewWatch() => new((held, asked, site, otherSite) => Logger.OppositeOrders(held, asked, site, otherSite));
 }

@@ -6,7 +6,6 @@ using RedisLocking.Connections;
 using RedisLocking.Contention;
 using RedisLocking.Deadlocks;
 using RedisLocking.DetachedLeases;
-using RedisLocking.Diagnostics;
 using RedisLocking.Elections;
 using RedisLocking.Idempotency;
 using RedisLocking.Leases;
@@ -36,7 +35,7 @@ public sealed class RedisLockProvider : ILockProvider, IAsyncDisposable, IDispos
     private readonly LeaseTerms _defaults;
     private readonly RedisConnection _connection;
     private readonly RedisConnection _messages;
-    private readonly LockMetrics _metrics;
+    private readonly ProviderSetup _setup;
     private readonly LeaseHost _host;
     private readonly Sweeper _sweeper;
     private readonly KeySpace _keys;
@@ -86,7 +85,7 @@ public sealed class RedisLockProvider : ILockProvider, IAsyncDisposable, IDispos
         var (clock, logger) = (setup.Clock, setup.Logger);
         _options = options;
         _defaults = setup.Defaults;
-        _metrics = setup.Metrics;
+        _setup = setup;
         _keys = setup.Keys;
         _connection = connect(clock, logger);
         _messages = MessageConnection.Beside(_connection, client, clock, logger);
@@ -243,6 +242,7 @@ public sealed class RedisLockProvider : ILockProvider, IAsyncDisposable, IDispos
         await _connection.DisposeAsync().ConfigureAwait(false);
         if (_acks is not null)
             await _acks.DisposeAsync().ConfigureAwait(false);
+        await _setup.FlushTelemetryAsync().ConfigureAwait(false);
         End();
     }
 
@@ -304,7 +304,7 @@ public sealed class RedisLockProvider : ILockProvider, IAsyncDisposable, IDispos
     private void End()
     {
         _host.Dispose();
-        _metrics.Dispose();
+        _setup.Metrics.Dispose();
     }
 
     private static RedisLockOptions Checked(RedisLockOptions options, bool needsConnection) => RedisLockOptionsRules.Checked(

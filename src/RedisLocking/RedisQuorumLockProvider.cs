@@ -4,7 +4,6 @@ using RedisLocking.Configuration;
 using RedisLocking.Connections;
 using RedisLocking.Contention;
 using RedisLocking.Deadlocks;
-using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.MultiLocks;
 using RedisLocking.Quorum;
@@ -32,7 +31,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IAsyncDisposable, I
 {
     private readonly RedisLockOptions _options;
     private readonly LeaseTerms _defaults;
-    private readonly LockMetrics _metrics;
+    private readonly ProviderSetup _setup;
     private readonly LeaseHost _host;
     private readonly Sweeper _sweeper;
     private readonly KeySpace _keys;
@@ -56,7 +55,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IAsyncDisposable, I
         var setup = new ProviderSetup(_options, timeProvider, loggerFactory, meterFactory);
         var (clock, logger) = (setup.Clock, setup.Logger);
         _defaults = setup.Defaults;
-        _metrics = setup.Metrics;
+        _setup = setup;
         _keys = setup.Keys;
         _host = setup.NewHost(connection: null);
         _sweeper = new Sweeper(_host);
@@ -153,6 +152,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IAsyncDisposable, I
         await _host.CloseAsync(_table.SettledAsync, _options.OperationDeadline).ConfigureAwait(false);
         await _sweeper.DisposeAsync().ConfigureAwait(false);
         await Task.WhenAll(_servers.Select(server => server.Connection.DisposeAsync().AsTask())).ConfigureAwait(false);
+        await _setup.FlushTelemetryAsync().ConfigureAwait(false);
         End();
     }
 
@@ -174,6 +174,6 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IAsyncDisposable, I
     private void End()
     {
         _host.Dispose();
-        _metrics.Dispose();
+        _setup.Metrics.Dispose();
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Flows;
 
@@ -55,6 +56,8 @@ internal abstract class LockLease : ILockLease, IDetachable
 
     /// <summary>Why the lease was lost, as the end of a sentence.</summary>
     protected abstract string WhyLost { get; }
+
+    private bool IsLostOrClosed => Volatile.Read(ref _state) is IsLost or IsClosed;
 
     public void ThrowIfLost()
     {
@@ -155,6 +158,31 @@ internal abstract class LockLease : ILockLease, IDetachable
         OnEnded(lost: false);
     }
 
+    /// <summary>
+    /// Ends many leases as lost, or like <see cref="Close"/>, and cancels their tokens together. Returns those that were still held.
+    /// Call <see cref="ReportEnd"/> for each of them.
+    /// </summary>
+    public static List<TLease> SignalAll<TLease>(IEnumerable<TLease> leases, bool lost)
+        where TLease : LockLease
+    {
+        List<TLease> ended = [];
+        List<CancellationTokenSource> sources = [];
+        foreach (var lease in leases)
+        {
+            if (Interlocked.CompareExchange(ref lease._state, lost ? IsLost : IsClosed, Held) != Held)
+                continue;
+            ended.Add(lease);
+            if (Volatile.Read(ref lease._lost) is { } source)
+                sources.Add(source);
+        }
+
+        LossThreads.Cancel(CollectionsMarshal.AsSpan(sources));
+        return ended;
+    }
+
+    /// <summary>Call it once, for a lease that <see cref="SignalAll"/> has ended.</summary>
+    public void ReportEnd() => OnEnded(lost: Volatile.Read(ref _state) == IsLost);
+
     /// <summary>Turns the lease into a detached lease in the store.</summary>
     /// <exception cref="LockLostException">The lease no longer had the lock.</exception>
     protected abstract ValueTask<Detachment> DetachCoreAsync(TimeSpan? ttl);
@@ -190,11 +218,15 @@ internal abstract class LockLease : ILockLease, IDetachable
     {
         if (IsHeld && IsExpired())
             Lose();
+
+        // The thread that ended the lease may not have got to its token yet.
+        if (IsLostOrClosed)
+            SignalLost();
     }
 
     private void SignalLost()
     {
-        if (Volatile.Read(ref _lost) is { } lost)
+        if (Volatile.Read(ref _lost) is { IsCancellationRequested: false } lost)
             LossThreads.Cancel(lost);
     }
 
@@ -205,7 +237,7 @@ internal abstract class LockLease : ILockLease, IDetachable
         var made = new CancellationTokenSource();
         if (Interlocked.CompareExchange(ref _lost, made, null) is { } earlier)
             return earlier;
-        if (Volatile.Read(ref _state) is IsLost or IsClosed)
+        if (IsLostOrClosed)
             made.Cancel();
         return made;
     }

@@ -1,10 +1,15 @@
+using RedisLocking.Diagnostics;
+
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// Signals lost leases to their holders. The callbacks of a lease's token are user code, which may block, and they also
-/// cancel linked tokens. They therefore run on their own threads: on the thread pool they would have to wait while all of
-/// its threads are blocked.
+/// Cancels the tokens of lost leases. Their callbacks are user code, which may block, and they also cancel linked tokens. They
+/// therefore run on their own threads: on the thread pool they would have to wait while all of its threads are blocked.
 /// </summary>
+/// <remarks>
+/// A thread cancels one token after the other. Before each of them, it makes sure that another thread is free for the rest. Quick
+/// callbacks therefore cost no thread switch, and a callback that blocks holds up no other token.
+/// </remarks>
 internal static class LossThreads
 {
     // Each blocked callback occupies a thread. Above this number, callbacks run on the thread pool.
@@ -13,39 +18,44 @@ internal static class LossThreads
     private const int IdleMilliseconds = 10_000;
 
     private static readonly object Gate = new();
-    private static readonly Queue<Action> Waiting = new();
+    private static readonly Queue<CancellationTokenSource> Waiting = new();
     private static int _threads;
-    private static int _idle;
+    private static int _sleeping;
 
-    /// <summary>Cancels the token. Returns when it is cancelled, and does not wait for its callbacks.</summary>
-    public static void Cancel(CancellationTokenSource source)
-    {
-        if (!TryRun(source.Cancel))
-        {
-            _ = source.CancelAsync();
-            return;
-        }
+    // The threads that are not in a callback. A thread adds itself before it waits for the gate.
+    private static int _free;
 
-        for (var spin = default(SpinWait); !source.IsCancellationRequested;)
-            spin.SpinOnce(sleep1Threshold: -1);
-    }
-
-    /// <summary>Runs work that would take too long on the thread that found the loss.</summary>
-    public static void Run(Action work)
-    {
-        if (!TryRun(work))
-            ThreadPool.UnsafeQueueUserWorkItem(static work => work(), work, preferLocal: false);
-    }
-
-    private static bool TryRun(Action work)
+    /// <summary>Cancels the tokens. Returns when they are cancelled, and does not wait for their callbacks.</summary>
+    public static void Cancel(params ReadOnlySpan<CancellationTokenSource> sources)
     {
         lock (Gate)
         {
-            if (_idle <= Waiting.Count && !TryStart_NeedsGate())
-                return false;
-            Waiting.Enqueue(work);
+            foreach (var source in sources)
+                Waiting.Enqueue(source);
+            CallThread_NeedsGate();
+        }
+
+        foreach (var source in sources)
+        {
+            for (var spin = default(SpinWait); !source.IsCancellationRequested;)
+                spin.SpinOnce(sleep1Threshold: -1);
+        }
+    }
+
+    /// <summary>Makes sure that a free thread comes for the waiting tokens. If there can be none, cancels them here.</summary>
+    private static void CallThread_NeedsGate()
+    {
+        if (Waiting.Count == 0 || Volatile.Read(ref _free) > _sleeping)
+            return;
+
+        if (_sleeping > 0)
+        {
             Monitor.Pulse(Gate);
-            return true;
+        }
+        else if (!TryStart_NeedsGate())
+        {
+            while (Waiting.TryDequeue(out var source))
+                _ = source.CancelAsync();
         }
     }
 
@@ -55,7 +65,7 @@ internal static class LossThreads
             return false;
         try
         {
-            new Thread(RunAll) { IsBackground = true, Name = "RedisLocking losses" }.UnsafeStart();
+            new Thread(CancelAll) { IsBackground = true, Name = "RedisLocking losses" }.UnsafeStart();
         }
         catch (OutOfMemoryException)
         {
@@ -64,46 +74,43 @@ internal static class LossThreads
         }
 
         _threads++;
-        _idle++;
+        Interlocked.Increment(ref _free);
         return true;
     }
 
-    private static void RunAll()
+    private static void CancelAll()
     {
-        while (TakeNext() is { } work)
+        while (TakeNext() is { } source)
         {
             try
             {
-                work();
+                source.Cancel();
             }
             catch (AggregateException errors)
             {
-                // Exceptions of callbacks. TaskScheduler.UnobservedTaskException reports them, as it does after
-                // CancelAsync.
-                _ = Task.FromException(errors);
+                ApplicationErrors.Report(errors);
             }
 
-            lock (Gate)
-                _idle++;
+            Interlocked.Increment(ref _free);
         }
     }
 
     /// <summary>Returns null if the thread was idle for too long and must end.</summary>
-    private static Action? TakeNext()
+    private static CancellationTokenSource? TakeNext()
     {
         lock (Gate)
         {
-            while (Waiting.Count == 0)
-            {
-                if (Monitor.Wait(Gate, IdleMilliseconds) || Waiting.Count > 0)
-                    continue;
-                _threads--;
-                _idle--;
-                return null;
-            }
+            _sleeping++;
+            for (var isCalled = true; isCalled && Waiting.Count == 0;)
+                isCalled = Monitor.Wait(Gate, IdleMilliseconds);
+            _sleeping--;
 
-            _idle--;
-            return Waiting.Dequeue();
+            Interlocked.Decrement(ref _free);
+            if (Waiting.TryDequeue(out var next))
+                CallThread_NeedsGate();
+            else
+                _threads--;
+            return next;
         }
     }
 }

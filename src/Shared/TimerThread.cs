@@ -43,6 +43,7 @@ internal static class TimerThread
 
     private static void Run()
     {
+        using var critical = TimeCritical.Enter();
         while (true)
             WaitForNext().Ring();
     }

@@ -97,6 +97,7 @@ internal sealed class ClientWatch(
 
     private void Replace(IConnectionMultiplexer former, IConnectionMultiplexer rival)
     {
+        using var critical = TimeCritical.Enter();
         if (!moveTo(rival))
             return;
         _rival = null;

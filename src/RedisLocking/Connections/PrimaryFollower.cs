@@ -133,6 +133,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
 
     private void Move(Peer next)
     {
+        using var critical = TimeCritical.Enter();
         var former = _primary!;
         if (!OnMoved(next.Multiplexer))
             return;

@@ -205,6 +205,7 @@ internal sealed class RedisConnection : IAsyncDisposable, IDisposable
 
     private void OnFailed(object? sender, ConnectionFailedEventArgs failed)
     {
+        using var critical = TimeCritical.Enter();
         _lost[(EndPointText.Of(failed.EndPoint), failed.ConnectionType)] = true;
         if (_logger.IsEnabled(LogLevel.Warning))
             _logger.ConnectionFailed(EndPointText.Of(failed.EndPoint), failed.Exception is null ? $"{failed.FailureType}" : $"{failed.FailureType}, {failed.Exception.Message}");
@@ -214,6 +215,8 @@ internal sealed class RedisConnection : IAsyncDisposable, IDisposable
 
     private void OnRestored(object? sender, ConnectionFailedEventArgs restored)
     {
+        using var critical = TimeCritical.Enter();
+
         // The client also raises this event for the first connection.
         if (_lost.TryRemove((EndPointText.Of(restored.EndPoint), restored.ConnectionType), out _) && _logger.IsEnabled(LogLevel.Information))
             _logger.ConnectionRestored(EndPointText.Of(restored.EndPoint));

@@ -141,6 +141,8 @@ internal sealed partial class LockCoordinator : IWakeable
             _kind.Wake.OnSubscribed();
         if (reply.HasOtherPermitCount)
             _kind.OnPermitCountMismatch(Name);
+        if (joins && reply.Result is AskResult.Queued or AskResult.QueuedNotSubscribed)
+            Host.Metrics.Arrived(Kind, LockResults.Remote, reply.InFront);
         Do(step);
     }
 
@@ -152,8 +154,6 @@ internal sealed partial class LockCoordinator : IWakeable
             case AskResult.Granted:
                 return StartHold_NeedsGate(id, LeaseClock.Deadline(sent, _terms.Ttl), reply.Number, tokens, joins ? null : LockResults.Promoted);
             case AskResult.Queued or AskResult.QueuedNotSubscribed:
-                if (joins)
-                    Host.Metrics.Arrived(Kind, LockResults.Remote, reply.InFront);
                 return StayQueued_NeedsGate(sent, reply.Number);
             case AskResult.Refused:
                 _until = Now + TimeSpan.FromMilliseconds(reply.Number);

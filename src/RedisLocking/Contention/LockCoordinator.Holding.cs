@@ -29,6 +29,8 @@ internal sealed partial class LockCoordinator : IHoldOwner
         return lease;
     }
 
+    public Hold? Hold_NeedsGate() => _hold;
+
     public Task<bool> PinAsync(Hold hold, TimeSpan ttl) => _kind.PinAsync(Keys, hold.Id, ttl);
 
     public Condition? PinnedBy(Hold hold) => _kind.PinnedBy(Keys, hold.Id);
@@ -140,9 +142,7 @@ internal sealed partial class LockCoordinator : IHoldOwner
 
         _waiters.Remove(next);
         _stage = Stage.Held;
-        if (how is not null)
-            Host.Metrics.HandedOff(Kind, how);
-        return Step.Give(hold, NewLease_NeedsGate(hold, hold.Tokens.Take(), now), next);
+        return Step.Give(hold, NewLease_NeedsGate(hold, hold.Tokens.Take(), now), next, how);
     }
 
     private RedisLease NewLease_NeedsGate(Hold hold, FencingToken token, TimeSpan now)

@@ -101,6 +101,9 @@ internal sealed partial class LockCoordinator
 
         switch (step.What)
         {
+            case Step.Kind.CountWaiter:
+                Host.Metrics.Arrived(Kind, LockResults.Local, step.InFront);
+                break;
             case Step.Kind.Attempt:
                 Attempt();
                 break;
@@ -122,6 +125,8 @@ internal sealed partial class LockCoordinator
                 break;
             case Step.Kind.Give:
                 step.Hold!.GiveTo(step.Lease!);
+                if (step.How is { } how)
+                    Host.Metrics.HandedOff(Kind, how);
                 step.Waiter!.End(LockAttempt.Granted(step.Lease!));
                 break;
             case Step.Kind.Release:

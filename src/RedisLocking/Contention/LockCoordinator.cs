@@ -1,4 +1,3 @@
-using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.Scripting;
@@ -37,7 +36,8 @@ namespace RedisLocking.Contention;
 /// <para>
 /// Each transition (<c>…_NeedsGate</c>) runs under the stripe's gate and returns a <see cref="Step"/>, which runs after the
 /// gate was released. No call is sent and no wait is ended under the gate, so a call that fails at once never finds a half-finished transition. A
-/// late answer, message or timer finds another stage, hold or id, and does nothing.
+/// late answer, message or timer finds another stage, hold or id, and does nothing. Nothing is logged or measured under the gate,
+/// because the timer needs it too.
 /// </para>
 /// </remarks>
 internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
@@ -135,12 +135,12 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
     }
 
     /// <summary>Adds a waiter.</summary>
-    public void Join_NeedsGate(Waiter waiter, LeaseTerms terms, bool asksOnce)
+    public Step Join_NeedsGate(Waiter waiter, LeaseTerms terms, bool asksOnce)
     {
         waiter.Enter_NeedsGate(this, terms, asksOnce);
-        if (_stage != Stage.Attempting || _waiters.Count > 0)
-            Host.Metrics.Arrived(Kind, LockResults.Local, _waiters.Count);
+        var step = _stage != Stage.Attempting || _waiters.Count > 0 ? Step.CountWaiter(_waiters.Count) : Step.Nothing;
         _waiters.Add(waiter);
+        return step;
     }
 
     /// <summary>The first step, for the first waiter.</summary>
@@ -261,14 +261,11 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
     }
 
     /// <summary>The table is closing: all waits end. If an acquire in progress is granted the lock, it gives the lock back.</summary>
-    public void Close(string why)
+    public void Close(StoreFailure failure)
     {
         Step step;
         lock (_stripe.Gate)
-        {
-            step = FailWaiters_NeedsGate(new StoreFailure(why, mayHaveRun: false, innerException: null), LeaveQueue_NeedsGate());
-        }
-
+            step = FailWaiters_NeedsGate(failure, LeaveQueue_NeedsGate());
         Do(step);
     }
 

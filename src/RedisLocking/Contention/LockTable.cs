@@ -94,14 +94,19 @@ internal sealed class LockTable
     /// <summary>Adds a waiter if this process already holds or waits for the lock. Returns false if it does not, or if the lock is of another kind.</summary>
     public bool TryJoin(RedisLock one, Waiter waiter)
     {
+        LockCoordinator? coordinator;
+        Step joined;
         var stripe = StripeOf(one.Name);
         lock (stripe.Gate)
         {
-            if (TryFind_NeedsGate(stripe, one.Kind, one.Name) is not { } coordinator || !coordinator.IsFor(one.Kind))
+            coordinator = TryFind_NeedsGate(stripe, one.Kind, one.Name);
+            if (coordinator is null || !coordinator.IsFor(one.Kind))
                 return false;
-            coordinator.Join_NeedsGate(waiter, one.Terms, asksOnce: false);
-            return true;
+            joined = coordinator.Join_NeedsGate(waiter, one.Terms, asksOnce: false);
         }
+
+        coordinator.Do(joined);
+        return true;
     }
 
     /// <summary>Whether this process already has a coordinator for the lock. It then knows more than Redis would answer.</summary>
@@ -125,18 +130,38 @@ internal sealed class LockTable
         return made.Adopt(leaseId, until, token);
     }
 
+    /// <summary>The holds that have a lease and have not ended.</summary>
+    public List<Hold> Holds()
+    {
+        var holds = new List<Hold>();
+        foreach (var stripe in _stripes)
+        {
+            lock (stripe.Gate)
+            {
+                foreach (var coordinator in stripe.Shared.Values.Concat(stripe.Others))
+                {
+                    if (coordinator.Hold_NeedsGate() is { Lease: not null, HasEnded: false } hold)
+                        holds.Add(hold);
+                }
+            }
+        }
+
+        return holds;
+    }
+
     /// <summary>Grants no more locks: all waits end, and new calls are refused.</summary>
     /// <param name="why">The reason, as the end of a sentence.</param>
     public void Close(string why = "the provider was closed")
     {
         _closed = true;
+        var failure = new StoreFailure(why, mayHaveRun: false, innerException: null) { IsLasting = true };
         foreach (var stripe in _stripes)
         {
             LockCoordinator[] coordinators;
             lock (stripe.Gate)
                 coordinators = [.. stripe.Shared.Values, .. stripe.Others];
             foreach (var coordinator in coordinators)
-                coordinator.Close(why);
+                coordinator.Close(failure);
         }
     }
 
@@ -183,8 +208,8 @@ internal sealed class LockTable
     {
         var isNew = coordinator is null;
         coordinator ??= stripe.Add_NeedsGate(new LockCoordinator(kind, stripe, keys, terms));
-        coordinator.Join_NeedsGate(waiter, terms, asksOnce);
-        return isNew ? coordinator.Begin_NeedsGate() : Step.Nothing;
+        var joined = coordinator.Join_NeedsGate(waiter, terms, asksOnce);
+        return isNew ? coordinator.Begin_NeedsGate() : joined;
     }
 
     private Stripe StripeOf(LockName name) => _stripes[(uint)name.GetHashCode() % Stripes];

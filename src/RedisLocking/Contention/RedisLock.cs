@@ -64,7 +64,8 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     /// <param name="isLast">Whether a conflict is the final result, and does not start a wait.</param>
     private async Task<Detachment?> TakeAsync(ScriptedKind scripted, bool isLast)
     {
-        using var activity = LockActivities.StartAcquire(Name, kind.Name);
+        using var span = LockActivities.StartAcquire(Name, kind.Name);
+        var activity = span.Activity;
         var began = Host.Clock.Now;
         try
         {
@@ -100,7 +101,8 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     private async ValueTask<ILockLease?> ObservedAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        using var activity = LockActivities.StartAcquire(Name, kind.Name);
+        using var span = LockActivities.StartAcquire(Name, kind.Name);
+        var activity = span.Activity;
         var began = Host.Clock.Now;
         var holder = Host.Traces?.FindAsync(keys, activity);
         try

@@ -12,6 +12,7 @@ internal readonly record struct Step
     public enum Kind
     {
         Nothing,
+        CountWaiter,
         Attempt,
         Ask,
         Leave,
@@ -25,7 +26,7 @@ internal readonly record struct Step
 
     public Hold? Hold { get; private init; }
 
-    /// <summary>How the lock was granted, for a hold that waits for replicas. Null if it was free.</summary>
+    /// <summary>How the lock was granted. Null if it was free.</summary>
     public string? How { get; private init; }
 
     public RedisLease? Lease { get; private init; }
@@ -35,6 +36,9 @@ internal readonly record struct Step
     public string? Id { get; private init; }
 
     public bool Joins { get; private init; }
+
+    /// <summary>The local waiters in front of a new one.</summary>
+    public int InFront { get; private init; }
 
     public TimeSpan? Deadline { get; private init; }
 
@@ -52,6 +56,8 @@ internal readonly record struct Step
     /// <summary>The remaining TTL of the holder in that conflict, if it is known.</summary>
     public TimeSpan? ExpiresIn { get; init; }
 
+    public static Step CountWaiter(int inFront) => new() { What = Kind.CountWaiter, InFront = inFront };
+
     public static Step Attempt() => new() { What = Kind.Attempt };
 
     public static Step Ask(string id, bool joins, TimeSpan? deadline = null) => new() { What = Kind.Ask, Id = id, Joins = joins, Deadline = deadline };
@@ -62,7 +68,7 @@ internal readonly record struct Step
 
     public static Step Acknowledge(Hold hold, string? how) => new() { What = Kind.Acknowledge, Hold = hold, How = how };
 
-    public static Step Give(Hold hold, RedisLease lease, Waiter waiter) => new() { What = Kind.Give, Hold = hold, Lease = lease, Waiter = waiter };
+    public static Step Give(Hold hold, RedisLease lease, Waiter waiter, string? how) => new() { What = Kind.Give, Hold = hold, Lease = lease, Waiter = waiter, How = how };
 
     public static Step FetchTokens(Hold hold, int tokens) => new() { Hold = hold, Tokens = tokens };
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Diagnostics;
 
@@ -11,9 +12,9 @@ internal static class LockActivities
 
     public static bool HasListeners => Source.HasListeners();
 
-    public static Activity? StartAcquire(LockName name, string kind) => Start("lock.acquire", name, kind);
+    public static Scope StartAcquire(LockName name, string kind) => Start("lock.acquire", name, kind);
 
-    public static Activity? StartRelease(LockName name, string kind) => Start("lock.release", name, kind);
+    public static Scope StartRelease(LockName name, string kind) => Start("lock.release", name, kind);
 
     public static void Granted(this Activity? activity, string leaseId, FencingToken token)
     {
@@ -31,15 +32,40 @@ internal static class LockActivities
         activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
     }
 
-    private static Activity? Start(string operation, LockName name, string kind)
+    // Starting and stopping a span calls the application's listeners.
+    private static Scope Start(string operation, LockName name, string kind)
     {
-        if (!Source.HasListeners())
-            return null;
+        if (!Source.HasListeners() || TimeCritical.IsActive)
+            return default;
 
-        var activity = Source.StartActivity(operation, ActivityKind.Client);
-        activity?.SetTag(LockTags.DbSystem, "redis");
-        activity?.SetTag(LockTags.Name, name.ToString());
-        activity?.SetTag(LockTags.Kind, kind);
-        return activity;
+        try
+        {
+            var activity = Source.StartActivity(operation, ActivityKind.Client);
+            activity?.SetTag(LockTags.DbSystem, "redis");
+            activity?.SetTag(LockTags.Name, name.ToString());
+            activity?.SetTag(LockTags.Kind, kind);
+            return new Scope(activity);
+        }
+        catch (Exception error)
+        {
+            ApplicationErrors.Report(error);
+            return default;
+        }
+    }
+
+    /// <summary>Stops a span. If a listener's exception reached the caller, a granted lease would be renewed without a holder.</summary>
+    internal readonly record struct Scope(Activity? Activity) : IDisposable
+    {
+        public void Dispose()
+        {
+            try
+            {
+                Activity?.Dispose();
+            }
+            catch (Exception error)
+            {
+                ApplicationErrors.Report(error);
+            }
+        }
     }
 }

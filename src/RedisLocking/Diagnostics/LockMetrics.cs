@@ -18,6 +18,7 @@ internal sealed class LockMetrics : IDisposable
     private static readonly InstrumentAdvice<int> LocksPerCall = new() { HistogramBucketBoundaries = [1, 2, 4, 8, 16, 32] };
     private static readonly InstrumentAdvice<int> QueueLengths = new() { HistogramBucketBoundaries = [0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024] };
 
+    private readonly MeasurementWriter _writer = new();
     private readonly Meter _meter;
     private readonly bool _ownsMeter;
     private readonly Counter<long> _acquisitions;
@@ -49,7 +50,7 @@ internal sealed class LockMetrics : IDisposable
         _swept = _meter.CreateCounter<long>("redislocking.sweeps", "{lease}", "Leases without a holder in this process that were found in Redis and deleted.");
         _queueLengths = _meter.CreateHistogram("redislocking.queue.length", "{waiter}", "The waiters in front of a new one, by kind and queue: the queue of this process (local) or of all processes (remote).", advice: QueueLengths);
         _handOffs = _meter.CreateCounter<long>("redislocking.handoffs", "{handoff}", "Grants to waiters, by kind and way: local (inside the process), remote (by message) or promoted (found by asking).");
-        _expiredClaims = _meter.CreateCounter<long>("redislocking.claims.expired", "{claim}", "Hand-offs whose message arrived after the claim had ended, by kind.");
+        _expiredClaims = _meter.CreateCounter<long>("redislocking.claims.expired", "{claim}", "Hand-offs whose claim ended before their waiter could take the lock, by kind.");
         _deadlocks = _meter.CreateCounter<long>("redislocking.deadlocks", "{deadlock}", "Deadlocks whose victim was in this process, by the kind of lock that it waited for.");
         _locksPerCall = _meter.CreateHistogram("redislocking.call.locks", "{lock}", "Locks that shared a script call, by operation.", advice: LocksPerCall);
     }
@@ -60,61 +61,38 @@ internal sealed class LockMetrics : IDisposable
 
     public void Acquired(string kind, string result, TimeSpan waited)
     {
-        var tags = new TagPair(kind, LockTags.Result, result);
-        if (_acquisitions.Enabled)
-            _acquisitions.Add(1, tags.First, tags.Second);
-        if (_waits.Enabled)
-            _waits.Record(waited.TotalSeconds, tags.First, tags.Second);
+        _writer.Add(_acquisitions, 1, Tags(kind, LockTags.Result, result));
+        _writer.Record(_waits, waited.TotalSeconds, Tags(kind, LockTags.Result, result));
     }
 
-    public void Held(string kind)
-    {
-        if (_held.Enabled)
-            _held.Add(1, new KeyValuePair<string, object?>(LockTags.Kind, kind));
-    }
+    public void Held(string kind) => _writer.Add(_held, 1, Tags(kind));
 
     public void Ended(string kind, TimeSpan held)
     {
-        var tag = new KeyValuePair<string, object?>(LockTags.Kind, kind);
-        if (_held.Enabled)
-            _held.Add(-1, tag);
-        if (_holds.Enabled)
-            _holds.Record(held.TotalSeconds, tag);
+        _writer.Add(_held, -1, Tags(kind));
+        _writer.Record(_holds, held.TotalSeconds, Tags(kind));
     }
 
-    public void Lost(string kind, string reason) => Count(_lost, new TagPair(kind, LockTags.Reason, reason));
+    public void Lost(string kind, string reason) => _writer.Add(_lost, 1, Tags(kind, LockTags.Reason, reason));
 
-    public void Released(string kind, string result) => Count(_releases, new TagPair(kind, LockTags.Result, result));
+    public void Released(string kind, string result) => _writer.Add(_releases, 1, Tags(kind, LockTags.Result, result));
 
-    public void Renewed(string kind, string result) => Count(_renewals, new TagPair(kind, LockTags.Result, result));
+    public void Renewed(string kind, string result) => _writer.Add(_renewals, 1, Tags(kind, LockTags.Result, result));
 
-    public void Arrived(string kind, string queue, int inFront)
-    {
-        if (_queueLengths.Enabled)
-            _queueLengths.Record(inFront, new(LockTags.Kind, kind), new(LockTags.Queue, queue));
-    }
+    public void Arrived(string kind, string queue, int inFront) => _writer.Record(_queueLengths, inFront, Tags(kind, LockTags.Queue, queue));
 
-    public void HandedOff(string kind, string how) => Count(_handOffs, new TagPair(kind, LockTags.HandOff, how));
+    public void HandedOff(string kind, string how) => _writer.Add(_handOffs, 1, Tags(kind, LockTags.HandOff, how));
 
-    public void ClaimExpired(string kind)
-    {
-        if (_expiredClaims.Enabled)
-            _expiredClaims.Add(1, new KeyValuePair<string, object?>(LockTags.Kind, kind));
-    }
+    public void ClaimExpired(string kind) => _writer.Add(_expiredClaims, 1, Tags(kind));
 
-    public void Deadlocked(string kind) => _deadlocks.Add(1, new KeyValuePair<string, object?>(LockTags.Kind, kind));
+    public void Deadlocked(string kind) => _writer.Add(_deadlocks, 1, Tags(kind));
 
-    public void Shared(string operation, int locks)
-    {
-        if (_locksPerCall.Enabled)
-            _locksPerCall.Record(locks, new KeyValuePair<string, object?>(LockTags.Operation, operation));
-    }
+    public void Shared(string operation, int locks) => _writer.Record(_locksPerCall, locks, new MeasurementTags(LockTags.Operation, operation));
 
-    public void Swept()
-    {
-        if (_swept.Enabled)
-            _swept.Add(1);
-    }
+    public void Swept() => _writer.Add(_swept, 1, tags: default);
+
+    /// <inheritdoc cref="MeasurementWriter.FlushAsync"/>
+    public Task FlushAsync() => _writer.FlushAsync();
 
     public void Dispose()
     {
@@ -122,16 +100,5 @@ internal sealed class LockMetrics : IDisposable
             _meter.Dispose();
     }
 
-    private static void Count(Counter<long> counter, TagPair tags)
-    {
-        if (counter.Enabled)
-            counter.Add(1, tags.First, tags.Second);
-    }
-
-    private readonly struct TagPair(string kind, string secondName, string second)
-    {
-        public KeyValuePair<string, object?> First => new(LockTags.Kind, kind);
-
-        public KeyValuePair<string, object?> Second => new(secondName, second);
-    }
+    private static MeasurementTags Tags(string kind, string? name = null, string? value = null) => new(LockTags.Kind, kind, name, value);
 }

@@ -58,7 +58,7 @@ internal sealed class Hold : BatchedCall, IScheduled
     public TimeSpan Until => Session is { } session && session.OwnUntil < OwnUntil ? session.OwnUntil : OwnUntil;
 
     /// <summary>Whether the hold has ended or its deadline has passed.</summary>
-    public bool IsOver => IsOverAt(Host.Clock.Now);
+    public bool IsOver => HasEnded || IsOverAt(Host.Clock.Now);
 
     /// <summary>The hold of its session. Null without a session.</summary>
     public Hold? Session => _owner.Session;
@@ -130,14 +130,14 @@ internal sealed class Hold : BatchedCall, IScheduled
         Lower(LeaseClock.Deadline(sent, ttl));
         if (!await _owner.PinAsync(this, ttl).ConfigureAwait(false))
         {
-            Host.Metrics.Renewed(Kind, LockResults.Refused);
             Lose(LossCause.Refused);
+            Host.Metrics.Renewed(Kind, LockResults.Refused);
             return false;
         }
 
-        Host.Metrics.Renewed(Kind, LockResults.Renewed);
         Raise(LeaseClock.Deadline(sent, ttl));
         ScheduleNext(LeaseClock.RenewalDue(sent, ttl));
+        Host.Metrics.Renewed(Kind, LockResults.Renewed);
         return true;
     }
 
@@ -159,13 +159,6 @@ internal sealed class Hold : BatchedCall, IScheduled
             Lose(LossCause.Unanswered);
     }
 
-    /// <summary>Ends the hold if its token is smaller, because the lock was taken away.</summary>
-    public void LoseTo(FencingToken forced)
-    {
-        if (Volatile.Read(ref _lease) is { } lease && lease.FencingToken < forced)
-            Lose(LossCause.Forced);
-    }
-
     /// <summary>Ends the hold after another one has replaced it in Redis. There is nothing to release.</summary>
     public void Supersede()
     {
@@ -174,14 +167,33 @@ internal sealed class Hold : BatchedCall, IScheduled
         _owner.OnLost(this);
     }
 
-    /// <summary>Ends the renewals, because the provider is closing. The owner may still release the hold.</summary>
-    public void Abandon() => Lose(LossCause.Shutdown);
+    /// <summary>Ends the hold because its deadline has passed or its session has ended, before the timer notices it.</summary>
+    public void Expire() => Lose(cause: null);
 
-    /// <summary>Ends the hold because its deadline has passed, before the timer notices it.</summary>
-    public void Expire() => Lose(Session is { IsOver: true } ? LossCause.Session : null);
+    /// <summary>The first step of a loss. Returns false if the hold had already ended.</summary>
+    /// <param name="cause">Why it is lost. Null if its time or its session is over.</param>
+    public bool TryMarkLost(LossCause? cause)
+    {
+        if (HasEnded)
+            return false;
 
-    /// <summary>Ends the hold because its session has ended. If the session ended with its provider, the provider is the cause.</summary>
-    public void LoseWithSession() => Lose(Session is { _loss: var loss } && LossCause.Of(loss) == LossCause.Shutdown ? LossCause.Shutdown : LossCause.Session);
+        // If the session ended with its provider, the provider is the cause.
+        if (cause is null && Session is { IsOver: true } session)
+            cause = LossCause.Of(session._loss) == LossCause.Shutdown ? LossCause.Shutdown : LossCause.Session;
+        _loss = cause?.Number ?? 0;
+        if ((Interlocked.Or(ref _state, Over) & Over) != 0)
+            return false;
+        if (cause != LossCause.Shutdown)
+            Interlocked.Or(ref _state, Lost);
+        return true;
+    }
+
+    /// <summary>The last step of a loss, after the holder was told.</summary>
+    public void ReportLoss()
+    {
+        Host.Wheel.Cancel(this);
+        _owner.OnLost(this);
+    }
 
     /// <summary>Ends the hold because Redis no longer has it.</summary>
     public void Refuse() => Lose(LossCause.Refused);
@@ -278,15 +290,10 @@ internal sealed class Hold : BatchedCall, IScheduled
 
     private void Lose(LossCause? cause)
     {
-        if (HasEnded)
+        if (!TryMarkLost(cause))
             return;
-        _loss = cause?.Number ?? 0;
-        if (!End())
-            return;
-        if (cause != LossCause.Shutdown)
-            Interlocked.Or(ref _state, Lost);
         _lease?.LoseWithHold();
-        _owner.OnLost(this);
+        ReportLoss();
     }
 
     // Limited by the longest hold, but never 0, which Redis would treat as a deletion.
@@ -318,9 +325,9 @@ internal sealed class Hold : BatchedCall, IScheduled
     private void ScheduleNext(TimeSpan due)
     {
         if (!Host.Wheel.Schedule(this, due < OwnUntil ? due : OwnUntil) || Host.IsClosing)
-            Abandon();
+            Lose(LossCause.Shutdown);
         else if (Session is { HasEnded: true })
-            LoseWithSession();
+            Expire();
 
         // The hold may have ended on another thread just before it was scheduled again.
         if (HasEnded)

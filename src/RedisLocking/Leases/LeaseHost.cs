@@ -20,7 +20,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// <summary>When the provider was created, by the clock of this machine.</summary>
     public DateTimeOffset StartedAt { get; } = clock.Provider.GetUtcNow();
 
-    public TimingWheel Wheel { get; } = new(clock);
+    public TimingWheel Wheel { get; } = new(clock) { BeforeCalls = LoseExpired };
 
     public LockMetrics Metrics => metrics;
 
@@ -89,8 +89,8 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// <summary>Ends all leases of the lock with a smaller token.</summary>
     public void Forced(string lockKey, FencingToken token)
     {
-        foreach (var hold in HoldsOfLock(lockKey))
-            hold.LoseTo(token);
+        using var critical = TimeCritical.Enter();
+        LostHolds.Signal(HoldsOfLock(lockKey).Where(hold => hold.Lease is { } lease && lease.FencingToken < token), LossCause.Forced).Report();
     }
 
     /// <summary>The holds of a lock. It searches all holds, because this is rare, and an index would cost memory for each hold.</summary>
@@ -100,15 +100,11 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
         return Wheel.Entries().OfType<Hold>().Where(hold => hold.Keys.LockBytes.AsSpan().SequenceEqual(key));
     }
 
-    /// <summary>The holds of a session. Searches all holds, like <see cref="HoldsOfLock"/>.</summary>
-    public List<Hold> HoldsOf(Hold session) => [.. Wheel.Entries().OfType<Hold>().Where(hold => hold.Session == session)];
-
     /// <summary>Signals all leases as lost. The timer continues for holders that release now. The task completes when all leases are released.</summary>
     public Task CloseAsync()
     {
         _closing = true;
-        foreach (var hold in Wheel.Entries().OfType<Hold>())
-            hold.Abandon();
+        LostHolds.Signal(Wheel.Entries().OfType<Hold>(), LossCause.Shutdown).Report();
         if (Unreleased == 0)
             _allReleased.TrySetResult();
         return _allReleased.Task;
@@ -137,6 +133,19 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     }
 
     public void Dispose() => Wheel.Dispose();
+
+    private static void LoseExpired(List<IScheduled> due, TimeSpan now)
+    {
+        List<Hold>? expired = null;
+        foreach (var entry in due)
+        {
+            if (entry is Hold hold && hold.IsOverAt(now))
+                (expired ??= []).Add(hold);
+        }
+
+        if (expired is not null)
+            LostHolds.Signal(expired, cause: null).Report();
+    }
 
     private void CountReleased()
     {

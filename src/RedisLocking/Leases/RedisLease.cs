@@ -127,19 +127,19 @@ internal class RedisLease : LockLease
 
     private async Task ReleaseTracedAsync(TaskCompletionSource<bool> answer)
     {
-        using var activity = LockActivities.StartRelease(Name, Kind);
+        using var span = LockActivities.StartRelease(Name, Kind);
         Host.Traces?.Clear(_hold.Keys);
         var released = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         _hold.Owner.Release(_hold, released);
         try
         {
             var ours = await released.Task.ConfigureAwait(false);
-            activity.Ended(ours ? LockResults.Released : LockResults.NotOurs);
+            span.Activity.Ended(ours ? LockResults.Released : LockResults.NotOurs);
             answer.SetResult(ours);
         }
         catch (LockUnavailableException failure)
         {
-            activity.Failed(LockResults.Unavailable, failure);
+            span.Activity.Failed(LockResults.Unavailable, failure);
             answer.SetException(failure);
             _ = answer.Task.Exception; // Marks the exception as observed, because the holder may not await the task.
         }

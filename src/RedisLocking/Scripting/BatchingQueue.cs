@@ -62,10 +62,16 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled
     }
 
     /// <summary>Called when a batch was answered. An async method would need a frame, which would be most of what a call for a single lock allocates here.</summary>
-    public void OnAnswered(ScriptBatch batch) => Follow(Complete(batch));
+    public void OnAnswered(ScriptBatch batch)
+    {
+        using var critical = TimeCritical.EnterIf(_script.InBackground);
+        Follow(Complete(batch));
+    }
 
     private void Send(BatchedCall call, bool alone)
     {
+        // A caller that renews a detached lease may send the renewals of others with it.
+        using var critical = TimeCritical.EnterIf(_script.InBackground);
         List<BatchedCall>? late = null;
         var next = _scheduler.Add(_pending, call, _timeout, alone, ref late);
         FailLate(late);

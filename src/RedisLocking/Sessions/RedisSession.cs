@@ -12,9 +12,9 @@ namespace RedisLocking.Sessions;
 /// passes to a waiter outside the session.
 /// </summary>
 /// <remarks>
-/// A session ends in three steps: its own hold ends, its table is closed, and then all leases on the timing wheel that
-/// belong to it are ended. A lock that is granted at the same time is also covered. It may find no waiter and be given
-/// back, it may find that the session has ended when it is put on the wheel, or it is found there.
+/// When a session ends, its own hold ends, the leases in its table are ended, and the table is closed. A lock that is granted
+/// at the same time is also covered. It may find no waiter and be given back, it may find that the session has ended when it
+/// gets its lease, or it is found in the table.
 /// </remarks>
 internal sealed class RedisSession : ILockSession
 {
@@ -44,7 +44,9 @@ internal sealed class RedisSession : ILockSession
     private volatile RedisLease _lease = null!;
     private SessionMutexKind _mutex = null!;
     private Func<LockName, IElection> _newElection = null!;
+    private volatile Task _lossReported = Task.CompletedTask;
     private volatile bool _isClosed;
+    private volatile bool _isReleasing;
 
     /// <param name="id">The id of the session.</param>
     /// <param name="ttl">The TTL of the session.</param>
@@ -125,7 +127,7 @@ internal sealed class RedisSession : ILockSession
         _ended.Enqueue(lease);
 
         // The holder may have closed the session as soon as it learned of the loss, and before the lease was in the queue.
-        if (_isClosed)
+        if (_isReleasing)
             _ = lease.DisposeAsync().AsTask();
     }
 
@@ -172,7 +174,7 @@ internal sealed class RedisSession : ILockSession
         if (_lease is null)
             return; // The session is still being opened.
         Hold.RenewSoon();
-        foreach (var hold in Hold.Host.HoldsOf(Hold))
+        foreach (var hold in _table.Holds())
             hold.RenewSoon();
     }
 
@@ -189,11 +191,23 @@ internal sealed class RedisSession : ILockSession
         ObjectDisposedException.ThrowIf(IsProviderClosing, typeof(ILockProvider));
     }
 
-    // Not on the current thread, because ending 100,000 leases would delay other timers or answers.
     private void OnLost(RedisLease lease)
     {
         _lease = lease; // The lease may be lost before OpenAsync has stored it.
-        LossThreads.Run(() => EndLeases(static (_, hold) => hold.LoseWithSession()));
+        var reported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _lossReported = reported.Task;
+        var lost = LostHolds.Signal(_table.Holds(), cause: null);
+
+        // Not on the current thread, because reporting 100,000 leases would delay other timers or answers.
+        _ = Task.Run(
+            () =>
+            {
+                _table.Close(Over);
+                lost.Report();
+                _sessions.Forget(this);
+                reported.SetResult();
+            },
+            CancellationToken.None);
     }
 
     private async Task<bool> CloseOnceAsync()
@@ -202,29 +216,30 @@ internal sealed class RedisSession : ILockSession
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         _table.Close(Over);
 
-        // Redis ends the session first. From then on all of its locks are free, even if their releases fail.
+        // The holders are told first. Then Redis ends the session, and all of its locks are free, even if their releases fail.
+        CloseLeases();
         var answer = _lease.ReleaseAsync();
-        EndLeases(static (session, hold) => session.Close(hold.Lease!));
+
+        // Again, for leases that were granted just before the table was closed.
+        CloseLeases();
+        _sessions.Forget(this);
+        await _lossReported.ConfigureAwait(false);
         await ReleaseLeasesAsync().ConfigureAwait(false);
         return await answer.ConfigureAwait(false);
     }
 
-    private void EndLeases(Action<RedisSession, Hold> end)
+    private void CloseLeases()
     {
-        _table.Close(Over);
-        foreach (var hold in Hold.Host.HoldsOf(Hold))
-            end(this, hold);
-        _sessions.Forget(this);
-    }
-
-    private void Close(RedisLease lease)
-    {
-        lease.Close();
-        _ended.Enqueue(lease);
+        foreach (var lease in LockLease.SignalAll(_table.Holds().Select(hold => hold.Lease!), lost: false))
+        {
+            lease.ReportEnd();
+            _ended.Enqueue(lease);
+        }
     }
 
     private async Task ReleaseLeasesAsync()
     {
+        _isReleasing = true;
         foreach (var some in _ended.Chunk(MostReleasesAtOnce))
         {
             try

@@ -18,9 +18,10 @@ internal sealed class SessionKind(LockStore store, ContentionServices services, 
     {
         protected override void OnEnded(bool lost)
         {
-            base.OnEnded(lost);
+            // The holders of its locks must not wait for the log.
             if (lost)
                 onLost(this);
+            base.OnEnded(lost);
         }
     }
 }

@@ -1,11 +1,59 @@
 namespace RedisLocking.Timing;
 
-/// <summary>The time since the provider was created. It never jumps, so all leases and deadlines use it.</summary>
-internal sealed class MonotonicClock(TimeProvider time)
+/// <summary>The time since the provider was created. It never goes back, so all leases and deadlines use it.</summary>
+/// <remarks>
+/// Timestamps may stand still while the machine is suspended, but the TTLs in Redis run on. If the wall clock jumps ahead of the
+/// timestamps, this clock therefore jumps too. A wall clock that is set forward looks the same, and ending a lease early is the safe
+/// mistake. A wall clock that is set back changes nothing.
+/// </remarks>
+internal sealed class MonotonicClock
 {
-    private readonly long _start = time.GetTimestamp();
+    // Timestamps run for longer than this while a machine falls asleep and wakes. Most readings therefore need no wall clock.
+    private const long CompareEvery = TimeSpan.TicksPerMillisecond;
 
-    public TimeProvider Provider => time;
+    // Above the resolution of wall clocks.
+    private const long LeastJump = 50 * TimeSpan.TicksPerMillisecond;
 
-    public TimeSpan Now => time.GetElapsedTime(_start);
+    private readonly Lock _gate = new();
+    private readonly long _start;
+    private long _comparedAt;
+    private long _suspended;
+
+    // The wall clock less the elapsed time, at the last comparison. It is never too small.
+    private long _lead;
+
+    public MonotonicClock(TimeProvider time)
+    {
+        Provider = time;
+        _start = time.GetTimestamp();
+        _lead = time.GetUtcNow().UtcTicks;
+    }
+
+    public TimeProvider Provider { get; }
+
+    public TimeSpan Now
+    {
+        get
+        {
+            var elapsed = Elapsed;
+            if (elapsed - Volatile.Read(ref _comparedAt) >= CompareEvery)
+                CompareWithWallClock();
+            return TimeSpan.FromTicks(elapsed + Volatile.Read(ref _suspended));
+        }
+    }
+
+    private long Elapsed => Provider.GetElapsedTime(_start).Ticks;
+
+    private void CompareWithWallClock()
+    {
+        lock (_gate)
+        {
+            // The thread may be paused between two readings, which must not look like a jump.
+            var (before, wall, after) = (Elapsed, Provider.GetUtcNow().UtcTicks, Elapsed);
+            if (wall - after - _lead is var jump and >= LeastJump)
+                Volatile.Write(ref _suspended, _suspended + jump);
+            _lead = wall - before;
+            Volatile.Write(ref _comparedAt, before);
+        }
+    }
 }

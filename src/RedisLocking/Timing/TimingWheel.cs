@@ -12,6 +12,9 @@ internal sealed class TimingWheel : IDisposable
     private const int Slots = 512;
     private const long TicksPerSlot = 5 * TimeSpan.TicksPerMillisecond;
 
+    // A timer stands still while the machine is suspended. The wheel notices the missing time this long after it wakes, at the latest.
+    private const double LongestSleepMilliseconds = 250;
+
     private readonly Lock _gate = new();
     private readonly MonotonicClock _clock;
     private readonly ITimer _timer;
@@ -29,6 +32,9 @@ internal sealed class TimingWheel : IDisposable
     }
 
     public TimeSpan Now => _clock.Now;
+
+    /// <summary>Gets all entries that are due, and the time, before the first of them is called.</summary>
+    public Action<List<IScheduled>, TimeSpan>? BeforeCalls { get; init; }
 
     /// <summary>
     /// Adds an entry, or moves it. The entry is called at <paramref name="due"/>, or up to 5 ms later. Returns false if the wheel was stopped.
@@ -84,6 +90,9 @@ internal sealed class TimingWheel : IDisposable
 
     private void Turn()
     {
+        // The timers of an injected clock fire on other threads than ours.
+        using var critical = TimeCritical.Enter();
+
         // Only one turn at a time, because a timer may fire again while its callback runs.
         lock (_due)
         {
@@ -94,6 +103,7 @@ internal sealed class TimingWheel : IDisposable
                 CollectDue(_clock.Now.Ticks / TicksPerSlot);
             }
 
+            BeforeCalls?.Invoke(_due, _clock.Now);
             foreach (var entry in _due)
                 entry.OnDue();
             _due.Clear();
@@ -128,7 +138,7 @@ internal sealed class TimingWheel : IDisposable
         _armedTick = tick;
         var delay = TimeSpan.FromTicks(tick * TicksPerSlot) - _clock.Now;
         // Rounded up to whole milliseconds, the resolution of timers. A timer that fires early would only have to be set again.
-        _timer.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(delay.TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+        _timer.Change(TimeSpan.FromMilliseconds(Math.Clamp(Math.Ceiling(delay.TotalMilliseconds), 1, LongestSleepMilliseconds)), Timeout.InfiniteTimeSpan);
     }
 
     private long? NextOccupied(long from)

@@ -1,0 +1,81 @@
+using System.Diagnostics.Metrics;
+using RedisLocking.Timing;
+
+namespace RedisLocking.Diagnostics;
+
+/// <summary>
+/// Passes measurements to the application's listeners, which may be slow, block or throw. Those of <see cref="TimeCritical"/>
+/// threads go through a queue. Counts are added up while they wait, so a full queue drops only samples of histograms.
+/// </summary>
+internal sealed class MeasurementWriter
+{
+    private readonly Lock _gate = new();
+    private readonly TelemetryQueue _queue = new();
+    private Dictionary<(Instrument<long> Counter, MeasurementTags Tags), long> _sums = [];
+
+    /// <inheritdoc cref="TelemetryQueue.EmptiedAsync"/>
+    public Task FlushAsync() => _queue.EmptiedAsync();
+
+    public void Add(Instrument<long> counter, long count, MeasurementTags tags)
+    {
+        if (!counter.Enabled)
+            return;
+        if (TimeCritical.IsActive)
+            AddLater(counter, count, tags);
+        else
+            Write(counter, count, tags);
+    }
+
+    public void Record<T>(Histogram<T> histogram, T value, MeasurementTags tags)
+        where T : struct
+    {
+        if (!histogram.Enabled)
+            return;
+        if (TimeCritical.IsActive)
+            RecordLater(histogram, value, tags);
+        else
+            Write(histogram, value, tags);
+    }
+
+    private void RecordLater<T>(Histogram<T> histogram, T value, MeasurementTags tags)
+        where T : struct => _queue.Add(() => Write(histogram, value, tags));
+
+    private void AddLater(Instrument<long> counter, long count, MeasurementTags tags)
+    {
+        lock (_gate)
+        {
+            if (_sums.Count == 0)
+                _queue.Add(WriteSums, mayDrop: false);
+            _sums[(counter, tags)] = _sums.GetValueOrDefault((counter, tags)) + count;
+        }
+    }
+
+    private void WriteSums()
+    {
+        Dictionary<(Instrument<long> Counter, MeasurementTags Tags), long> sums;
+        lock (_gate)
+            (sums, _sums) = (_sums, []);
+        foreach (var ((counter, tags), sum) in sums)
+            Write(counter, sum, tags);
+    }
+
+    private static void Write<T>(Instrument<T> instrument, T value, MeasurementTags tags)
+        where T : struct
+    {
+        ReadOnlySpan<KeyValuePair<string, object?>> pairs = [new(tags.Name!, tags.Value), new(tags.SecondName!, tags.SecondValue)];
+        pairs = pairs[..tags.Count];
+        try
+        {
+            if (instrument is Counter<T> counter)
+                counter.Add(value, pairs);
+            else if (instrument is Histogram<T> histogram)
+                histogram.Record(value, pairs);
+            else
+                ((UpDownCounter<T>)instrument).Add(value, pairs);
+        }
+        catch (Exception error)
+        {
+            ApplicationErrors.Report(error);
+        }
+    }
+}
