@@ -66,11 +66,7 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
             var cluster = multiplexer.GetEndPoints().Select(endPoint => multiplexer.GetServer(endPoint)).First(one => one is { IsConnected: true, ClusterConfiguration: not null }).ClusterConfiguration!;
             return [.. cluster.Nodes.Where(node => node.Slots.Count > 0).Select(node => (node.NodeId, new[] { runner.Keys.TokenOfSlot(node.Slots[0].From, cluster: true) })).OrderBy(node => node.NodeId, StringComparer.Ordinal)];
         }
-        catch (Exception error) when (ServerErrors.ToFailure(error) is { } failure)
-        {
-            throw new StoreFailure(failure.Message, mayHaveRun: false, error);
-        }
-        catch (InvalidOperationException error)
+        catch (Exception error)
         {
             throw new StoreFailure("no node of the cluster is connected", mayHaveRun: false, error);
         }

@@ -45,16 +45,20 @@ internal sealed class ClientAnswers
             await answer.WaitAsync(patience, clock.Provider, cancellationToken).ConfigureAwait(false);
             return true;
         }
-        catch (Exception error) when (error is RedisConnectionException or TimeoutException or OperationCanceledException or ObjectDisposedException or ArgumentException)
+        catch (RedisException error) when (error is not RedisConnectionException)
         {
-            // ArgumentException: the end point was removed after it was listed.
+            // A refusal is an answer too.
+            return true;
+        }
+        catch (RedisCommandException)
+        {
+            // The client itself refuses the command, and another one would too.
+            return true;
+        }
+        catch (Exception)
+        {
             _ = answer?.ContinueWith(static late => late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
             return false;
-        }
-        catch (RedisException)
-        {
-            // A refusal is an answer too, also if the client itself refuses the command.
-            return true;
         }
     }
 }

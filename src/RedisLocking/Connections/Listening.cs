@@ -34,7 +34,7 @@ internal static class Listening
             await send().ConfigureAwait(false);
             return true;
         }
-        catch (Exception error) when (ClientErrors.IsUnanswered(error))
+        catch (Exception)
         {
             return false;
         }

@@ -31,7 +31,7 @@ internal static class MessageConnection
         {
             await messages.OpenAsync().ConfigureAwait(false);
         }
-        catch (Exception error) when (ClientErrors.IsUnanswered(error))
+        catch (Exception)
         {
             // Without messages, a waiter finds its grant by asking, and a holder notices a loss at its renewal.
         }

@@ -55,7 +55,7 @@ internal sealed class Peer(ConfigurationOptions options) : IAsyncDisposable
             _wasReplica = false;
             return true;
         }
-        catch (Exception error) when (ClientErrors.IsUnanswered(error))
+        catch (Exception)
         {
             return false;
         }

@@ -32,7 +32,7 @@ internal sealed class PrimarySearch(MonotonicClock clock)
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             await multiplexer.ConfigureAsync().ConfigureAwait(false);
         }
-        catch (Exception error) when (ClientErrors.IsUnanswered(error))
+        catch (Exception)
         {
             // No server answered. The next failed call starts another search.
         }

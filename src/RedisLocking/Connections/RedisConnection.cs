@@ -51,14 +51,14 @@ internal sealed class RedisConnection : IAsyncDisposable, IDisposable
     /// <summary>The client, which may still be connecting. The attempt continues even if the caller stops waiting.</summary>
     public Task<IConnectionMultiplexer> OpenAsync()
     {
-        ObjectDisposedException.ThrowIf(_disposed, this);
         var opening = Volatile.Read(ref _opening);
-        if (opening is { IsCompletedSuccessfully: true })
+        if (opening is { IsCompletedSuccessfully: true } && !_disposed)
             return opening;
 
         lock (_gate)
         {
-            ObjectDisposedException.ThrowIf(_disposed, this);
+            if (_disposed)
+                return Task.FromException<IConnectionMultiplexer>(new ObjectDisposedException(GetType().FullName));
             if (_opening is null or { IsFaulted: true } or { IsCanceled: true })
                 _opening = OpenOnceAsync();
             return _opening;

@@ -53,7 +53,7 @@ internal sealed class SentinelGroup : IAsyncDisposable
             {
                 refusal = error.Message;
             }
-            catch (Exception error) when (error is NoPrimaryException || ClientErrors.IsUnanswered(error))
+            catch (Exception)
             {
                 // This Sentinel cannot be reached, but another one may answer.
             }

@@ -1,4 +1,3 @@
-using System.Net;
 using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
@@ -11,23 +10,21 @@ internal sealed class SpareClient(ConfigurationOptions options) : IAsyncDisposab
 {
     private readonly Lock _gate = new();
     private Task<IConnectionMultiplexer>? _connecting;
-    private EndPoint[] _endPoints = [];
     private bool _isClosed;
 
     /// <summary>The client. Null while it is not connected.</summary>
     public IConnectionMultiplexer? Connected =>
         Volatile.Read(ref _connecting) is { IsCompletedSuccessfully: true, Result: { IsConnected: true } client } ? client : null;
 
-    /// <summary>Connects to the servers of <paramref name="first"/>, unless it is already connected to them.</summary>
+    /// <summary>Connects to the servers of <paramref name="first"/>. If that replaces a stuck client, the spare one is probably stuck too.</summary>
     public void Follow(IConnectionMultiplexer first)
     {
         var endPoints = first.GetEndPoints(configuredOnly: true);
         lock (_gate)
         {
-            if (_isClosed || endPoints.SequenceEqual(_endPoints))
+            if (_isClosed)
                 return;
             _ = ClientClosing.AbortAsync(_connecting);
-            _endPoints = endPoints;
             _connecting = ConnectAsync(ConnectionText.WithThreads(options, endPoints));
         }
     }

@@ -2,7 +2,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The operations that a coordinator needs from Redis or a quorum. They throw only <see cref="StoreFailure"/>.</summary>
+/// <summary>The operations that a coordinator needs from Redis or a quorum. They throw <see cref="StoreFailure"/>, unless an answer has an unexpected form.</summary>
 internal interface ILockStore
 {
     /// <summary>The timeout of a call.</summary>

@@ -98,9 +98,9 @@ internal sealed partial class LockCoordinator : IWakeable
         {
             reply = await _kind.Store.AskAsync(Keys, id, _terms.Ttl, tokens, joins, deadline).ConfigureAwait(false);
         }
-        catch (StoreFailure failure)
+        catch (Exception error)
         {
-            HandleAskFailure(id, joins, failure, deadline);
+            HandleAskFailure(id, joins, ServerErrors.ToFailure(error), deadline);
             return;
         }
 

@@ -33,7 +33,7 @@ internal sealed partial class LockCoordinator
             {
                 token = await _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline).ConfigureAwait(false);
             }
-            catch (StoreFailure)
+            catch (Exception)
             {
                 // The caller gets the failure of the acquire.
             }
@@ -60,7 +60,7 @@ internal sealed partial class LockCoordinator
         {
             token = await _kind.Store.ExtendAsync(Keys, hold.Id, hold.Ttl, tokens, sent + _kind.Store.OperationDeadline).ConfigureAwait(false);
         }
-        catch (StoreFailure)
+        catch (Exception)
         {
             // Waiting callers then request the lock again, and get an exception if Redis does not answer.
         }

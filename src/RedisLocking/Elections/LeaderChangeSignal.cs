@@ -1,5 +1,4 @@
 using RedisLocking.Connections;
-using RedisLocking.Scripting;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 
@@ -88,7 +87,7 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
                 return;
             (_heardOn, _triedOn) = (multiplexer, null);
         }
-        catch (Exception error) when (ServerErrors.ToFailure(error) is not null)
+        catch (Exception)
         {
             // Without an answer, or without permission to subscribe, the interval is enough. The next one tries again.
         }

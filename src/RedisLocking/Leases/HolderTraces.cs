@@ -17,11 +17,9 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
     private static readonly Task<RedisValue> Nothing = Task.FromResult(RedisValue.Null);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(250);
 
-    private IDatabase? Database => connection.Current?.GetDatabase();
-
     /// <summary>Reads the trace of the holder, in parallel to the attempt to take the lock. Only if the span is recorded.</summary>
     public Task<RedisValue> FindAsync(LockKeys keys, Activity? activity) =>
-        activity is { Recorded: true } && Database is { } database ? database.StringGetAsync(keys.Trace) : Nothing;
+        activity is { Recorded: true } ? SendAsync(database => database.StringGetAsync(keys.Trace)) : Nothing;
 
     /// <summary>Links the span to that of the holder.</summary>
     public async ValueTask LinkAsync(Activity? activity, Task<RedisValue> found)
@@ -33,7 +31,7 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
             if (ActivityContext.TryParse(await found.WaitAsync(AnswerTimeout, clock.Provider).ConfigureAwait(false), traceState: null, isRemote: true, out var holder))
                 activity.AddLink(new ActivityLink(holder));
         }
-        catch (Exception error) when (ServerErrors.ToFailure(error) is not null)
+        catch (TimeoutException)
         {
             // The span gets no link.
         }
@@ -42,9 +40,23 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
     public void Leave(LockKeys keys, Activity? activity)
     {
         if (activity is { Recorded: true, Id: { } id })
-            Database?.StringSet(keys.Trace, id, Kept, When.Always, CommandFlags.FireAndForget);
+            _ = SendAsync(database => database.StringSetAsync(keys.Trace, id, Kept, When.Always, CommandFlags.FireAndForget));
     }
 
     /// <summary>Removes the trace. This is sent before the release on the same connection, so it never removes that of the next holder.</summary>
-    public void Clear(LockKeys keys) => Database?.KeyDelete(keys.Trace, CommandFlags.FireAndForget);
+    public void Clear(LockKeys keys) => _ = SendAsync(database => database.KeyDeleteAsync(keys.Trace, CommandFlags.FireAndForget));
+
+    private async Task<T> SendAsync<T>(Func<IDatabase, Task<T>> send)
+        where T : struct
+    {
+        try
+        {
+            return connection.Current is { } client ? await send(client.GetDatabase()).ConfigureAwait(false) : default;
+        }
+        catch (Exception)
+        {
+            // The acquire or the release must go on, whatever the client throws.
+            return default;
+        }
+    }
 }

@@ -64,8 +64,9 @@ internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockT
 
             refused = await SendAsync(entered, deadline).ConfigureAwait(false);
         }
-        catch (StoreFailure failure)
+        catch (Exception error)
         {
+            var failure = ServerErrors.ToFailure(error);
             foreach (var entry in entered)
                 entry.LockCoordinator.OnFailure(failure, deadline);
         }

@@ -59,7 +59,7 @@ internal sealed class ReplicaAcks(int replicas, TimeSpan patience, ScriptRunner 
                 // wait as long again.
                 lock (_gate)
                     Take(round, int.MaxValue);
-                Fail(round, ServerErrors.ToFailure(error) ?? new StoreFailure(error.Message, mayHaveRun: true, error));
+                Fail(round, ServerErrors.ToFailure(error));
             }
 
             round.Clear();

@@ -11,7 +11,13 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     public async ValueTask<RedisResult> SendAsync(ScriptBatch batch)
     {
         var multiplexer = await runner.OpenAsync(batch.Deadline).ConfigureAwait(false);
-        batch.Fill(runner.Keys, runner.IsCluster(multiplexer), runner.Clock.Now);
+        var now = runner.Clock.Now;
+        runner.ThrowIfLate(now, batch.Deadline);
+        batch.Fill(runner.Keys, runner.IsCluster(multiplexer), now);
+
+        // If this thread was paused since the check, the calls may have failed and now have the ids of their next attempts.
+        if (batch.IsAbandoned)
+            throw runner.NotInTime(mayHaveRun: false);
         batch.IsSent = true;
         var database = multiplexer.GetDatabase();
         try
@@ -24,6 +30,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         catch (Exception error) when (script.InBackground && ServerErrors.IsUnknownScript(error))
         {
             // Same as below, but without the thread pool. If this fails, the lease tries again.
+            runner.ThrowIfLate(runner.Clock.Now, batch.Deadline);
             return await new ReaderAwaitable(database.ExecuteAsync("EVAL", ScriptRunner.Eval(script.Script, batch.Keys, batch.Arguments), ScriptRunner.OnPrimary));
         }
         catch (Exception error) when (ServerErrors.IsUnknownScript(error) || ServerErrors.IsPassing(error))
@@ -42,8 +49,10 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
             return new ReaderAwaitable(call);
 
         // Copied, because the batch may contain other calls when this one is repeated.
-        var (keys, arguments) = (batch.Keys.ToArray(), batch.Arguments.ToArray());
-        return new ReaderAwaitable(RepeatedCall.AnswerAsync(
-            call, () => spare.Connected?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(script.Script, keys, arguments), ScriptRunner.OnPrimary), runner.Clock.Provider));
+        var (keys, arguments, deadline) = (batch.Keys.ToArray(), batch.Arguments.ToArray(), batch.Deadline);
+        return new ReaderAwaitable(RepeatedCall.AnswerAsync(call, Repeat, runner.Clock.Provider));
+
+        Task<RedisResult>? Repeat() =>
+            runner.Clock.Now < deadline ? spare.Connected?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(script.Script, keys, arguments), ScriptRunner.OnPrimary) : null;
     }
 }

@@ -54,7 +54,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled
         {
             _runner.Connection.OnUnanswered();
             foreach (var batch in abandoned)
-                batch.Fail(NotInTime(mayHaveRun: true));
+                batch.Fail(_runner.NotInTime(mayHaveRun: true));
         }
 
         FailLate(late);
@@ -124,8 +124,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled
         }
         catch (Exception error)
         {
-            // Includes unexpected exceptions of the client, because only the calls can report them.
-            failure = ServerErrors.ToFailure(error) ?? new StoreFailure(error.Message, mayHaveRun: true, error);
+            failure = ServerErrors.ToFailure(error);
         }
 
         List<BatchedCall>? late = null;
@@ -157,8 +156,6 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled
         if (late is null)
             return;
         foreach (var call in late)
-            call.OnFailure(NotInTime(mayHaveRun: false));
+            call.OnFailure(_runner.NotInTime(mayHaveRun: false));
     }
-
-    private StoreFailure NotInTime(bool mayHaveRun) => new(_runner.WhyNoAnswer ?? "Redis did not answer in time", mayHaveRun, innerException: null);
 }

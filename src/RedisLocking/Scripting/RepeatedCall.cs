@@ -22,7 +22,7 @@ internal sealed class RepeatedCall : TaskCompletionSource<RedisResult>
     }
 
     /// <param name="call">The call.</param>
-    /// <param name="repeat">Repeats the call. Returns null if there is no connection.</param>
+    /// <param name="repeat">Repeats the call. Returns null if there is no connection, or no time.</param>
     /// <param name="time">The clock.</param>
     public static Task<RedisResult> AnswerAsync(Task<RedisResult> call, Func<Task<RedisResult>?> repeat, TimeProvider time)
     {
@@ -56,7 +56,7 @@ internal sealed class RepeatedCall : TaskCompletionSource<RedisResult>
             if (!Task.IsCompleted && _repeat() is { } again)
                 TrySetResult(await new ReaderAwaitable(again));
         }
-        catch (Exception error) when (error is RedisException or TimeoutException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception)
         {
             // The first call reports the failure.
         }

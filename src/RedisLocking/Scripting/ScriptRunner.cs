@@ -6,7 +6,7 @@ namespace RedisLocking.Scripting;
 
 /// <summary>
 /// Runs a script on Redis, once and within a deadline. A call that has certainly not run is sent again while there is time. A
-/// call that may have run is never sent again.
+/// call that may have run is never sent again. Whatever the client throws, the caller gets a <see cref="StoreFailure"/>.
 /// </summary>
 internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, MonotonicClock clock)
 {
@@ -57,6 +57,7 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
             try
             {
                 var multiplexer = await OpenAsync(deadline).ConfigureAwait(false);
+                ThrowIfLate(clock.Now, deadline);
                 var answer = await send(multiplexer, call).ConfigureAwait(false);
                 OnAnswered();
                 return answer;
@@ -65,8 +66,9 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
             {
                 WhyNoAnswer = passing = Passing(error);
             }
-            catch (Exception error) when (ServerErrors.ToFailure(error) is { } failure)
+            catch (Exception error)
             {
+                var failure = ServerErrors.ToFailure(error);
                 if (failure.MayHaveRun)
                     connection.OnUnanswered();
                 throw new StoreFailure(failure.Message, failure.MayHaveRun, error) { OfLock = failure.OfLock, IsSessionOver = failure.IsSessionOver, IsLasting = failure.IsLasting };
@@ -81,8 +83,18 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
     public bool IsCluster(IConnectionMultiplexer multiplexer)
     {
         var cluster = connection.Cluster.IsCluster(multiplexer);
-        return cluster && WhyNoCluster is { } why ? throw new StoreFailure(why, mayHaveRun: false, innerException: null) : cluster;
+        return cluster && WhyNoCluster is { } why ? throw new StoreFailure(why, mayHaveRun: false, innerException: null) { IsLasting = true } : cluster;
     }
+
+    /// <summary>Call it before anything is sent. After the deadline, the caller may already have cleaned up or asked again.</summary>
+    /// <exception cref="StoreFailure">The deadline has passed.</exception>
+    public void ThrowIfLate(TimeSpan now, TimeSpan deadline)
+    {
+        if (now >= deadline)
+            throw NotInTime(mayHaveRun: false);
+    }
+
+    public StoreFailure NotInTime(bool mayHaveRun) => new(WhyNoAnswer ?? "Redis did not answer in time", mayHaveRun, innerException: null);
 
     /// <summary>Called when a script has returned an answer.</summary>
     public void OnAnswered() => WhyNoAnswer = null;
@@ -114,6 +126,10 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
             {
                 WhyNoAnswer = why = Passing(error);
             }
+            catch (Exception error)
+            {
+                throw new StoreFailure($"there is no connection to Redis ({error.Message})", mayHaveRun: false, error) { IsLasting = error is ObjectDisposedException };
+            }
 
             await PauseAsync(change, deadline, deadline - began, why).ConfigureAwait(false);
             opening = connection.OpenAsync();
@@ -130,6 +146,7 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
         catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
         {
             // EVAL also caches the script. This happens only after a restart or a SCRIPT FLUSH, or if Redis 7.4 or later has evicted the script.
+            ThrowIfLate(clock.Now, deadline);
             return await AnswerAsync(database.ExecuteAsync("EVAL", Eval(script, keys, arguments), OnPrimary), deadline).ConfigureAwait(false);
         }
     }

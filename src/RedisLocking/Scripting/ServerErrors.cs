@@ -47,19 +47,21 @@ internal static class ServerErrors
         RedisConnectionException { InnerException: RedisCommandException refused } => Begins(refused, ForPrimaries),
         RedisConnectionException { FailureType: ConnectionFailureType.UnableToResolvePhysicalConnection } => true,
         RedisConnectionException { FailureType: ConnectionFailureType.UnableToConnect } => IsUnfollowedRedirect(error),
-        _ => ClientErrors.IsUnsent(error),
+        _ => false,
     };
 
-    /// <summary>The failure for an exception. Null if the exception does not come from the store.</summary>
-    public static StoreFailure? ToFailure(Exception error) => error switch
+    /// <summary>
+    /// The failure for any exception of a call. Only a refusal by the server or the client proves that the call has not run. When client
+    /// 2.x is closed, it cancels calls that it has sent, or fails them with the exceptions of its pipes and sockets.
+    /// </summary>
+    public static StoreFailure ToFailure(Exception error) => error switch
     {
         StoreFailure failure => failure,
         NoPrimaryException => new StoreFailure(error.Message, mayHaveRun: false, error),
         RedisServerException => new StoreFailure(Explain(error), mayHaveRun: false, error) { OfLock = RestOfLock(error.Message), IsSessionOver = Begins(error, OfSession), IsLasting = !IsPassing(error) },
-        RedisCommandException or ObjectDisposedException => new StoreFailure($"the Redis client refused the call ({error.Message})", mayHaveRun: false, error),
+        RedisCommandException => new StoreFailure(Explain(error), mayHaveRun: false, error) { IsLasting = !IsPassing(error) },
         TimeoutException => new StoreFailure("Redis did not answer in time", mayHaveRun: true, error),
-        RedisException => new StoreFailure($"the connection to Redis broke before the answer ({error.Message})", mayHaveRun: true, error),
-        _ => ClientErrors.IsUnsent(error) ? new StoreFailure(Explain(error), mayHaveRun: false, error) : null,
+        _ => new StoreFailure($"the connection to Redis broke before the answer ({error.Message})", mayHaveRun: true, error),
     };
 
     /// <summary>The failure for an error that a script has returned as a part of its answer.</summary>
@@ -72,7 +74,6 @@ internal static class ServerErrors
         NoPrimaryException => error.Message,
         RedisCommandException => $"the Redis client refused the call ({error.Message})",
         RedisConnectionException => $"there is no connection to Redis ({ExplainConnection(error.Message)})",
-        TaskCanceledException => "there is no connection to Redis",
         _ => Explain(error.Message),
     };
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using RedisLocking.Connections;
-using RedisLocking.Scripting;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 
@@ -69,7 +68,7 @@ internal sealed class WakeChannel : IWakeChannel
             await multiplexer.UnsubscribeAsync(_channel).ConfigureAwait(false);
             await multiplexer.TrySubscribeAsync(_channel, OnMessage).ConfigureAwait(false);
         }
-        catch (Exception error) when (ServerErrors.ToFailure(error) is not null)
+        catch (Exception)
         {
             // There is still no connection. The next ask reports this again.
         }
