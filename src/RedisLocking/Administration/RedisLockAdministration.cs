@@ -13,6 +13,7 @@ namespace RedisLocking.Administration;
 internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList<LockStore> stores, TimeSpan operationDeadline) : ILockAdministration
 {
     private const int MostLocksACall = 64;
+    private const long TooLate = -2;
     private const string AllNames = "*";
     private const string AnyLease = "";
 
@@ -87,7 +88,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
             {
                 foreach (var store in stores)
                 {
-                    var reply = await store.ForceAsync(keys, ILockAdministration.MaxHolders, leaseId).ConfigureAwait(false);
+                    var reply = await ForceInTimeAsync(store, keys, leaseId).ConfigureAwait(false);
                     if ((long)reply[0] >= 0)
                         return (long)reply[0] == 0 ? null : new ForcedRelease(name, HolderReply.Read(reply, start: 3, now: (long)reply[1]), new FencingToken((long)reply[0]));
                 }
@@ -96,6 +97,28 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         catch (StoreFailure failure)
         {
             throw Unavailable(name, "taken away", failure);
+        }
+    }
+
+    /// <summary>
+    /// A late packet would take the lock from a later holder. Redis therefore gets the deadline on its own clock, and a call without
+    /// an answer ends only when that has passed.
+    /// </summary>
+    private async Task<RedisResult[]> ForceInTimeAsync(LockStore store, LockKeys keys, string leaseId)
+    {
+        var (serverNow, _) = await InspectAsync([keys], mostWaiters: 0).ConfigureAwait(false);
+        var deadline = runner.Clock.Now + operationDeadline;
+        try
+        {
+            var reply = await store.ForceAsync(keys, ILockAdministration.MaxHolders, leaseId, serverNow + (long)operationDeadline.TotalMilliseconds, deadline).ConfigureAwait(false);
+            return (long)reply[0] == TooLate ? throw runner.NotInTime(mayHaveRun: false) : reply;
+        }
+        catch (StoreFailure failure) when (failure.MayHaveRun)
+        {
+            // A timer may fire a few milliseconds early.
+            while (deadline - runner.Clock.Now is var left && left > TimeSpan.Zero)
+                await Task.Delay(left + TimeSpan.FromMilliseconds(1), runner.Clock.Provider).ConfigureAwait(false);
+            throw;
         }
     }
 

@@ -8,6 +8,9 @@ internal interface ILockStore
     /// <summary>The timeout of a call.</summary>
     TimeSpan OperationDeadline { get; }
 
+    /// <summary>Whether an acquire that has run without an answer still has its lock, so that it can be asked for by its id.</summary>
+    bool KeepsUnansweredGrants { get; }
+
     /// <summary>Takes free locks. Returns a token, or the state of the lock.</summary>
     ICallQueue Acquires { get; }
 

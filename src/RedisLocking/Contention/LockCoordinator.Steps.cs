@@ -54,7 +54,6 @@ internal sealed partial class LockCoordinator
     private async Task FetchTokensAsync(Hold hold, int tokens)
     {
         var sent = Now;
-        hold.Extending(sent);
         long token = 0;
         try
         {

@@ -164,6 +164,12 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
             _place?.OnSent(now);
     }
 
+    public override void ChangeId()
+    {
+        lock (_stripe.Gate)
+            _id = _kind.NextId(_terms.Owner);
+    }
+
     public override void OnReply(long reply)
     {
         var hasOtherPermitCount = (reply < 0) != ((reply & OtherPermitCount) != 0);
@@ -224,7 +230,7 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
     {
         if (_stage != Stage.Attempting)
             HandleAskFailure(_id, joins: true, failure, Deadline);
-        else if (failure.MayHaveRun)
+        else if (failure.MayHaveRun && _kind.Store.KeepsUnansweredGrants)
             _ = AskAfterAsync(_id, failure);
         else
             FailAttempt(_id, failure);

@@ -41,6 +41,8 @@ internal sealed class LockStore : ILockStore
 
     public TimeSpan OperationDeadline { get; }
 
+    public bool KeepsUnansweredGrants => true;
+
     /// <summary>The beginning of the names of all wake channels.</summary>
     public RedisValue Channels => _channels;
 
@@ -82,8 +84,8 @@ internal sealed class LockStore : ILockStore
         (long)await RunAsync(_scripts.Check, _ => [keys.LockBytes], [leaseId]).ConfigureAwait(false);
 
     /// <summary>Takes the lock away from its holders. The script describes the reply.</summary>
-    public async Task<RedisResult[]> ForceAsync(LockKeys keys, int mostHolders, string leaseId) =>
-        (RedisResult[])(await RunOnLockAsync(_scripts.Force, keys, [_claim, _channels, _runner.Keys.ForcedChannel, mostHolders, _runner.Connection.Database, leaseId]).ConfigureAwait(false))!;
+    public async Task<RedisResult[]> ForceAsync(LockKeys keys, int mostHolders, string leaseId, long serverDeadline, TimeSpan deadline) =>
+        (RedisResult[])(await RunOnLockAsync(_scripts.Force, keys, [_claim, _channels, _runner.Keys.ForcedChannel, mostHolders, _runner.Connection.Database, leaseId, serverDeadline], deadline).ConfigureAwait(false))!;
 
     /// <summary>Runs a script that only some kinds of locks have, within the timeout of a call.</summary>
     public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> keys, RedisValue[] arguments, TimeSpan? deadline = null) =>

@@ -11,13 +11,14 @@ internal static class ElectionScripts
     private const string Bytes = "Scripting/bytes.lua";
     private const string Refusals = "Scripting/refusals.lua";
     private const string Layout = "Scripting/layout.lua";
+    private const string Outlast = "Scripting/outlast.lua";
     private const string Session = "Scripting/session.lua";
     private const string Wake = "Waiting/wake.lua";
     private const string HandOff = "Mutexes/handoff.lua";
     private const string Kind = "Elections/kind.lua";
     private const string Told = "Elections/told.lua";
 
-    public static readonly RedisScript Pin = RedisScript.Load(Refusals, Layout, Session, "Elections/keep.lua", "Mutexes/pin.lua");
+    public static readonly RedisScript Pin = RedisScript.Load(Refusals, Layout, Session, Outlast, "Elections/keep.lua", "Mutexes/pin.lua");
 
     public static readonly RedisScript Number = RedisScript.Load(Layout, Told, "Elections/number.lua");
 
@@ -30,7 +31,7 @@ internal static class ElectionScripts
     {
         Acquire = RedisScript.LoadGranting(holdOff, Token, Bytes, Layout, Kind, Session, "Mutexes/acquire.lua"),
         Release = RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Told, Wake, HandOff, "Elections/withdraw.lua", "Mutexes/release.lua"),
-        Renew = RedisScript.Load(Layout, "Elections/renew.lua"),
+        Renew = RedisScript.Load(Layout, Outlast, "Elections/renew.lua"),
         Ask = RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Kind, Session, Wake, HandOff, "Mutexes/ask.lua"),
         Detach = RedisScript.Load(Token, Layout, Told, "Elections/entrust.lua", "Mutexes/detach.lua"),
         TakesLeader = true,

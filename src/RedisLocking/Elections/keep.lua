@@ -5,8 +5,8 @@
 -- ARGV[1]  the lease id
 -- ARGV[2]  the TTL in ms
 -- Returns  nothing; the script continues with the pin
--- Needs    Scripting/layout.lua
+-- Needs    Scripting/layout.lua, Scripting/outlast.lua
 -- MGET returns nothing for a key of another type.
 if is_held_by(redis.call('MGET', KEYS[1])[1], ARGV[1]) then
-  redis.call('PEXPIRE', KEYS[2], 2 * ARGV[2])
+  outlast(KEYS[2], 2 * ARGV[2])
 end

@@ -12,6 +12,7 @@
 -- Returns  > 0  a number that is greater than those of all proclamations of this leadership so far
 --          0    another lease has the lock, or none; nothing was changed
 -- Errors   LAYOUT: the key holds what this version did not write. Nothing was changed.
+-- Late     A late one only uses up a number.
 -- Needs    Scripting/layout.lua, Elections/told.lua
 local lock, leader, id = KEYS[1], KEYS[2], ARGV[1]
 -- MGET returns nothing for a key of another type.

@@ -8,7 +8,8 @@
 -- Returns    one string of signed big-endian numbers of 8 bytes, one for each lock:
 --            1  renewed
 --            0  another lease has the lock, or none
--- Needs      Scripting/layout.lua
+-- Late       A late or repeated one never shortens a TTL.
+-- Needs      Scripting/layout.lua, Scripting/outlast.lua
 local n, ttl = #ARGV - 1, ARGV[1]
 -- MGET returns nothing for a key of another type.
 local holders = redis.call('MGET', unpack(KEYS, 1, n))
@@ -16,8 +17,8 @@ local replies = {}
 for i = 1, n do
   local ours = is_held_by(holders[i], ARGV[1 + i])
   if ours then
-    redis.call('PEXPIRE', KEYS[i], ttl)
-    redis.call('PEXPIRE', KEYS[n + i], 2 * ttl)
+    outlast(KEYS[i], ttl)
+    outlast(KEYS[n + i], 2 * ttl)
   end
   replies[i] = string.char(0, 0, 0, 0, 0, 0, 0, ours and 1 or 0)
 end

@@ -112,10 +112,7 @@ internal sealed class Hold : BatchedCall, IScheduled
             lease.LoseWithHold();
     }
 
-    /// <summary>Called before a call is sent that sets the full TTL again.</summary>
-    public void Extending(TimeSpan now) => Lower(LeaseClock.Deadline(now, Ttl));
-
-    /// <summary>Called after Redis has run that call, which was sent at <paramref name="sent"/>.</summary>
+    /// <summary>Called after Redis has set the full TTL again, in a call that was sent at <paramref name="sent"/>.</summary>
     public void Extended(TimeSpan sent) => Raise(LeaseClock.Deadline(sent, Ttl));
 
     /// <summary>Stops the hand-off inside the process. This is a full memory barrier: pinning then checks for a release, and a release checks for a pin.</summary>
@@ -127,7 +124,6 @@ internal sealed class Hold : BatchedCall, IScheduled
     {
         var sent = Host.Clock.Now;
         var ttl = TtlAt(sent);
-        Lower(LeaseClock.Deadline(sent, ttl));
         if (!await _owner.PinAsync(this, ttl).ConfigureAwait(false))
         {
             Lose(LossCause.Refused);
@@ -218,7 +214,6 @@ internal sealed class Hold : BatchedCall, IScheduled
             return;
 
         _renewalTtl = TtlAt(now);
-        Lower(LeaseClock.Deadline(now, _renewalTtl));
         _owner.Renewals.Send(this);
     }
 
@@ -310,16 +305,6 @@ internal sealed class Hold : BatchedCall, IScheduled
         do
             known = Volatile.Read(ref _deadline);
         while (deadline.Ticks > known && Interlocked.CompareExchange(ref _deadline, deadline.Ticks, known) != known);
-    }
-
-    // After a hand-off, the hold has the TTL of the claim, which may be longer than its own. Once a renewal is sent, Redis may have
-    // shortened it.
-    private void Lower(TimeSpan deadline)
-    {
-        long known;
-        do
-            known = Volatile.Read(ref _deadline);
-        while (deadline.Ticks < known && Interlocked.CompareExchange(ref _deadline, deadline.Ticks, known) != known);
     }
 
     private void ScheduleNext(TimeSpan due)

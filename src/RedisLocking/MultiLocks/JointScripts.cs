@@ -17,5 +17,5 @@ internal static class JointScripts
 
     private static RedisScript Load(TimeSpan? holdOff, params string[] alive) => RedisScript.LoadGranting(
         holdOff,
-        ["Scripting/token.lua", "Scripting/refusals.lua", "Scripting/layout.lua", "Scripting/session.lua", "Waiting/wake.lua", "Permits/holders.lua", "Permits/handoff.lua", .. alive, "MultiLocks/acquire.lua"]);
+        ["Scripting/token.lua", "Scripting/refusals.lua", "Scripting/layout.lua", "Scripting/session.lua", "Waiting/wake.lua", "Scripting/outlast.lua", "Permits/holders.lua", "Permits/handoff.lua", .. alive, "MultiLocks/acquire.lua"]);
 }

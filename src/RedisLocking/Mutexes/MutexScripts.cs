@@ -10,6 +10,7 @@ internal static class MutexScripts
     private const string Bytes = "Scripting/bytes.lua";
     private const string Refusals = "Scripting/refusals.lua";
     private const string Layout = "Scripting/layout.lua";
+    private const string Outlast = "Scripting/outlast.lua";
     private const string Session = "Scripting/session.lua";
     private const string Wake = "Waiting/wake.lua";
     private const string HandOff = "Mutexes/handoff.lua";
@@ -17,7 +18,7 @@ internal static class MutexScripts
 
     public static readonly LockScripts All = Load(holdOff: null);
 
-    public static readonly RedisScript Pin = RedisScript.Load(Refusals, Layout, Session, "Mutexes/pin.lua");
+    public static readonly RedisScript Pin = RedisScript.Load(Refusals, Layout, Session, Outlast, "Mutexes/pin.lua");
 
     /// <param name="holdOff">How long a server grants no locks after it was started, emptied or promoted. Null grants at once.</param>
     public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? All : Load(holdOff);
@@ -26,7 +27,7 @@ internal static class MutexScripts
         AcquireArguments: 2,
         LoadWithSingle(holdOff, "Mutexes/acquire-single.lua", Token, Bytes, Layout, Session, "Mutexes/acquire.lua"),
         LoadWithSingle(holdOff, "Mutexes/release-single.lua", Token, Refusals, Session, Wake, HandOff, "Mutexes/release.lua"),
-        RedisScript.Load(Layout, "Mutexes/renew.lua"),
+        RedisScript.Load(Layout, Outlast, "Mutexes/renew.lua"),
         RedisScript.Load(Token, Refusals, Layout, Session, "Mutexes/extend.lua"),
         RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, HandOff, "Mutexes/ask.lua"),
         RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, HandOff, "Mutexes/leave.lua"),

@@ -17,6 +17,7 @@
 --          { 3, ms, in front }  queued, but this process is not subscribed to its wake channel
 --          { 0, 0, 0 }          the id is no longer in the queue: join again with a new id
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write. Nothing was changed.
+-- Late     A late join is swept. Any other late ask only sets the full TTL of an id that has the lock.
 -- Needs    Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua, Waiting/wake.lua, Mutexes/handoff.lua
 local lock, queue, counter = KEYS[1], KEYS[2], KEYS[3]
 local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] == '1'

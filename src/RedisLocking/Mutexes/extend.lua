@@ -12,6 +12,7 @@
 --          < 0  the same, negated, if another process waits
 --          0    the lease does not hold the lock; an acquire may still arrive, so the caller sweeps the id
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
+-- Late     A late one sets the full TTL, which shortens nothing. Its tokens stay unused.
 -- Needs    Scripting/refusals.lua, Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua
 local holder = holder_of(KEYS[1])
 if is_denied(holder) then

@@ -9,11 +9,20 @@
 -- ARGV[4]  the largest number of holders to return; a mutex has only one
 -- ARGV[5]  the number of the logical database
 -- ARGV[6]  a lease that must hold the lock; empty: any
+-- ARGV[7]  the deadline of the call, in ms on Redis' clock
 -- Returns  { token, now, count, id, ends }  taken away: a token greater than the holder's, Redis' clock in ms, 1, the holder, and the
 --                                           end of its lease on that clock (0: never)
 --          { 0 }                            the lock had no holder, or that lease does not hold it
 --          { -1 }                           the lock is not a mutex
+--          { -2 }                           the deadline has passed
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write. TRYAGAIN: the lock's slot moves to another node of a Cluster. Nothing was changed.
+-- Late     It is never repeated, and does nothing after its deadline.
+local time = redis.call('TIME')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
+if now >= tonumber(ARGV[7]) then
+  return { -2 }
+end
+
 local lock = KEYS[1]
 local type = redis.call('TYPE', lock).ok
 if type == 'none' then
@@ -47,8 +56,7 @@ if failure then
   return failure
 end
 
-local time, left = redis.call('TIME'), time_left(lock, holder)
-local now = time[1] * 1000 + math.floor(time[2] / 1000)
+local left = time_left(lock, holder)
 keep_token(KEYS[3], token)
 if not hand_off(lock, KEYS[2], KEYS[3], ARGV[1], ARGV[2]) then
   redis.call('DEL', lock)

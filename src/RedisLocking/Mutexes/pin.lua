@@ -7,7 +7,8 @@
 -- ARGV[2]  the TTL in ms
 -- Returns  1  pinned: the lock's value is the id with the mark
 --          0  another lease has the lock, or none; nothing was changed
--- Needs    Scripting/refusals.lua, Scripting/layout.lua, Scripting/session.lua
+-- Late     A late one never shortens the TTL, and a pinned id has no later holder.
+-- Needs    Scripting/refusals.lua, Scripting/layout.lua, Scripting/session.lua, Scripting/outlast.lua
 local holder = holder_of(KEYS[1])
 if is_denied(holder) then
   redis.call('GET', KEYS[1])
@@ -19,5 +20,5 @@ end
 if holder == ARGV[1] then
   redis.call('APPEND', KEYS[1], '+')
 end
-redis.call('PEXPIRE', KEYS[1], ARGV[2])
+outlast(KEYS[1], ARGV[2])
 return 1

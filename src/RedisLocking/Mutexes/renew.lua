@@ -6,13 +6,15 @@
 -- Returns    one string of signed big-endian numbers of 8 bytes: one for each lock, or a single one that applies to all
 --            1  renewed
 --            0  another lease has the lock, or none
-local call, ttl = redis.call, ARGV[1]
+-- Late       A late or repeated one never shortens a TTL.
+-- Needs      Scripting/layout.lua, Scripting/outlast.lua
+local ttl = ARGV[1]
 -- MGET returns nothing for a key of another type.
-local holders = call('MGET', unpack(KEYS))
+local holders = redis.call('MGET', unpack(KEYS))
 local replies
 for i = 1, #KEYS do
   if is_held_by(holders[i], ARGV[1 + i]) then
-    call('PEXPIRE', KEYS[i], ttl)
+    outlast(KEYS[i], ttl)
   else
     replies = replies or {}
     replies[i] = 0

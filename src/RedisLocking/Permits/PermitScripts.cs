@@ -10,6 +10,7 @@ internal static class PermitScripts
     private const string Bytes = "Scripting/bytes.lua";
     private const string Refusals = "Scripting/refusals.lua";
     private const string Layout = "Scripting/layout.lua";
+    private const string Outlast = "Scripting/outlast.lua";
     private const string Session = "Scripting/session.lua";
     private const string Wake = "Waiting/wake.lua";
     private const string Holders = "Permits/holders.lua";
@@ -28,16 +29,16 @@ internal static class PermitScripts
 
     private static LockScripts Load(TimeSpan? holdOff) => new(
         AcquireArguments: 6,
-        RedisScript.LoadGranting(holdOff, Token, Bytes, Refusals, Layout, Session, Wake, Holders, HandOff, "Permits/acquire.lua"),
-        RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, Holders, HandOff, "Permits/release.lua"),
-        RedisScript.Load(Refusals, Layout, Session, Holders, "Permits/renew.lua"),
-        RedisScript.Load(Token, Refusals, Layout, Session, Holders, "Permits/extend.lua"),
-        RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, Holders, HandOff, "Permits/ask.lua"),
-        RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, Holders, HandOff, "Permits/leave.lua"),
-        RedisScript.Load(Token, Refusals, Layout, Session, Holders, "Permits/detach.lua"),
-        RedisScript.Load(Refusals, Layout, Session, Holders, "Permits/check.lua"),
-        RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, Holders, HandOff, Token, TellForced, "Permits/force.lua"));
+        RedisScript.LoadGranting(holdOff, Token, Bytes, Refusals, Layout, Session, Wake, Outlast, Holders, HandOff, "Permits/acquire.lua"),
+        RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, Outlast, Holders, HandOff, "Permits/release.lua"),
+        RedisScript.Load(Refusals, Layout, Session, Outlast, Holders, "Permits/renew.lua"),
+        RedisScript.Load(Token, Refusals, Layout, Session, Outlast, Holders, "Permits/extend.lua"),
+        RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, Outlast, Holders, HandOff, "Permits/ask.lua"),
+        RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, Outlast, Holders, HandOff, "Permits/leave.lua"),
+        RedisScript.Load(Token, Refusals, Layout, Session, Outlast, Holders, "Permits/detach.lua"),
+        RedisScript.Load(Refusals, Layout, Session, Outlast, Holders, "Permits/check.lua"),
+        RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, Outlast, Holders, HandOff, Token, TellForced, "Permits/force.lua"));
 
     private static RedisScript LoadDowngrade(TimeSpan? holdOff) =>
-        RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, Holders, HandOff, Token, "Permits/downgrade.lua");
+        RedisScript.LoadGranting(holdOff, Token, Refusals, Layout, Session, Wake, Outlast, Holders, HandOff, Token, "Permits/downgrade.lua");
 }

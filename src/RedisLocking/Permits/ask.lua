@@ -19,6 +19,7 @@
 --          { 4, ms, 0, 0 }             refused for good: an upgrade whose reader has ended, or while another upgrade waits
 --          other is 1 if another provider uses a different number of permits for the semaphore
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write, or the lock is one of another kind. Nothing was changed.
+-- Late     A late join is swept. Any other late ask only sets the full TTL of an id that has the lock.
 local lock, queue, counter = KEYS[1], KEYS[2], KEYS[3]
 local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] == '1'
 local kind = kind_of(id)

@@ -12,6 +12,7 @@
 -- Returns  > 0  the token of the reader
 --          0    the writer's lease has ended
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
+-- Late     A late copy only sets the reader's full TTL. If no copy was answered, the reader's id is swept.
 local lock, writer, reader = KEYS[1], ARGV[1], ARGV[2]
 spread(lock)
 local found = find(lock, reader)

@@ -11,8 +11,9 @@
 --          < 0  the same, negated, if there is a waiter
 --          0    the lease does not hold the lock; an acquire may still arrive, so the caller sweeps the id
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
+-- Late     A late one never shortens the lease. Its tokens stay unused.
 spread(KEYS[1])
-local found = find(KEYS[1], ARGV[1])
+local found, ends = find(KEYS[1], ARGV[1])
 if not found then
   return 0
 end
@@ -22,6 +23,6 @@ if failure then
   return failure
 end
 
-prolong(KEYS[1], found, ARGV[2])
+prolong(KEYS[1], found, ARGV[2], ends)
 keep_token(KEYS[3], token + ARGV[3] - 1)
 return redis.call('EXISTS', KEYS[2]) == 0 and token or -token

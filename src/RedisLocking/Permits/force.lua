@@ -9,11 +9,18 @@
 -- ARGV[4]  the largest number of holders to return
 -- ARGV[5]  the number of the logical database
 -- ARGV[6]  a lease that must hold the lock; empty: any
+-- ARGV[7]  the deadline of the call, in ms on Redis' clock
 -- Returns  { token, now, count, id, ends, ... }  taken away: a token greater than those of the holders, Redis' clock in ms, the number
 --                                                of holders, and those whose leases would have ended first, with the end on that clock
 --          { 0 }                                 the lock had no holder, or that lease does not hold it
 --          { -1 }                                the lock is a mutex
+--          { -2 }                                the deadline has passed
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write. TRYAGAIN: the lock's slot moves to another node of a Cluster. Nothing was changed.
+-- Late     It is never repeated, and does nothing after its deadline.
+if now() >= tonumber(ARGV[7]) then
+  return { -2 }
+end
+
 local lock = KEYS[1]
 spread(lock)
 local type = redis.call('TYPE', lock).ok

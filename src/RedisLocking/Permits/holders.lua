@@ -19,7 +19,7 @@
 -- KEYS     none of its own
 -- ARGV     none
 -- Returns  see each function. Those that can fail return an error reply as their last value, and then have changed nothing.
--- Needs    Scripting/refusals.lua, Scripting/layout.lua, Scripting/session.lua
+-- Needs    Scripting/refusals.lua, Scripting/layout.lua, Scripting/session.lua, Scripting/outlast.lua
 
 -- The remaining TTL of a single holder whose key was made persistent: three days, the longest time that an answer can contain.
 local PERSISTED = 268435455
@@ -148,16 +148,6 @@ local function admits(lock, id)
   return kind == 'r' and held == 'r', ends, nil
 end
 
--- Extends the TTL of the lock to at least ttl. The caller can pass the current PTTL. Returns the new one.
-local function outlast(lock, ttl, left)
-  left = left or redis.call('PTTL', lock)
-  if left < tonumber(ttl) then
-    redis.call('PEXPIRE', lock, ttl)
-    return tonumber(ttl)
-  end
-  return left
-end
-
 -- Adds the id as a holder for ttl ms. Call it only if there is room. An upgrade replaces its reader, and keeps at least the reader's
 -- end, because its process relies on that until it learns of the grant. The caller can pass the current PTTL of the lock. Returns
 -- the new one.
@@ -201,12 +191,10 @@ local function find(lock, id)
   return nil, nil
 end
 
--- Renews a lease that the lock contains.
-local function prolong(lock, id, ttl)
-  redis.call('ZADD', lock, 'XX', now() + ttl, id)
-  if redis.call('PTTL', lock) < tonumber(ttl) then
-    redis.call('PEXPIRE', lock, ttl)
-  end
+-- Renews a lease that the lock contains, and never shortens it. The last argument is its current end.
+local function prolong(lock, id, ttl, ends)
+  redis.call('ZADD', lock, 'XX', math.max(now() + ttl, ends), id)
+  outlast(lock, ttl)
 end
 
 -- Removes an id. Returns whether the lock contained it. Also deletes the number of permits with the last holder.

@@ -11,6 +11,7 @@
 -- Returns  1  the id held the lock
 --          0  it did not hold the lock
 -- Errors   TRYAGAIN: the slot of the lock moves to another node of a Cluster. The id only left the queue.
+-- Late     An id that was given up is never used again, so a late copy ends no lease.
 local lock, queue, id = KEYS[1], KEYS[2], ARGV[1]
 if is_denied(redis.pcall('ZREM', queue, id)) then
   redis.call('ZREM', queue, id)

@@ -6,6 +6,7 @@
 -- Returns    one string of signed big-endian numbers of 8 bytes: one for each lock, or a single one that applies to all
 --            1  renewed
 --            0  the lease has ended
+-- Late       A late or repeated one never shortens a TTL.
 local ttl = ARGV[1]
 local alone = redis.call('MGET', unpack(KEYS))
 local replies, are_ones = {}, true
@@ -13,11 +14,12 @@ for i = 1, #KEYS do
   local lock, id = KEYS[i], ARGV[1 + i]
   local found = alone[i] == id
   if found then
-    redis.call('PEXPIRE', lock, ttl)
+    outlast(lock, ttl)
   elseif not alone[i] then
-    found = find(lock, id)
+    local ends
+    found, ends = find(lock, id)
     if found then
-      prolong(lock, found, ttl)
+      prolong(lock, found, ttl, ends)
     end
   end
   are_ones = are_ones and found

@@ -106,7 +106,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
     {
         if (_outcome is { } outcome)
         {
-            if (outcome.What == GrantOutcome.Kind.Granted)
+            if (KeepsVotes(outcome))
                 return null;
             _releasing++;
             return [(server, QuorumRequestKind.Release)];
@@ -185,11 +185,14 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         if (_outcome is not null)
             return null;
         _outcome = outcome;
-        if (outcome.What == GrantOutcome.Kind.Granted)
+        if (KeepsVotes(outcome))
             return null;
         _releasing = _taken.Count;
         return [.. _taken.Select(taken => (taken, QuorumRequestKind.Release))];
     }
+
+    // A lease that could not be extended may still have a holder. Its coordinator releases it.
+    private bool KeepsVotes(GrantOutcome outcome) => extends || outcome.What == GrantOutcome.Kind.Granted;
 
     /// <summary>Waits a short time for the remaining servers, and then decides without them.</summary>
     private async Task SettleAsync()

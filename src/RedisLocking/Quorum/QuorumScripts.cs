@@ -16,7 +16,7 @@ internal static class QuorumScripts
     public static readonly RedisScript Acquire = RedisScript.Load(Token, Bytes, Layout, Member, "Quorum/acquire.lua");
     public static readonly RedisScript Extend = RedisScript.Load(Token, Bytes, "Quorum/extend.lua");
     public static readonly RedisScript WriteBack = RedisScript.Load(Token, "Quorum/writeback.lua");
-    public static readonly RedisScript Renew = RedisScript.Load(Layout, "Mutexes/renew.lua");
+    public static readonly RedisScript Renew = RedisScript.Load(Layout, "Scripting/outlast.lua", "Mutexes/renew.lua");
     public static readonly RedisScript Release = RedisScript.Load("Quorum/release.lua");
     public static readonly RedisScript Admit = RedisScript.Load(Token, Member, "Quorum/admit.lua");
 }

@@ -38,6 +38,9 @@ internal sealed class QuorumStore : ILockStore
 
     public TimeSpan OperationDeadline { get; }
 
+    // A failed attempt releases its votes. They may still be there, but not for long.
+    public bool KeepsUnansweredGrants => false;
+
     public ICallQueue Acquires { get; }
 
     public ICallQueue Releases { get; }
@@ -99,6 +102,9 @@ internal sealed class QuorumStore : ILockStore
                     return;
                 case GrantOutcome.Kind.Split when attempt < MostAttempts:
                     await Task.Delay(FreedChannel.Pause(attempt), _clock.Provider).ConfigureAwait(false);
+
+                    // A release of the last attempt may still be on its way, and must not take a vote from the next one.
+                    call.ChangeId();
                     continue;
                 default:
                     if (outcome.Failure is { } failure)

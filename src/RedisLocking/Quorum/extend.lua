@@ -1,5 +1,5 @@
 -- The vote of one server for leases that continue. Checks whether it has the leases, and if so, renews them for the full TTL. It is
--- used after the answer to an acquire was lost, and to get more tokens, which are written back like those of an acquire.
+-- used to get more tokens, which are written back like those of an acquire.
 --
 -- KEYS[1]       the last token
 -- KEYS[1+i]     the i-th lock
@@ -11,6 +11,7 @@
 --               < 0  the same, negated, if a process waits
 --               0    the server does not have the lease
 -- Errors        LAYOUT: the counter holds what this version did not write. Nothing was changed.
+-- Late          A late one sets the full TTL, which shortens nothing.
 local n = #ARGV - 1
 local last, failure = last_token(KEYS[1])
 if failure then

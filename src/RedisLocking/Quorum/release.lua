@@ -9,6 +9,7 @@
 --            2  the server had the lease, and a process waits
 --            1  the server had the lease
 --            0  the lease had ended; nothing was changed
+-- Late       Each attempt has its own id, so a late one takes no vote from a later attempt.
 local n = #ARGV - 1
 local holders = redis.call('MGET', unpack(KEYS, 1, n))
 local free, replies = {}, {}

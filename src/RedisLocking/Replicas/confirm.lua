@@ -9,6 +9,7 @@
 -- ARGV[1]    the TTL of that key in ms
 -- ARGV[1+i]  the i-th lease id
 -- Returns    one string with a byte for each lock: '1' if the lease holds it, otherwise '0'
+-- Late       It changes no lock.
 -- Needs      Scripting/layout.lua
 local replies = {}
 for i = 2, #KEYS do

@@ -29,6 +29,9 @@ internal abstract class BatchedCall
     {
     }
 
+    /// <summary>Gives up the id and takes a new one, before a quorum tries an acquire again.</summary>
+    public virtual void ChangeId() => throw new InvalidOperationException("Only an acquire can change its id.");
+
     /// <summary>Called with the answer of the script for this lock.</summary>
     public abstract void OnReply(long reply);
 
