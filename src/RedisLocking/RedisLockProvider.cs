@@ -106,6 +106,7 @@ public sealed class RedisLockProvider : ILockProvider, IAsyncDisposable, IDispos
         _services = new ContentionServices(_host, ids, _wake, _sweeper, options.LocalPassBudget)
         {
             Acks = _acks,
+            MaxOutage = options.MaxOutage,
             Deadlocks = new DeadlockDetector([new ReportStore(runner, options.OperationDeadline)], _host, ids.Random),
             Detacher = new LeaseDetacher(_host, _sweeper, _acks, options.RestartHoldOff, Attach),
         };

@@ -66,7 +66,11 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IAsyncDisposable, I
         _admission = new ServerRejoin(_servers, clock, _options.HoldOff);
         var ids = new LeaseIds(clock.Provider);
         var reports = _servers.OrderBy(server => server.Name, StringComparer.Ordinal).Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
-        _services = new ContentionServices(_host, ids, _freed, _sweeper, _options.LocalPassBudget) { Deadlocks = new DeadlockDetector([.. reports], _host, ids.Random) };
+        _services = new ContentionServices(_host, ids, _freed, _sweeper, _options.LocalPassBudget)
+        {
+            MaxOutage = _options.MaxOutage,
+            Deadlocks = new DeadlockDetector([.. reports], _host, ids.Random),
+        };
         _table = new LockTable(_services);
         _mutex = new QuorumKind(new QuorumStore(_servers, clock, _freed, _admission, _options.OperationDeadline), _services);
     }

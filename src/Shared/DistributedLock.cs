@@ -42,6 +42,9 @@ internal abstract class DistributedLock : IDistributedLock
     /// <summary>Whether the lease is for this lock, or for one of its parts.</summary>
     public virtual bool IsLockOf(LockLease lease) => lease.Name == Name && lease.Rules == Rules;
 
+    /// <summary>Whether a caller with time left goes on waiting after this failure of a single call.</summary>
+    public virtual bool WaitsOut(LockUnavailableException failure) => false;
+
     /// <summary>Checks that the current async flow does not hold this lock already.</summary>
     /// <exception cref="LockHeldByFlowException">The flow would wait for itself.</exception>
     public virtual void CheckRecursion(TimeSpan wait)

@@ -24,9 +24,8 @@
  *   NO_COMPARE_ON_RELEASE    a release ends whatever lease it finds
  *   RENEWAL_RECREATES        a renewal sets the key, whoever has it
  *   REASK_READDS             asking again puts an id back into the queue
- *   GRANT_WITHOUT_DEADLINE   a message starts a full claim, however late it comes
- *   COUNT_FROM_ANSWER        a claim counts from when the ask was answered, not from when it was sent
- *   ASK_CUTS_CLAIM           an ask that finds its grant sets a TTL that may be shorter than the claim
+ *   BEGINS_ON_MESSAGE        a holder begins when the message comes, however late that is
+ *   COUNT_FROM_ANSWER        a TTL counts from when the ask was answered, not from when it was sent
  *   LEAVE_DROPS_GRANT        leaving the queue does not pass on a grant that came in the same moment
  *   LOST_ID_NOT_SWEPT        an id is forgotten, though its joining ask was given up and may run later
  *   LATE_ANSWER_DROPPED      the answer to an ask that was given up is ignored, though the leaving overtook the ask
@@ -40,7 +39,6 @@
 #define TTL 3    /* ticks */
 #endif
 #define CLAIM  2 /* ticks: C */
-#define ENOUGH 1 /* ticks: C/2, what must be left of a claim to begin on it */
 #define OLDEST 3 /* ticks: the larger of TTL and CLAIM, where the age of a call stops to matter */
 #define NOBODY 0
 
@@ -72,7 +70,6 @@ mtype:call   call = none;                    /* its call that is on its way, */
 mtype:answer answer = nothing;               /* what Redis has said to that, */
 byte token_told;                             /* and the token in it; */
 byte age;                                    /* ticks since it was sent */
-byte since_queued;                           /* ticks since its newest ask was sent that was answered "queued" */
 byte left;                                   /* ticks for which it believes to hold */
 bit  extended;                               /* it has renewed, once for each hold */
 byte leaving = NOBODY;                       /* an id that is on its way to be left, */
@@ -150,15 +147,10 @@ inline hand_off() {
   od
 }
 
-/* An ask never cuts the claim that it finds: its process may count on it already. */
 inline grant_to_asker(asker) {
   next_token();
   lock = asker; mark = (len(queue) > 0);
-#ifdef ASK_CUTS_CLAIM
   ttl = TTL
-#else
-  ttl = (ttl > TTL -> ttl : TTL)
-#endif
 }
 
 /* ask.lua, of an id that joins or asks again: leaves the answer in reply. */
@@ -240,7 +232,7 @@ inline believe(for_ticks) {
 }
 
 inline begin_hold(for_ticks) {
-  phase[0] = holding; since_queued = 0; unsure = 0;
+  phase[0] = holding; unsure = 0;
 #ifdef TOKENS
   assert(token > newest_begun || WIPED);                                                              /* (c) */
   newest_begun = (token > newest_begun -> token : newest_begun);
@@ -259,36 +251,34 @@ inline join_anew() {
   unsure = 0;
   ids++;
   assert(ids < MOST_IDS);
-  phase[0] = asking; since_queued = 0;
+  phase[0] = asking;
   send(join)
 }
 
-inline give_up() { phase[0] = parting; since_queued = 0; unsure = 0; leaving = OURS }
+inline give_up() { phase[0] = parting; unsure = 0; leaving = OURS }
 
 /* Granted by an answer: the TTL counts from when the ask was sent. One that took longer is given back. */
 inline granted_by_answer() {
   token = token_told;
+#ifdef COUNT_FROM_ANSWER
+  age = 0;
+#endif
   if
   :: age < TTL -> ticks = TTL - age; answered(); begin_hold(ticks)
   :: else -> answered(); give_up()
   fi
 }
 
-/* Granted by a message: the claim counts from the newest ask that was answered "queued", because the grant came after it. */
+/* A message only says that an ask will find the grant. */
 inline granted_by_message() {
-#ifdef GRANT_WITHOUT_DEADLINE
-  ticks = CLAIM;
+#ifdef BEGINS_ON_MESSAGE
+  begin_hold(CLAIM)
 #else
-  ticks = CLAIM - since_queued;
-#endif
   if
-  :: ticks >= ENOUGH -> begin_hold(ticks)
-  :: else ->
-       if
-       :: call == none -> send(again)
-       :: else
-       fi
+  :: call == none -> send(again)
+  :: else
   fi
+#endif
 }
 
 inline hear_answer() {
@@ -297,12 +287,8 @@ inline hear_answer() {
   :: phase[0] == asking && answer == gone -> join_anew()
   :: phase[0] == asking && (answer == queued || answer == unheard) ->
        subscribed[0] = (answer == unheard -> 1 : subscribed[0]);
-#ifdef COUNT_FROM_ANSWER
-       age = 0;
-#endif
-       since_queued = (age < since_queued -> age : since_queued);
        answered()
-  :: phase[0] == holding && (answer == granted || answer == renewed) && age < TTL && TTL - age > left ->
+  :: phase[0] == holding && answer == renewed && age < TTL && TTL - age > left ->
        ticks = TTL - age; answered(); believe(ticks)
   :: phase[0] == holding && answer == refused -> left = 0; answered()
   :: phase[0] == parting ->
@@ -384,8 +370,7 @@ active proctype watched() {
 #endif
   :: d_step { phase[0] == holding && left > 0 && call == none && !extended ->
        extended = 1;
-       send(renew);
-       left = (left > TTL -> TTL : left)                       /* this may cut a claim that is longer than the TTL */
+       send(renew)
      }
   :: d_step { phase[0] == holding -> phase[0] = parting; left = 0; extended = 0; releasing = OURS }
   :: d_step { phase[0] == parting && leaving == NOBODY && releasing == NOBODY && stray == NOBODY && call == none && len(wake) == 0 ->
@@ -456,7 +441,6 @@ active proctype clock() {
        faults = (TOO_SLOW -> faults - 1 : faults);
        left = (left > 0 -> left - 1 : 0);
        age = (call != none && age < OLDEST -> age + 1 : age);
-       since_queued = (phase[0] == asking && since_queued < CLAIM -> since_queued + 1 : since_queued);
        if
        :: ttl > 1 -> ttl--
        :: ttl == 1 -> free_lock()

@@ -31,9 +31,16 @@ public sealed class RedisLockOptions
     /// <value>100 ms or more. Default: null, which means no limit. Ignored for locks with their own <see cref="LeaseOptions.MaxHold"/>.</value>
     public TimeSpan? MaxHold { get; set; }
 
-    /// <summary>How long an operation may take, including reconnecting. After that, <see cref="LockUnavailableException"/> is thrown.</summary>
+    /// <summary>How long an operation may take, including reconnecting. After that, <see cref="LockUnavailableException"/> is thrown, unless the caller still waits (<see cref="MaxOutage"/>).</summary>
     /// <value>10 ms to 1 min. Default: 2 s. The client's own timeouts have no effect.</value>
     public TimeSpan OperationDeadline { get; set; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// How long a caller with a wait goes on waiting while Redis does not answer. After that, or at the end of its wait, it
+    /// gets <see cref="LockUnavailableException"/>.
+    /// </summary>
+    /// <value>0 (the first failed operation ends the wait) or more. Default: 15 s. Ignored until the provider has been connected once.</value>
+    public TimeSpan MaxOutage { get; set; } = TimeSpan.FromSeconds(15);
 
     /// <summary>
     /// How long a lock may pass from waiter to waiter inside this process, without a round trip, while another process

@@ -23,6 +23,8 @@ internal static class RedisLockOptionsRules
             broken.Add($"{nameof(options.MaxHold)} is {options.MaxHold}; it must be at least 100 ms, or null for no limit.");
         if (options.OperationDeadline < MinDeadline || options.OperationDeadline > MaxDeadline)
             broken.Add($"{nameof(options.OperationDeadline)} is {options.OperationDeadline}; it must be between 10 ms and 1 min.");
+        if (options.MaxOutage < TimeSpan.Zero)
+            broken.Add($"{nameof(options.MaxOutage)} is {options.MaxOutage}; it must be 0 or more.");
         if (options.LocalPassBudget < TimeSpan.Zero || options.LocalPassBudget > MaxPassBudget)
             broken.Add($"{nameof(options.LocalPassBudget)} is {options.LocalPassBudget}; it must be between 0 and 10 s.");
         if (string.IsNullOrEmpty(options.KeyPrefix) || options.KeyPrefix.Length > LongestPrefix || options.KeyPrefix.Any(c => c is '{' or '}' || char.IsControl(c)))

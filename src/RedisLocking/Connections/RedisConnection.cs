@@ -68,6 +68,9 @@ internal sealed class RedisConnection : IAsyncDisposable, IDisposable
     /// <summary>The client, if it was already opened.</summary>
     public IConnectionMultiplexer? Current => Volatile.Read(ref _opening) is { IsCompletedSuccessfully: true } opened ? opened.Result : null;
 
+    /// <summary>Whether a client has ever been connected.</summary>
+    public bool WasConnected { get; private set; }
+
     /// <summary>Completes when a connection was restored or lost after this call.</summary>
     public Task NextChangeAsync() => Volatile.Read(ref _changed).Task;
 
@@ -194,6 +197,8 @@ internal sealed class RedisConnection : IAsyncDisposable, IDisposable
         multiplexer.ConnectionFailed += OnFailed;
         multiplexer.ConnectionRestored += OnRestored;
         multiplexer.ConfigurationChanged += OnReconfigured;
+        if (multiplexer.IsConnected)
+            WasConnected = true;
     }
 
     private void Unsubscribe(IConnectionMultiplexer multiplexer)
@@ -218,6 +223,7 @@ internal sealed class RedisConnection : IAsyncDisposable, IDisposable
         using var critical = TimeCritical.Enter();
 
         // The client also raises this event for the first connection.
+        WasConnected = true;
         if (_lost.TryRemove((EndPointText.Of(restored.EndPoint), restored.ConnectionType), out _) && _logger.IsEnabled(LogLevel.Information))
             _logger.ConnectionRestored(EndPointText.Of(restored.EndPoint));
         SignalChange();

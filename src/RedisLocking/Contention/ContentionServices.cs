@@ -35,6 +35,9 @@ internal sealed class ContentionServices
 
     public TimeSpan LocalPassBudget { get; }
 
+    /// <inheritdoc cref="RedisLockOptions.MaxOutage"/>
+    public required TimeSpan MaxOutage { get; init; }
+
     public required DeadlockDetector Deadlocks { get; init; }
 
     /// <summary>Turns leases into detached leases. Null on a quorum, which has none.</summary>

@@ -8,6 +8,9 @@ internal interface ILockStore
     /// <summary>The timeout of a call.</summary>
     TimeSpan OperationDeadline { get; }
 
+    /// <summary>Whether there has ever been a connection.</summary>
+    bool WasReached { get; }
+
     /// <summary>Whether an acquire that has run without an answer still has its lock, so that it can be asked for by its id.</summary>
     bool KeepsUnansweredGrants { get; }
 
@@ -20,8 +23,8 @@ internal interface ILockStore
     /// <summary>Renews leases. Returns 1, or 0 if the lease has ended.</summary>
     ICallQueue Renewals { get; }
 
-    /// <summary>Joins the queue of a lock, or asks again for its state.</summary>
-    Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline);
+    /// <summary>Joins the queue of a lock, at its end or in front, or asks again for its state.</summary>
+    Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false);
 
     /// <summary>
     /// Extends a lease and reserves new tokens. Returns the first token, or 0 if the lease has ended. The token is

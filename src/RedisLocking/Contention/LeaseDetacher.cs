@@ -83,20 +83,8 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     }
 
     // No lease has the incomplete id, so this call detaches nothing. It only reports what happened to the first call.
-    private async Task<long> AskAfterAsync(ScriptedKind kind, HandleGrantCall call, TimeSpan ttl)
-    {
-        if (host.Clock.Now >= call.Deadline)
-            return 0;
-        try
-        {
-            return await kind.Scripts.DetachAsync(call.Keys, call.Id, call.Id, kind.DetachedSuffix, ttl, call.Deadline).ConfigureAwait(false);
-        }
-        catch (StoreFailure)
-        {
-            // The caller gets the failure of the first call.
-            return 0;
-        }
-    }
+    private Task<long> AskAfterAsync(ScriptedKind kind, HandleGrantCall call, TimeSpan ttl) =>
+        LostAnswer.FindTokenAsync(() => kind.Scripts.DetachAsync(call.Keys, call.Id, call.Id, kind.DetachedSuffix, ttl, call.Deadline), host.Clock, call.Deadline);
 
     // The lease may have its detached id or still the old one. Neither has a holder.
     private async Task<bool> DeleteAsync(ScriptedKind kind, LockKeys keys, string leaseId, string idBeforeToken, TimeSpan ttl)

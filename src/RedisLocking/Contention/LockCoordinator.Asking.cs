@@ -7,7 +7,7 @@ namespace RedisLocking.Contention;
 
 /// <summary>
 /// The part of the coordinator that waits in the queue in Redis. It joins the queue with one id, and asks again four times
-/// per claim. It has the lock when a message or an answer says so. The place in the queue belongs to the process: if a
+/// per claim. It has the lock when an answer says so. The place in the queue belongs to the process: if a
 /// local waiter leaves, the next one uses the place, and the last one leaves the queue.
 /// </summary>
 internal sealed partial class LockCoordinator : IWakeable
@@ -17,7 +17,6 @@ internal sealed partial class LockCoordinator : IWakeable
 
     public bool OnGrantMessage(in Grant grant)
     {
-        Step step;
         lock (_stripe.Gate)
         {
             // An ask may have found the grant before the message arrived.
@@ -25,10 +24,11 @@ internal sealed partial class LockCoordinator : IWakeable
                 return true;
             if (!IsAsking_NeedsGate(grant.LeaseId))
                 return false;
-            step = TakeClaim_NeedsGate(grant);
+            _place!.HasClaim = true;
         }
 
-        Do(step);
+        // The ask sets the full TTL. A holder that began on the claim would lose the lock in a pause of a second.
+        Do(Step.Ask(grant.LeaseId, joins: false));
         return true;
     }
 
@@ -55,17 +55,22 @@ internal sealed partial class LockCoordinator : IWakeable
         Do(Step.Ask(id, joins: false));
     }
 
-    private Step JoinQueue_NeedsGate()
+    private Step JoinQueue_NeedsGate(bool inFront = false)
     {
-        _stage = Stage.Asking;
         _terms = _waiters.First!.Terms;
         _id = _kind.NextId(_terms.Owner);
+        TakePlace_NeedsGate(inFront);
+        return IsShared || inFront ? Step.Ask(_id, joins: true) : Step.JoinInBatch(_id);
+    }
+
+    private QueuePlace TakePlace_NeedsGate(bool inFront)
+    {
+        _stage = Stage.Asking;
         DropPlace_NeedsGate();
-        _place = new QueuePlace(this, Now);
 
         // Register before the id is sent, because the grant may arrive before the answer.
         _kind.Wake.Add(_id, this);
-        return Step.Ask(_id, joins: true);
+        return _place = new QueuePlace(this, Now) { IsInFront = inFront };
     }
 
     /// <summary>Joins the queue of a kind that several callers can hold. The call shares its script call with others, which keep their order.</summary>
@@ -84,19 +89,21 @@ internal sealed partial class LockCoordinator : IWakeable
     private async Task AskAsync(string id, bool joins, TimeSpan deadline)
     {
         int tokens;
+        bool inFront;
         var sent = Now;
         lock (_stripe.Gate)
         {
             if (!IsAsking_NeedsGate(id))
                 return;
             tokens = TokensWanted();
-            _place!.OnSent(sent);
+            inFront = _place!.IsInFront;
+            _place.OnSent(sent);
         }
 
         AskReply reply;
         try
         {
-            reply = await _kind.Store.AskAsync(Keys, id, _terms.Ttl, tokens, joins, deadline).ConfigureAwait(false);
+            reply = await _kind.Store.AskAsync(Keys, id, _terms.Ttl, tokens, joins, deadline, inFront).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -110,19 +117,15 @@ internal sealed partial class LockCoordinator : IWakeable
     private void HandleAskReply(string id, bool joins, TimeSpan sent, int tokens, AskReply reply)
     {
         Step step;
-        var joinMayBeLate = false;
+        QueuePlace? gone = null;
         lock (_stripe.Gate)
         {
-            if (_hold is { } claimed && claimed.Id == id)
-            {
-                if (reply.Result == AskResult.Granted)
-                    claimed.Extended(sent);
+            if (_hold?.Id == id)
                 return;
-            }
 
             if (IsAsking_NeedsGate(id))
             {
-                joinMayBeLate = _place!.JoinMayBeLate && reply.Result == AskResult.Gone;
+                gone = reply.Result == AskResult.Gone ? _place : null;
                 step = ApplyAskReply_NeedsGate(id, joins, sent, tokens, reply);
             }
             else
@@ -133,8 +136,10 @@ internal sealed partial class LockCoordinator : IWakeable
             }
         }
 
-        if (joinMayBeLate)
+        if (gone is { JoinMayBeLate: true })
             _kind.Sweep(Keys, id);
+        if (gone is { HasClaim: true })
+            Host.Metrics.ClaimExpired(Kind);
         if (reply.Result == AskResult.QueuedNotSubscribed)
             _kind.Wake.OnNotSubscribed();
         else if (reply.Result == AskResult.Queued)
@@ -152,7 +157,7 @@ internal sealed partial class LockCoordinator : IWakeable
         switch (reply.Result)
         {
             case AskResult.Granted:
-                return StartHold_NeedsGate(id, LeaseClock.Deadline(sent, _terms.Ttl), reply.Number, tokens, joins ? null : LockResults.Promoted);
+                return StartHold_NeedsGate(id, LeaseClock.Deadline(sent, _terms.Ttl), reply.Number, tokens, joins ? null : _place.HasClaim ? LockResults.Remote : LockResults.Promoted);
             case AskResult.Queued or AskResult.QueuedNotSubscribed:
                 return StayQueued_NeedsGate(sent, reply.Number);
             case AskResult.Refused:
@@ -162,58 +167,17 @@ internal sealed partial class LockCoordinator : IWakeable
                 return Step.Nothing with { Ended = _waiters.RemoveAll(static _ => true), ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
             default:
                 _kind.Wake.Remove(id);
-                return JoinQueue_NeedsGate();
+                return JoinQueue_NeedsGate(inFront: _place.KeepsTurn);
         }
     }
 
     private Step StayQueued_NeedsGate(TimeSpan sent, long holderMilliseconds)
     {
         _until = Now + TimeSpan.FromMilliseconds(holderMilliseconds);
+        _outage = null;
         _place!.OnQueued(sent, Now);
         var refused = _waiters.RemoveAll(static waiter => waiter.AsksOnce);
         return LeaveIfUnused_NeedsGate() with { Ended = refused, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
-    }
-
-    /// <summary>Handles a grant by message. The process has the lock until the end of the claim.</summary>
-    private Step TakeClaim_NeedsGate(in Grant grant)
-    {
-        var until = _place!.EndOf(grant);
-        if (until - Now >= WaitTimes.Claim / 2)
-            return StartHold_NeedsGate(_id, until, grant.Token.Value, tokens: 1, LockResults.Remote);
-
-        // Too little of the claim is left to start with, or nothing. Asking again extends the claim, or shows that it has
-        // ended.
-        if (until <= Now)
-            Host.Metrics.ClaimExpired(Kind);
-        return Step.Ask(_id, joins: false);
-    }
-
-    /// <summary>
-    /// Handles a failed ask. Unlike an acquire, an ask can be repeated: it never joins the queue again, and reports the
-    /// outcome of the lost one.
-    /// </summary>
-    private void HandleAskFailure(string id, bool joins, StoreFailure failure, TimeSpan deadline)
-    {
-        Step step;
-        lock (_stripe.Gate)
-        {
-            if (_hold?.Id == id)
-                return;
-            var mayBeLate = joins && failure.MayHaveRun;
-            if (IsAsking_NeedsGate(id))
-            {
-                _place!.JoinMayBeLate |= mayBeLate;
-                step = failure.MayHaveRun && Now < deadline
-                    ? Step.Ask(id, joins: false, deadline)
-                    : FailWaiters_NeedsGate(failure, LeaveQueue_NeedsGate());
-            }
-            else
-            {
-                step = mayBeLate ? Step.Sweep(id) : Step.Nothing;
-            }
-        }
-
-        Do(step);
     }
 
     private bool IsAsking_NeedsGate(string id) => _stage == Stage.Asking && _id == id;

@@ -45,6 +45,10 @@ internal sealed partial class LockCoordinator : IHoldOwner
         {
             var now = Now;
             passes = _hold == hold && CanPass_NeedsGate(hold, now);
+
+            // Ends the budget, so that the hold gets its full TTL before the next holder starts.
+            if (passes && hold.IsShortAt(now))
+                _until = now;
             step = passes ? GiveToNext_NeedsGate(hold, LockResults.Local, now)
                 : _hold == hold ? BeginRelease_NeedsGate(hold, answer)
                 : Step.Release(hold, answer); // The hold was lost, but its id may still be in Redis and must be deleted.
@@ -94,7 +98,7 @@ internal sealed partial class LockCoordinator : IHoldOwner
     {
         var hold = new Hold(this, id, _terms, until);
         if (hold.IsOver)
-            return FailLateGrant_NeedsGate(hold);
+            return FailLateGrant_NeedsGate();
 
         DropPlace_NeedsGate();
         _hold = hold;
@@ -108,16 +112,10 @@ internal sealed partial class LockCoordinator : IHoldOwner
         return Step.Acknowledge(hold, how);
     }
 
-    private Step FailLateGrant_NeedsGate(Hold hold)
-    {
-        _hold = null;
-        Forget_NeedsGate();
-        return FailWaiters_NeedsGate(new StoreFailure($"the answer took longer than the TTL of {_terms.Ttl.TotalMilliseconds:0} ms", mayHaveRun: true, innerException: null), Step.Sweep(hold.Id));
-    }
-
     private Step StartTurn_NeedsGate(Hold hold, string? how)
     {
         var now = Now;
+        _outage = null;
         _until = now + _kind.LocalPassBudget;
         var step = GiveToNext_NeedsGate(hold, how, now);
         var refused = _waiters.RemoveAll(static waiter => waiter.AsksOnce);
@@ -159,7 +157,7 @@ internal sealed partial class LockCoordinator : IHoldOwner
         return wanted;
     }
 
-    private Step ApplyFetchedTokens_NeedsGate(Hold hold, long token, int tokens, TimeSpan sent)
+    private Step ApplyFetchedTokens_NeedsGate(Hold hold, long token, int tokens, TimeSpan sent, StoreFailure? failure)
     {
         hold.Tokens.Expect(0);
         if (_hold != hold)
@@ -180,7 +178,8 @@ internal sealed partial class LockCoordinator : IHoldOwner
 
         if (_stage != Stage.ToppingUp)
             return Step.Nothing;
-        return token > 0 || (token < 0 && now < _until) ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
+        var step = token > 0 || (token < 0 && now < _until) ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
+        return step with { Ended = _waiters.RemoveAll(static waiter => waiter.AsksOnce), Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(now) };
     }
 
     private Step BeginRelease_NeedsGate(Hold hold, TaskCompletionSource<bool>? answer)

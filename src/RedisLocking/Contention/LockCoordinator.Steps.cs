@@ -9,15 +9,11 @@ namespace RedisLocking.Contention;
 /// <summary>The part of the coordinator that runs the steps, outside the gate. It sends calls, handles their answers and ends waits.</summary>
 internal sealed partial class LockCoordinator
 {
-    private void FailAttempt(string id, StoreFailure failure)
+    private void FailAttempt(StoreFailure failure)
     {
         Step step;
         lock (_stripe.Gate)
-        {
-            Forget_NeedsGate();
-            step = FailWaiters_NeedsGate(failure, failure.MayHaveRun ? Step.Sweep(id) : Step.Nothing);
-        }
-
+            step = FailAttempt_NeedsGate(failure, since: Deadline - _kind.Store.OperationDeadline);
         Do(step);
     }
 
@@ -26,22 +22,10 @@ internal sealed partial class LockCoordinator
     {
         var sent = Now;
         var deadline = Deadline;
-        long token = 0;
-        if (sent < deadline)
-        {
-            try
-            {
-                token = await _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline).ConfigureAwait(false);
-            }
-            catch (Exception)
-            {
-                // The caller gets the failure of the acquire.
-            }
-        }
-
+        var token = await LostAnswer.FindTokenAsync(() => _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline), Host.Clock, deadline).ConfigureAwait(false);
         if (token == 0)
         {
-            FailAttempt(id, failure);
+            FailAttempt(failure);
             return;
         }
 
@@ -55,23 +39,26 @@ internal sealed partial class LockCoordinator
     {
         var sent = Now;
         long token = 0;
+        StoreFailure? failure = null;
         try
         {
             token = await _kind.Store.ExtendAsync(Keys, hold.Id, hold.Ttl, tokens, sent + _kind.Store.OperationDeadline).ConfigureAwait(false);
         }
-        catch (Exception)
+        catch (Exception error)
         {
-            // Waiting callers then request the lock again, and get an exception if Redis does not answer.
+            // Callers with time left then request the lock again.
+            failure = ServerErrors.ToFailure(error);
         }
 
         Step step;
         lock (_stripe.Gate)
-            step = ApplyFetchedTokens_NeedsGate(hold, token, tokens, sent);
+            step = ApplyFetchedTokens_NeedsGate(hold, token, tokens, sent, failure);
         Do(step);
     }
 
     private async Task AcknowledgeAsync(Hold hold, string? how)
     {
+        var sent = Now;
         StoreFailure? failure = null;
         try
         {
@@ -85,9 +72,10 @@ internal sealed partial class LockCoordinator
         Step step;
         lock (_stripe.Gate)
         {
-            step = hold.IsOver ? FailLateGrant_NeedsGate(hold)
+            step = hold.IsOver ? FailLateGrant_NeedsGate()
                 : failure is null ? StartTurn_NeedsGate(hold, how)
-                : FailWaiters_NeedsGate(failure, GiveBack_NeedsGate(hold));
+                : failure.IsLasting ? FailWaiters_NeedsGate(failure, GiveBack_NeedsGate(hold))
+                : FailAttempt_NeedsGate(failure, sent);
         }
 
         Do(step);
@@ -107,10 +95,10 @@ internal sealed partial class LockCoordinator
                 Attempt();
                 break;
             case Step.Kind.Ask:
-                if (step.Joins && !IsShared)
-                    SendJoin(step.Id!);
-                else
-                    _ = AskAsync(step.Id!, step.Joins, step.Deadline ?? Now + _kind.Store.OperationDeadline);
+                _ = AskAsync(step.Id!, step.Joins, step.Deadline ?? Now + _kind.Store.OperationDeadline);
+                break;
+            case Step.Kind.JoinInBatch:
+                SendJoin(step.Id!);
                 break;
             case Step.Kind.Leave:
                 _ = _kind.LeaveAsync(Keys, step.Id!);

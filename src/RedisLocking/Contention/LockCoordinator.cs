@@ -9,8 +9,8 @@ namespace RedisLocking.Contention;
 /// <summary>
 /// Represents this process for one lock. It has the queue of the local waiters, and calls Redis on their behalf. (If several
 /// callers can hold the lock at once, each caller has its own coordinator.) This file has the attempts and the ends of waits,
-/// <c>LockCoordinator.Asking.cs</c> the place in the queue in Redis, <c>LockCoordinator.Holding.cs</c> the held lock, and
-/// <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
+/// <c>LockCoordinator.Asking.cs</c> the place in the queue in Redis, <c>LockCoordinator.Holding.cs</c> the held lock,
+/// <c>LockCoordinator.Outages.cs</c> failed calls, and <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -25,13 +25,13 @@ namespace RedisLocking.Contention;
 ///   If replicas must acknowledge a grant:
 ///                              enough replicas have it
 ///   granted ──► Acknowledging ─────────────────────────► Held
-///                     │ too few replicas, or no answer: all local waiters get the failure
+///                     │ too few replicas: all local waiters get the failure
 ///                     └──► Releasing (for an upgrade, Gone: it becomes the reader again)
 /// </code>
 /// <para>
 /// Acknowledging is a part of the call that was granted. Callers that join in the meantime, or whose wait ends, share its
-/// outcome. Cancelled callers leave. If the TTL of the grant ends before the acknowledgement, the hold is lost and its id is
-/// swept.
+/// outcome. Cancelled callers leave. If the TTL of the grant ends before the acknowledgement, the attempt has failed.
+/// After a failed attempt, callers with time left go on in the stage Asking.
 /// </para>
 /// <para>
 /// Each transition (<c>…_NeedsGate</c>) runs under the stripe's gate and returns a <see cref="Step"/>, which runs after the
@@ -110,7 +110,7 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
     private TimeSpan Now => Host.Clock.Now;
 
     /// <summary>Whether a call is in progress whose result will show the state of the lock.</summary>
-    private bool IsUnanswered => _stage is Stage.Attempting or Stage.Acknowledging or Stage.Releasing || _place is { IsUnanswered: true };
+    private bool IsUnanswered => _stage is Stage.Attempting or Stage.Acknowledging or Stage.ToppingUp or Stage.Releasing || _place is { IsUnanswered: true };
 
     /// <summary>Whether a caller that does not wait can be refused without a call to Redis.</summary>
     public bool IsTaken_NeedsGate(TimeSpan now, out TimeSpan? expiresIn)
@@ -119,7 +119,7 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
         return _stage switch
         {
             Stage.Held => _hold is { IsOver: false },
-            Stage.Asking or Stage.ToppingUp => true,
+            Stage.Asking or Stage.ToppingUp => _outage is null,
             _ => false,
         };
     }
@@ -233,31 +233,30 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
         else if (failure.MayHaveRun && _kind.Store.KeepsUnansweredGrants)
             _ = AskAfterAsync(_id, failure);
         else
-            FailAttempt(_id, failure);
+            FailAttempt(failure);
     }
 
     public void TimeOut(Waiter waiter)
     {
         Step step;
-        TimeSpan? expiresIn;
         lock (_stripe.Gate)
         {
-            // While a call is in progress, it is unknown whether the lock is held. The answer will end the wait.
             if (!waiter.IsIn_NeedsGate(this))
                 return;
-            if (IsUnanswered)
+
+            // While a call is in progress, it is unknown whether the lock is held. The answer will end the wait.
+            var failure = _outage?.Failure;
+            if (IsUnanswered && failure is null)
             {
                 waiter.AsksOnce = true;
                 return;
             }
 
             _waiters.Remove(waiter);
-            expiresIn = HolderExpiresIn_NeedsGate(Now);
-            step = LeaveIfUnused_NeedsGate();
+            step = LeaveIfUnused_NeedsGate() with { Ended = [waiter], Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
         }
 
         Do(step);
-        waiter.End(LockAttempt.Conflict(expiresIn));
     }
 
     public void Cancel(Waiter waiter, CancellationToken cancellation)
@@ -297,6 +296,7 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
 
     private Step HandleConflict_NeedsGate(TimeSpan holderUntil)
     {
+        _outage = null;
         _until = holderUntil;
         var refused = _waiters.RemoveAll(static waiter => waiter.AsksOnce);
         var step = _waiters.Count > 0 ? JoinQueue_NeedsGate() : Forget_NeedsGate();

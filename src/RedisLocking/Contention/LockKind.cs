@@ -64,6 +64,14 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <summary>How long a lock may pass from waiter to waiter in this process while other processes wait.</summary>
     public TimeSpan LocalPassBudget => services.LocalPassBudget;
 
+    /// <summary>
+    /// Whether a caller with a wait goes on after a failure. A store that was never reached is more likely a mistake in the settings
+    /// than an outage.
+    /// </summary>
+    /// <param name="failure">The failure.</param>
+    /// <param name="outage">How long the store has not answered.</param>
+    public bool WaitsOut(StoreFailure failure, TimeSpan outage) => !failure.IsLasting && store.WasReached && outage < services.MaxOutage;
+
     public string NextId(string? owner) => services.Ids.Next(idSuffix, owner);
 
     public virtual RedisLease NewLease(Hold hold, FencingToken token, int pass) => new(hold, token, pass);

@@ -41,6 +41,8 @@ internal sealed class LockStore : ILockStore
 
     public TimeSpan OperationDeadline { get; }
 
+    public bool WasReached => _runner.Connection.WasConnected;
+
     public bool KeepsUnansweredGrants => true;
 
     /// <summary>The beginning of the names of all wake channels.</summary>
@@ -55,10 +57,10 @@ internal sealed class LockStore : ILockStore
     /// <summary>The keys of a lock, found by the key of its value.</summary>
     public LockKeys KeysOf(string lockKey) => _runner.Keys.OfKey(lockKey);
 
-    public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline) =>
+    public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false) =>
         AskReply.From(await _runner.RunAsync(
             _scripts.Ask, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), .. _session],
-            [leaseId, LeaseClock.Milliseconds(ttl), tokens, joins ? 1 : 0, _claim, _channels, _queueTtl, _since], deadline).ConfigureAwait(false));
+            [leaseId, LeaseClock.Milliseconds(ttl), tokens, !joins ? 0 : inFront ? 2 : 1, _claim, _channels, _queueTtl, _since], deadline).ConfigureAwait(false));
 
     public async Task<long> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline) =>
         (long)await _runner.RunAsync(

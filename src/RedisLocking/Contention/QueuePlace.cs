@@ -1,18 +1,13 @@
-using RedisLocking.Leases;
 using RedisLocking.Timing;
 using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>
-/// The place of a coordinator in the queue in Redis. It knows when to ask again, and until when the lock is claimed after a
-/// message. Guarded by the gate of the coordinator.
-/// </summary>
+/// <summary>The place of a coordinator in the queue in Redis. It knows when to ask again. Guarded by the gate of the coordinator.</summary>
 /// <param name="coordinator">The coordinator that waits.</param>
-/// <param name="joinSent">When the ask was sent that joins the queue. A grant proves that it has run, so it counts as queued.</param>
+/// <param name="joinSent">When the ask was sent that joins the queue.</param>
 internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent) : IScheduled
 {
-    private TimeSpan _queuedAt = joinSent;
     private TimeSpan? _askSent = joinSent;
     private TimeSpan _askAgainAt;
     private WheelLinks _links;
@@ -25,6 +20,18 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
 
     /// <summary>The ask that joins the queue got no answer. It may still arrive after all later calls, and join the queue or even get the lock.</summary>
     public bool JoinMayBeLate { get; set; }
+
+    /// <summary>Whether a message has said that the lock was handed to this place.</summary>
+    public bool HasClaim { get; set; }
+
+    /// <summary>Whether the place joins the queue in front, because the previous one missed its turn.</summary>
+    public bool IsInFront { get; init; }
+
+    /// <summary>
+    /// Whether the next place joins in front if this one is gone. Redis removes places only from the head. Not twice in a row, because
+    /// each missed turn costs the other waiters a claim.
+    /// </summary>
+    public bool KeepsTurn => (IsQueued || HasClaim) && !IsInFront;
 
     ref WheelLinks IScheduled.Links => ref _links;
 
@@ -40,7 +47,6 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
     public void OnQueued(TimeSpan sent, TimeSpan now)
     {
         IsQueued = true;
-        _queuedAt = sent > _queuedAt ? sent : _queuedAt;
 
         // A message that arrived after the ask was sent may be newer than the answer.
         var next = now + WaitTimes.AskEvery;
@@ -57,8 +63,8 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
             coordinator.Wheel.Schedule(this, _askAgainAt);
     }
 
-    /// <summary>Until when a grant by message is valid without another ask. The claim began at the grant, which came after the latest ask that was queued.</summary>
-    public TimeSpan EndOf(in Grant grant) => LeaseClock.Deadline(_queuedAt, grant.Claim);
+    /// <summary>Schedules the next ask after one that has failed.</summary>
+    public void AskLater(TimeSpan now) => coordinator.Wheel.Schedule(this, now + WaitTimes.AskEvery);
 
     public void OnDue() => coordinator.AskAgain(this);
 }

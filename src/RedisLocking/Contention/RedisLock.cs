@@ -4,6 +4,7 @@ using RedisLocking.Diagnostics;
 using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
+using RedisLocking.MultiLocks;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
 
@@ -32,6 +33,8 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     public override bool ExcludesItself => kind.ExcludesItself;
 
+    public override bool WaitsOut(LockUnavailableException failure) => failure.InnerException is StoreFailure inner && kind.WaitsOut(inner, outage: TimeSpan.Zero);
+
     // If no other code stands between the table and the caller, the waiter completes the flow's entry. That saves an async frame.
     protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         IsObserved || IsOfSession
@@ -45,24 +48,22 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     protected override async ValueTask<LeaseHandle?> AcquireDetachedCoreAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        var began = Host.Clock.Now;
+        var budget = new WaitBudget(Host.Clock.Provider, wait);
         if (kind is ScriptedKind { GrantsToHandles: true } scripted && terms.MaxHold is null && !table.Contends(Name))
         {
-            if (await TakeAsync(scripted, isLast: wait == TimeSpan.Zero).ConfigureAwait(false) is { } taken)
+            if (await TakeAsync(scripted, budget).ConfigureAwait(false) is { } taken)
                 return await HandleAsync(taken, cancellationToken).ConfigureAwait(false);
             if (wait == TimeSpan.Zero)
                 return null;
         }
 
-        var asked = Host.Clock.Now - began;
-        var left = wait < TimeSpan.Zero ? wait : wait > asked ? wait - asked : TimeSpan.Zero;
-        return await base.AcquireDetachedCoreAsync(left, cancellationToken).ConfigureAwait(false);
+        return await base.AcquireDetachedCoreAsync(budget.Left, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Takes the lock as a detached lease if it is free. Records the result like any other acquire.</summary>
     /// <param name="scripted">The kind of the lock.</param>
-    /// <param name="isLast">Whether a conflict is the final result, and does not start a wait.</param>
-    private async Task<Detachment?> TakeAsync(ScriptedKind scripted, bool isLast)
+    /// <param name="wait">The wait that follows a conflict or an outage.</param>
+    private async Task<Detachment?> TakeAsync(ScriptedKind scripted, WaitBudget wait)
     {
         using var span = LockActivities.StartAcquire(Name, kind.Name);
         var activity = span.Activity;
@@ -75,12 +76,16 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
                 Host.Logger.Granted(Name, lease.LeaseId, lease.FencingToken);
                 RecordGranted(lease.LeaseId, lease.FencingToken, began, activity);
             }
-            else if (isLast)
+            else if (wait.Whole == TimeSpan.Zero)
             {
                 RecordEnded(LockResults.Conflict, began, activity);
             }
 
             return taken;
+        }
+        catch (StoreFailure failure) when (wait.Left != TimeSpan.Zero && kind.WaitsOut(failure, Host.Clock.Now - began))
+        {
+            return null;
         }
         catch (StoreFailure failure)
         {

@@ -85,6 +85,10 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
                 if (await leadership.TryProclaimAsync(value).ConfigureAwait(false) && leadership.IsLive)
                     return leadership;
             }
+            catch (LockUnavailableException failure) when (asked.Left != TimeSpan.Zero && candidate.WaitsOut(failure))
+            {
+                // The next attempt waits for Redis.
+            }
             catch
             {
                 await leadership.DisposeAsync().ConfigureAwait(false);

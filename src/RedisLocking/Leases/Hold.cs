@@ -85,6 +85,9 @@ internal sealed class Hold : BatchedCall, IScheduled
     /// <summary>Whether the hold was released or lost.</summary>
     public bool HasEnded => (Volatile.Read(ref _state) & Over) != 0;
 
+    /// <summary>Whether a renewal is unanswered, or its answer is being handled. Tests wait for its end.</summary>
+    public bool IsRenewing => (Volatile.Read(ref _state) & Renewing) != 0;
+
     private TimeSpan OwnUntil => TimeSpan.FromTicks(Volatile.Read(ref _deadline));
 
     /// <summary>When the longest hold of the current lease ends.</summary>
@@ -98,6 +101,9 @@ internal sealed class Hold : BatchedCall, IScheduled
     /// <inheritdoc cref="IsOver"/>
     public bool IsOverAt(TimeSpan now) => HasEnded || Session is { HasEnded: true } || now >= Until;
 
+    /// <summary>Whether less than half of the TTL is left, because a renewal is overdue or the longest hold is near.</summary>
+    public bool IsShortAt(TimeSpan now) => OwnUntil - now < Ttl / 2;
+
     public bool HasTermsOf(LeaseTerms terms) => terms == _terms;
 
     /// <summary>Passes the hold to a lease. The first lease starts the renewals.</summary>
@@ -106,7 +112,9 @@ internal sealed class Hold : BatchedCall, IScheduled
         var first = Interlocked.Exchange(ref _lease, lease) is null;
         _overTtlLogged = false;
         Host.Granted(lease);
-        if (first)
+
+        // Renewals may have ended for the longest hold of the previous lease.
+        if (first || _terms.MaxHold is not null)
             ScheduleNext(LeaseClock.RenewalDue(OwnUntil + LeaseClock.Margin(Ttl) - Ttl, Ttl));
         if (HasEnded)
             lease.LoseWithHold();

@@ -31,11 +31,8 @@ internal class RedisJointLock(RedisLock[] locks, JointCalls calls) : JointLock(l
             : TakeAllOrWaitAsync(waiter, new WaitBudget(calls.Time, wait), onConflict, cancellationToken);
     }
 
-    private async ValueTask<ILockLease?> TakeAllOrWaitAsync(JointWait waiter, WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken)
-    {
-        var attempt = await TakeAllAsync(cancellationToken).ConfigureAwait(false);
-        return attempt.Leases is null
-            ? await waiter.Begin(wait.Left, calls.Now).ConfigureAwait(false)
-            : waiter.AddToFlow(attempt.ToLease(Order, wait.Whole, onConflict));
-    }
+    private async ValueTask<ILockLease?> TakeAllOrWaitAsync(JointWait waiter, WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken) =>
+        await TakeAllBeforeWaitAsync(wait, cancellationToken).ConfigureAwait(false) is { } granted
+            ? waiter.AddToFlow(granted.ToLease(Order, wait.Whole, onConflict))
+            : await waiter.Begin(wait.Left, calls.Now).ConfigureAwait(false);
 }

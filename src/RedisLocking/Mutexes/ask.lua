@@ -7,12 +7,12 @@
 -- ARGV[1]  the lease id, which is also the place in the queue
 -- ARGV[2]  the TTL in ms
 -- ARGV[3]  how many tokens to reserve if the lock is granted (at least 1)
--- ARGV[4]  1: join; 0: ask again. An id joins only once, and asking again never adds it.
+-- ARGV[4]  1: join; 2: join in front, after a missed turn; 0: ask again. An id joins only once, and asking again never adds it.
 -- ARGV[5]  the TTL of a claim in ms
 -- ARGV[6]  the beginning of the names of wake channels
 -- ARGV[7]  how long the queue outlives its last ask, in ms
 -- ARGV[8]  when the provider was started; a mutex does not use it
--- Returns  { 1, token, 0 }      granted, for the full TTL or longer; this is the first token
+-- Returns  { 1, token, 0 }      granted, for the full TTL; this is the first token
 --          { 2, ms, in front }  queued and subscribed; the remaining TTL of the holder's lease (0: no end), and how many are in front
 --          { 3, ms, in front }  queued, but this process is not subscribed to its wake channel
 --          { 0, 0, 0 }          the id is no longer in the queue: join again with a new id
@@ -20,16 +20,15 @@
 -- Late     A late join is swept. Any other late ask only sets the full TTL of an id that has the lock.
 -- Needs    Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua, Waiting/wake.lua, Mutexes/handoff.lua
 local lock, queue, counter = KEYS[1], KEYS[2], KEYS[3]
-local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] == '1'
+local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] ~= '0'
 
--- A claim may be longer than the TTL, and its holder may already rely on it, so it is never shortened.
-local function granted(left)
+local function granted()
   local token, failure = next_token(counter)
   if failure then
     return failure
   end
   local mark = redis.call('EXISTS', queue) == 1 and '+' or ''
-  redis.call('SET', lock, id .. mark, 'PX', math.max(ttl, left))
+  redis.call('SET', lock, id .. mark, 'PX', ttl)
   keep_token(counter, token + ARGV[3] - 1)
   return { 1, token, 0 }
 end
@@ -41,15 +40,17 @@ if holder then
     return failure
   end
   if is_held_by(holder, id) then
-    return granted(redis.call('PTTL', lock))
+    return granted()
   end
 elseif joins and redis.call('EXISTS', queue) == 0 then
-  return granted(0)
+  return granted()
 end
 
 local heard = is_heard(ARGV[6], id)
 local place
-if joins then
+if ARGV[4] == '2' then
+  place = 0
+elseif joins then
   local last = redis.call('ZREVRANGE', queue, 0, 0, 'WITHSCORES')
   place = math.floor(tonumber(last[2] or '0')) + 1
 else
@@ -65,7 +66,7 @@ redis.call('PEXPIRE', queue, ARGV[7])
 if not holder then
   local head = hand_off(lock, queue, counter, ARGV[5], ARGV[6])
   if head == id then
-    return granted(tonumber(ARGV[5]))
+    return granted()
   end
 elseif string.sub(holder, -1) ~= '+' then
   redis.call('APPEND', lock, '+')

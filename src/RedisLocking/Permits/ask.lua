@@ -7,12 +7,12 @@
 -- ARGV[1]  the lease id, which is also the place in the queue
 -- ARGV[2]  the TTL in ms
 -- ARGV[3]  how many tokens to reserve if the lock is granted (at least 1)
--- ARGV[4]  1: join; 0: ask again. An id joins only once, and asking again never adds it.
+-- ARGV[4]  1: join; 2: join in front, after a missed turn; 0: ask again. An id joins only once, and asking again never adds it.
 -- ARGV[5]  the TTL of a claim in ms
 -- ARGV[6]  the beginning of the names of wake channels
 -- ARGV[7]  how long the queue outlives its last ask, in ms
 -- ARGV[8]  when the provider was started, in ms on its own clock
--- Returns  { 1, token, 0, other }      granted, for the full TTL or longer; this is the first token
+-- Returns  { 1, token, 0, other }      granted, for the full TTL; this is the first token
 --          { 2, ms, in front, other }  queued and subscribed; the remaining TTL of the first lease, and how many are in front
 --          { 3, ms, in front, other }  queued, but this process is not subscribed to its wake channel
 --          { 0, 0, 0, 0 }              the id is no longer in the queue: join again with a new id
@@ -21,17 +21,16 @@
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write, or the lock is one of another kind. Nothing was changed.
 -- Late     A late join is swept. Any other late ask only sets the full TTL of an id that has the lock.
 local lock, queue, counter = KEYS[1], KEYS[2], KEYS[3]
-local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] == '1'
+local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] ~= '0'
 local kind = kind_of(id)
 local other = 0
 
--- A claim may be longer than the TTL, and its holder may already rely on it, so it is never shortened.
-local function granted(left)
+local function granted()
   local token, failure = next_token(counter)
   if failure then
     return failure
   end
-  hold(lock, id, math.max(ttl, left), ARGV[8])
+  hold(lock, id, ttl, ARGV[8])
   keep_token(counter, token + ARGV[3] - 1)
   return { 1, token, 0, other }
 end
@@ -40,9 +39,8 @@ local admitted, ends, failure = admits(lock, id)
 if failure then
   return failure
 end
-local has = redis.call('ZSCORE', lock, id)
-if has then
-  return granted(tonumber(has) - now())
+if redis.call('ZSCORE', lock, id) then
+  return granted()
 end
 
 if is_refused(lock, queue, id, ARGV[6]) then
@@ -54,11 +52,13 @@ if ends and offer_size(lock, id, ARGV[8]) then
   admitted = admits(lock, id)
 end
 if joins and admitted and (kind == 'u' or redis.call('EXISTS', queue) == 0) then
-  return granted(0)
+  return granted()
 end
 
 local place
-if not joins then
+if ARGV[4] == '2' and kind ~= 'u' then
+  place = 1
+elseif not joins then
   local score = redis.call('ZSCORE', queue, id)
   if not score then
     return { 0, 0, 0, 0 }
@@ -67,7 +67,7 @@ if not joins then
 end
 local heard = join(queue, id, place, ARGV[6], ARGV[7])
 if hand_off(lock, queue, counter, ARGV[5], ARGV[6])[id] then
-  return granted(tonumber(ARGV[5]))
+  return granted()
 end
 
 local _, first_ends = first_holder(lock, kind)

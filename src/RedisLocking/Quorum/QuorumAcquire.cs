@@ -75,7 +75,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
 
     public void OnFailure(QuorumRequest vote, StoreFailure failure) => Do(() => vote.Kind switch
     {
-        QuorumRequestKind.Grant => OnUnanswered(new StoreFailure($"{vote.Server.Name}: {failure.Message}", failure.MayHaveRun, failure)),
+        QuorumRequestKind.Grant => OnUnanswered(new StoreFailure($"{vote.Server.Name}: {failure.Message}", failure.MayHaveRun, failure) { IsLasting = failure.IsLasting }),
         QuorumRequestKind.WriteBack => OnWritten(isWritten: false),
         _ => OnReleased(),
     });
@@ -134,7 +134,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
     private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnNoMember(QuorumServer server)
     {
         onNoMember(server);
-        return OnUnanswered(new StoreFailure($"{server.Name} has lost its data and is held off", mayHaveRun: false, innerException: null));
+        return OnUnanswered(new StoreFailure($"{server.Name} has lost its data and is held off", mayHaveRun: false, innerException: null) { IsLasting = true });
     }
 
     private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnUnanswered(StoreFailure failure)
@@ -235,5 +235,8 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         $"{what}: of {servers.Count} servers {_taken.Count} took the lock, {_refusals.Count} did not, and {_failures.Count + Unanswered} gave no answer"
         + (_failures.Count > 0 ? $" ({string.Join("; ", _failures.Select(static failure => failure.Message).Distinct(StringComparer.Ordinal))})" : ""),
         mayHaveRun: Unanswered > 0 || _failures.Exists(static failure => failure.MayHaveRun),
-        _failures.FirstOrDefault());
+        _failures.FirstOrDefault())
+    {
+        IsLasting = _failures.Count(static failure => failure.IsLasting) > servers.Count - _majority,
+    };
 }

@@ -38,6 +38,8 @@ internal sealed class QuorumStore : ILockStore
 
     public TimeSpan OperationDeadline { get; }
 
+    public bool WasReached => _servers.Count(server => server.Connection.WasConnected) > _servers.Count / 2;
+
     // A failed attempt releases its votes. They may still be there, but not for long.
     public bool KeepsUnansweredGrants => false;
 
@@ -47,7 +49,7 @@ internal sealed class QuorumStore : ILockStore
 
     public ICallQueue Renewals { get; }
 
-    public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline)
+    public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
     {
         // There is no queue. Asking again needs a new id, because each id requests only one vote from a server.
         if (!joins)

@@ -151,7 +151,7 @@ internal sealed class ReplicaAcks(int replicas, TimeSpan patience, ScriptRunner 
     }
 
     private static StoreFailure Refusal(string why, StoreFailure? failure = null) =>
-        new($"it was granted, but released again, because {why}", mayHaveRun: true, failure) { OfLock = $"was granted, but released again, because {why}" };
+        new($"it was granted, but released again, because {why}", mayHaveRun: true, failure) { OfLock = $"was granted, but released again, because {why}", IsLasting = failure?.IsLasting ?? true };
 
     private sealed class PendingGrant(string lockKey, string leaseId) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {

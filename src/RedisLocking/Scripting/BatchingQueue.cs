@@ -125,6 +125,8 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled
         catch (Exception error)
         {
             failure = ServerErrors.ToFailure(error);
+            if (failure.MayHaveRun)
+                _runner.Connection.OnUnanswered();
         }
 
         List<BatchedCall>? late = null;

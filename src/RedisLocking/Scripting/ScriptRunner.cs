@@ -71,6 +71,10 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
                 var failure = ServerErrors.ToFailure(error);
                 if (failure.MayHaveRun)
                     connection.OnUnanswered();
+
+                // A broken client fails each call at once, and callers that repeat theirs would spin.
+                if (failure.MayHaveRun && error is not (RedisException or TimeoutException))
+                    await PauseAsync(change, deadline).ConfigureAwait(false);
                 throw new StoreFailure(failure.Message, failure.MayHaveRun, error) { OfLock = failure.OfLock, IsSessionOver = failure.IsSessionOver, IsLasting = failure.IsLasting };
             }
 
@@ -173,10 +177,15 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
         return ServerErrors.Explain(error);
     }
 
-    private async Task PauseAsync(Task change, TimeSpan deadline, TimeSpan timeout, string why)
+    private async Task PauseAsync(Task change, TimeSpan deadline)
     {
         if (Left(deadline) is var left && left > TimeSpan.Zero)
             await Task.WhenAny(Task.Delay(left < RetryPause ? left : RetryPause, clock.Provider), change).ConfigureAwait(false);
+    }
+
+    private async Task PauseAsync(Task change, TimeSpan deadline, TimeSpan timeout, string why)
+    {
+        await PauseAsync(change, deadline).ConfigureAwait(false);
         if (Left(deadline) <= TooShort)
             throw new StoreFailure($"{why}, for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null);
     }

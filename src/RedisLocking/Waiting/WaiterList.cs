@@ -43,6 +43,14 @@ internal struct WaiterList
         return true;
     }
 
+    public readonly bool Any(Func<Waiter, bool> which)
+    {
+        var waiter = First;
+        while (waiter is not null && !which(waiter))
+            waiter = waiter.Next;
+        return waiter is not null;
+    }
+
     /// <summary>Removes all waiters that match, in order.</summary>
     public List<Waiter>? RemoveAll(Func<Waiter, bool> which)
     {

@@ -63,10 +63,23 @@ internal abstract class JointLock : DistributedLock
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         var budget = new WaitBudget(_time, wait);
-        var attempt = await TakeAllAsync(cancellationToken).ConfigureAwait(false);
-        return attempt.Leases is null && wait != TimeSpan.Zero
-            ? (await TakeInOrderAsync(budget, cancellationToken).ConfigureAwait(false)).ToLease(Order, wait, onConflict)
-            : attempt.ToLease(Order, wait, onConflict);
+        var attempt = wait == TimeSpan.Zero
+            ? await TakeAllAsync(cancellationToken).ConfigureAwait(false)
+            : await TakeAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false) ?? await TakeInOrderAsync(budget, cancellationToken).ConfigureAwait(false);
+        return attempt.ToLease(Order, wait, onConflict);
+    }
+
+    /// <summary>Returns null if the caller must wait, because a lock is held or the store is away for a moment.</summary>
+    protected async ValueTask<JointAttempt?> TakeAllBeforeWaitAsync(WaitBudget wait, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await TakeAllAsync(cancellationToken).ConfigureAwait(false) is { Leases: not null } granted ? granted : null;
+        }
+        catch (LockUnavailableException failure) when (wait.Left != TimeSpan.Zero && Locks[0].WaitsOut(failure))
+        {
+            return null;
+        }
     }
 
     /// <summary>Takes all locks if all of them are free now. Otherwise takes none.</summary>
