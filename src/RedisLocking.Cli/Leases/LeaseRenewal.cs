@@ -8,13 +8,16 @@ namespace RedisLocking.Cli.Leases;
 /// Renews a lease until the store says that it has ended, or until the store has not answered for so long that the command must end.
 /// </summary>
 /// <remarks>
-/// All times are counted on this machine's monotonic clock from before a request was sent, so the lease lasts at least as long in the
+/// All times are counted on this machine from before a request was sent, so the lease lasts at least as long in the
 /// store. A renewal without an answer is awaited until the warning at most, and a failed one is repeated. After the command was told
 /// to end, the lease is not renewed any more, because this cannot be undone.
 /// </remarks>
 internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, LeaseTimes times, TimeProvider clock)
 {
-    private long _countedFrom = grant.CountedFrom;
+    // Timers and timestamps stand still while the machine is suspended. Only the wall clock shows that time.
+    private static readonly TimeSpan LongestSleep = TimeSpan.FromSeconds(1);
+
+    private (long Timestamp, DateTimeOffset WallClock) _countedFrom = (grant.CountedFrom, clock.GetUtcNow() - clock.GetElapsedTime(grant.CountedFrom));
 
     /// <summary>Renews the lease until it is lost or about to be. Returns null after a cancellation: an exception would delay the release.</summary>
     public async Task<LeaseLoss?> UntilLostAsync(CancellationToken cancellationToken)
@@ -29,7 +32,7 @@ internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, Lea
             if (!isDue)
                 return new LeaseLoss(why, times.End - Passed);
 
-            var sending = clock.GetTimestamp();
+            var sending = (clock.GetTimestamp(), clock.GetUtcNow());
             try
             {
                 if (await RenewInTimeAsync(cancellationToken).ConfigureAwait(false) is not { } renewed)
@@ -52,7 +55,7 @@ internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, Lea
     }
 
     /// <summary>The time since the TTL was last set.</summary>
-    private TimeSpan Passed => clock.GetElapsedTime(_countedFrom);
+    private TimeSpan Passed => TimeSpan.FromTicks(Math.Max(clock.GetElapsedTime(_countedFrom.Timestamp).Ticks, (clock.GetUtcNow() - _countedFrom.WallClock).Ticks));
 
     /// <summary>Waits until this time has passed, or until a cancellation. Returns false if the warning is due first.</summary>
     private async Task<bool> ReachesAsync(TimeSpan moment, CancellationToken cancellationToken)
@@ -75,7 +78,7 @@ internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, Lea
         var left = (moment < times.Warning ? moment : times.Warning) - passed;
 
         // Timers count whole milliseconds. A time that is rounded down to 0 would cause a busy loop.
-        return left < TimeSpan.FromMilliseconds(1) ? TimeSpan.FromMilliseconds(1) : left;
+        return TimeSpan.FromTicks(Math.Clamp(left.Ticks, TimeSpan.TicksPerMillisecond, LongestSleep.Ticks));
     }
 
     /// <summary>Returns null if the warning is due and there is no answer.</summary>

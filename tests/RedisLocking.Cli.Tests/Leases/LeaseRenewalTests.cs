@@ -38,6 +38,17 @@ public sealed class LeaseRenewalTests
     }
 
     [Fact]
+    public async Task A_machine_that_slept_past_the_ttl_has_lost_the_lease_when_it_wakes()
+    {
+        var lost = Hold(new ScriptedBackend(_ => Task.FromResult(true))).UntilLostAsync(CancellationToken.None);
+
+        _time.StepWallClock(TimeSpan.FromSeconds(30));
+        await PassAsync(1, () => lost.IsCompleted);
+
+        (await lost).ShouldBe(new LeaseLoss("no renewal succeeded", TimeSpan.FromSeconds(-2)));
+    }
+
+    [Fact]
     public async Task Failing_renewals_are_tried_again_until_the_warning()
     {
         var store = new ScriptedBackend(_ => throw new LockUnavailableException("job", "Redis is away."));
