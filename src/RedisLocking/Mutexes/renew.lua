@@ -8,9 +8,9 @@
 --            0  another lease has the lock, or none
 -- Late       A late or repeated one never shortens a TTL.
 -- Needs      Scripting/layout.lua, Scripting/outlast.lua
-local ttl = ARGV[1]
+local call, ttl = redis.call, ARGV[1]
 -- MGET returns nothing for a key of another type.
-local holders = redis.call('MGET', unpack(KEYS))
+local holders = call('MGET', unpack(KEYS))
 local replies
 for i = 1, #KEYS do
   if is_held_by(holders[i], ARGV[1 + i]) then

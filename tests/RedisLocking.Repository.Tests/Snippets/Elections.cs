@@ -23,7 +23,7 @@ internal static class Elections
         await using var leadership = await election.CampaignAsync("http://10.0.0.7:8080", ct);
         await WorkAsync(leadership, leadership.Lost);                                       // an ILockLease: Lost, ThrowIfLost, FencingToken
         await leadership.ProclaimAsync("http://10.0.0.7:9090", ct);                         // another value, the same leader
-        await leadership.ResignAsync();                                                     // the next candidate leads one round trip later
+        await leadership.ResignAsync();                                                     // the next candidate leads three round trips later
         #endregion
     }
 

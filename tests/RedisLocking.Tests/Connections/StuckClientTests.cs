@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Connections;
 using RedisLocking.TestSupport;
@@ -72,14 +73,14 @@ public sealed class StuckClientTests
     private static async Task ReplacesTheStuckClientAsync(string connectionString)
     {
         await using var connection = RedisConnection.To(connectionString, new MonotonicClock(TimeProvider.System), NullLogger.Instance);
-        var heardOn = new List<IConnectionMultiplexer>();
-        connection.WhenOpened(heardOn.Add);
+        var heardOn = new ConcurrentQueue<IConnectionMultiplexer>();
+        connection.WhenOpened(heardOn.Enqueue);
         var stuck = await OpenAsync(connection);
 
         await ForgetfulClient.ForgetConnectionAsync(stuck);
         connection.LookForPrimary();
 
-        await Eventually.BecomesTrueAsync(() => connection.Current != stuck, "another client took the place of the stuck one");
+        await Eventually.BecomesTrueAsync(() => heardOn.Count > 1, "another client took the place of the stuck one");
         var next = await connection.OpenAsync();
         await next.GetDatabase().PingAsync().WithPatience();
         heardOn.ShouldBe([stuck, next]);

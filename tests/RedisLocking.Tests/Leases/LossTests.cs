@@ -99,5 +99,5 @@ public sealed class LossTests
     }
 
     private static RedisLockProvider Open(RedisServer server) =>
-        Providers.Open(server, options => (options.Ttl, options.OperationDeadline) = (Ttl, TimeSpan.FromSeconds(1)));
+        Providers.Open(server, options => options.Ttl = Ttl);
 }

@@ -121,12 +121,25 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     [Fact]
     public async Task A_grant_whose_time_is_over_meanwhile_starts_nobody()
     {
-        var waiting = await GrantedAsync(Long, ttl: TimeSpan.FromSeconds(2));
+        var waiting = await GrantedAsync(TimeSpan.Zero, ttl: TimeSpan.FromSeconds(2));
         await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "its time is over");
 
         _network.PassReplies();
 
         (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience())).Message.ShouldContain("longer than the TTL");
+    }
+
+    [Fact]
+    public async Task A_caller_with_time_left_gets_another_grant_if_the_time_of_the_first_is_over()
+    {
+        var waiting = await GrantedAsync(Long, ttl: TimeSpan.FromSeconds(2));
+        await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "its time is over");
+        var first = (await _servers.Primary.CliAsync("GET", "locks:token")).Number;
+
+        _network.PassReplies();
+
+        await using var lease = await waiting.WithPatience();
+        lease!.FencingToken.Value.ShouldBeGreaterThan(first);
     }
 
     [Fact]

@@ -32,12 +32,18 @@ public sealed class ServerErrorsTests
         ServerErrors.IsElsewhere(Failed(ConnectionFailureType.UnableToConnect, words)).ShouldBeTrue();
     }
 
-    // So does client 2.x, when its connection has just gone.
-    [Fact]
-    public void A_call_that_the_client_cancelled_was_not_run()
+    // Client 2.x ends sent calls with these when it is closed.
+    [Theory]
+    [InlineData(typeof(TaskCanceledException))]
+    [InlineData(typeof(InvalidOperationException))]
+    [InlineData(typeof(ObjectDisposedException))]
+    [InlineData(typeof(IOException))]
+    public void A_call_that_ends_with_an_unexpected_exception_may_have_run(Type type)
     {
-        ServerErrors.IsElsewhere(new TaskCanceledException()).ShouldBeTrue();
-        ServerErrors.ToFailure(new TaskCanceledException())!.MayHaveRun.ShouldBeFalse();
+        var error = (Exception)Activator.CreateInstance(type, "closed")!;
+
+        ServerErrors.IsPassing(error).ShouldBeFalse();
+        ServerErrors.ToFailure(error).MayHaveRun.ShouldBeTrue();
     }
 
     [Fact]
@@ -46,7 +52,7 @@ public sealed class ServerErrorsTests
         var broken = Failed(ConnectionFailureType.SocketClosed, "SocketClosed on 127.0.0.1:6379");
 
         ServerErrors.IsPassing(broken).ShouldBeFalse();
-        ServerErrors.ToFailure(broken)!.MayHaveRun.ShouldBeTrue();
+        ServerErrors.ToFailure(broken).MayHaveRun.ShouldBeTrue();
     }
 
     [Fact]
@@ -60,7 +66,7 @@ public sealed class ServerErrorsTests
     [InlineData("ERR The user executing the script can't run this command or subcommand script: HASH, on @user_script:LINE.")] // 7.0
     [InlineData("ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: The user executing the script can't run this command or subcommand")] // 6.0 and 6.2
     public void A_missing_permission_is_named(string answer) =>
-        ServerErrors.ToFailure(Answered(Located(answer, MutexScripts.All.Release, "redis.call('ZPOPMIN'")))!.Message.ShouldStartWith("the Redis user lacks a permission, +zpopmin (docs/redis.md");
+        ServerErrors.ToFailure(Answered(Located(answer, MutexScripts.All.Release, "redis.call('ZPOPMIN'"))).Message.ShouldStartWith("the Redis user lacks a permission, +zpopmin (docs/redis.md");
 
     [Fact]
     public void A_missing_permission_of_another_script_is_told_without_a_name() =>
@@ -71,7 +77,7 @@ public sealed class ServerErrorsTests
     [InlineData("ERR This Redis command is not allowed from script script: HASH, on @user_script:LINE.")] // 7.0 and later
     [InlineData("ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: This Redis command is not allowed from scripts")] // below 7
     public void A_server_that_refuses_INFO_in_scripts_is_told_as_that(string answer) =>
-        ServerErrors.ToFailure(Answered(Located(answer, QuorumScripts.Admit, "redis.call('INFO'")))!.Message.ShouldStartWith("this server allows no INFO in scripts; RestartHoldOff and a quorum need");
+        ServerErrors.ToFailure(Answered(Located(answer, QuorumScripts.Admit, "redis.call('INFO'"))).Message.ShouldStartWith("this server allows no INFO in scripts; RestartHoldOff and a quorum need");
 
     // Of Redis 5 to 6.2.
     [Fact]

@@ -78,13 +78,13 @@ public sealed class AbandonedAskTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_ask_never_cuts_the_claim_that_it_finds()
+    public async Task An_ask_replaces_the_claim_by_the_TTL_even_if_that_is_shorter()
     {
         const string id = "v1/host/1/random/1";
-        await _server.CliAsync("SET", Key, id, "PX", "60000");
+        await _server.CliAsync("SET", Key, id, "PX", "600000");
 
-        await _server.CliAsync("EVAL", MutexScripts.All.Ask.Text, "3", Key, $"{Key}:queue", "locks:token", id, "100", "1", "0", "1000", "locks:wake:", "30000");
+        await _server.CliAsync("EVAL", MutexScripts.All.Ask.Text, "3", Key, $"{Key}:queue", "locks:token", id, "60000", "1", "0", "1000", "locks:wake:", "30000");
 
-        (await _server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(30_000);
+        (await _server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(1, 60_000);
     }
 }

@@ -15,7 +15,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     private string Key => $"{_prefix}:{{order:42}}";
 
     [Fact]
-    public async Task A_waiter_is_given_the_lock_by_message_and_soon_has_it_for_a_full_TTL()
+    public async Task A_waiter_is_given_the_lock_by_message_and_has_it_for_a_full_TTL()
     {
         await using var a = await OpenAsync();
         var time = new ManualTime(); // On a clock that stands B asks no more: only the message can serve it.
@@ -30,8 +30,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         b.HandOffs("remote").ShouldBe(1);
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
         (await Server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
-        time.Advance(TimeSpan.FromMilliseconds(10));
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PTTL", Key)).Number > 5_000, "the claim of a second was extended");
+        (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(5_000);
         lease.ThrowIfLost();
     }
 

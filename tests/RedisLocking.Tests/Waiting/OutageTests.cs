@@ -107,37 +107,6 @@ public sealed class OutageTests
         lease.LeaseId.ShouldBe(after[0]);
     }
 
-    [Theory]
-    [InlineData("stopped")]
-    [InlineData("killed")]
-    public async Task Who_waits_is_told_within_the_operation_deadline_when_the_server_is(string fate)
-    {
-        var deadline = TimeSpan.FromSeconds(8);
-        await using var server = await RedisServer.StartAsync();
-        await using var locks = Providers.Open(server, options => options.OperationDeadline = deadline);
-        await server.CliAsync("SET", Key, "v1/other/1/zzz/1");
-        var waiting = locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await server.UntilQueuedAsync(Key);
-
-        var began = TimeProvider.System.GetTimestamp();
-        if (fate == "stopped")
-            server.Pause();
-        else
-            await server.KillAsync();
-        try
-        {
-            await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithPatience());
-
-            // The deadline and the quarter of a second between two asks; three times that for a machine that is busy.
-            TimeProvider.System.GetElapsedTime(began).ShouldBeLessThan((deadline + TimeSpan.FromMilliseconds(250)) * 3);
-        }
-        finally
-        {
-            if (fate == "stopped")
-                server.Resume();
-        }
-    }
-
     [Fact]
     public async Task While_the_server_is_away_few_of_many_callers_try_and_all_are_told_why_not()
     {

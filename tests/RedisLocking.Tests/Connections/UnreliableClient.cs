@@ -1,0 +1,29 @@
+using System.Reflection;
+using StackExchange.Redis;
+
+namespace RedisLocking.Tests.Connections;
+
+/// <summary>Wraps a client, so that a test decides what becomes of the answers to scripts.</summary>
+public class UnreliableClient : DispatchProxy
+{
+    private object _inner = null!;
+    private Func<Task<RedisResult>, Task<RedisResult>> _change = null!;
+
+    public static IConnectionMultiplexer Around(IConnectionMultiplexer client, Func<Task<RedisResult>, Task<RedisResult>> change) => Wrap(client, change);
+
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Invoke(_inner, args) switch
+    {
+        IDatabase database => Wrap(database, _change),
+        Task<RedisResult> answer => _change(answer),
+        var other => other,
+    };
+
+    private static T Wrap<T>(T inner, Func<Task<RedisResult>, Task<RedisResult>> change)
+        where T : class
+    {
+        var proxy = Create<T, UnreliableClient>();
+        var wrapper = (UnreliableClient)(object)proxy;
+        (wrapper._inner, wrapper._change) = (inner, change);
+        return proxy;
+    }
+}

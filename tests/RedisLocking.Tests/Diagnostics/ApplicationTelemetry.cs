@@ -1,0 +1,75 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Diagnostics;
+
+/// <summary>The logger and the metrics listener of an application. Both can be made to block or to throw.</summary>
+internal sealed class ApplicationTelemetry : ILoggerFactory, ILogger
+{
+    private readonly MeterListener _listener = new();
+    private volatile Task _fault = Task.CompletedTask;
+    private TaskCompletionSource _blocked = new();
+    private int _inside;
+
+    public ApplicationTelemetry()
+    {
+        _listener.InstrumentPublished = (instrument, listener) =>
+        {
+            if (instrument.Meter.Scope == Measured)
+                listener.EnableMeasurementEvents(instrument);
+        };
+        _listener.SetMeasurementEventCallback<long>((_, _, _, _) => Misbehave());
+        _listener.SetMeasurementEventCallback<int>((_, _, _, _) => Misbehave());
+        _listener.SetMeasurementEventCallback<double>((_, _, _, _) => Misbehave());
+        _listener.Start();
+    }
+
+    public Measurements Measured { get; } = new();
+
+    public RecordedLog Logged { get; } = new(LogLevel.Information);
+
+    /// <summary>Whether a thread is in the logger or the listener now.</summary>
+    public bool IsBusy => Volatile.Read(ref _inside) > 0;
+
+    public void Block() => _fault = (_blocked = new TaskCompletionSource()).Task;
+
+    public void Unblock() => _blocked.TrySetResult();
+
+    public void Throw() => _fault = Task.FromException(new IOException("The disk is full."));
+
+    public ILogger CreateLogger(string categoryName) => this;
+
+    public void AddProvider(ILoggerProvider provider) => Logged.AddProvider(provider);
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => true;
+
+    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        Misbehave();
+        Logged.Log(logLevel, eventId, state, exception, formatter);
+    }
+
+    public void Dispose()
+    {
+        Unblock();
+        _listener.Dispose();
+        Measured.Dispose();
+    }
+
+    private void Misbehave()
+    {
+        Interlocked.Increment(ref _inside);
+        try
+        {
+            _fault.GetAwaiter().GetResult();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _inside);
+        }
+    }
+}

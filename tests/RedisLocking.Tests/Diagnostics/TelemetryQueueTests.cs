@@ -1,0 +1,53 @@
+using RedisLocking.Diagnostics;
+using RedisLocking.TestSupport;
+using RedisLocking.Timing;
+
+namespace RedisLocking.Tests.Diagnostics;
+
+public sealed class TelemetryQueueTests : IDisposable
+{
+    private readonly ApplicationTelemetry _application = new();
+
+    public void Dispose() => _application.Dispose();
+
+    [Fact]
+    public async Task A_full_queue_drops_log_lines_and_says_how_many()
+    {
+        var logger = new IsolatedLogger(_application);
+
+        await OverfillAsync(logger.LeftUnreleased, by: 7);
+        await logger.FlushAsync().WithPatience();
+
+        var lines = _application.Logged.Lines;
+        lines.SkipLast(1).Select(line => line.Split(' ')[0]).ShouldBe(Enumerable.Range(0, TelemetryQueue.Capacity + 1).Select(number => $"{number}"));
+        lines[^1].ShouldBe("7 log lines were dropped, because the logger did not keep up");
+    }
+
+    [Fact]
+    public async Task A_full_queue_drops_samples_and_no_counts()
+    {
+        using var metrics = new LockMetrics(_application.Measured);
+
+        await OverfillAsync(_ => metrics.Ended("mutex", TimeSpan.FromSeconds(1)), by: 7);
+        await metrics.FlushAsync().WithPatience();
+
+        _application.Measured.Sum("redislocking.leases.held", "redislocking.lock.kind=mutex").ShouldBe(-(TelemetryQueue.Capacity + 8));
+        _application.Measured.Count("redislocking.hold.duration", "redislocking.lock.kind=mutex").ShouldBeInRange(1, TelemetryQueue.Capacity);
+    }
+
+    /// <summary>Writes one item that blocks the application, and then more than the queue takes.</summary>
+    private async Task OverfillAsync(Action<int> write, int by)
+    {
+        _application.Block();
+        using (TimeCritical.Enter())
+            write(0);
+        await Eventually.BecomesTrueAsync(() => _application.IsBusy, "the application has the first item");
+        using (TimeCritical.Enter())
+        {
+            for (var number = 1; number <= TelemetryQueue.Capacity + by; number++)
+                write(number);
+        }
+
+        _application.Unblock();
+    }
+}

@@ -1,0 +1,27 @@
+using System.Diagnostics;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Diagnostics;
+
+[Collection(nameof(Listeners))]
+public sealed class ThrowingSpanListenerTests(RedisServerFixture redis)
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_span_listener_that_throws_costs_no_lease_and_no_release(bool atStart)
+    {
+        await using var locks = Providers.Open(redis.Server, options => options.KeyPrefix = Providers.NewPrefix());
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "RedisLocking",
+            Sample = (ref _) => atStart ? throw new IOException() : ActivitySamplingResult.AllData,
+            ActivityStopped = _ => throw new IOException(),
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+
+        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+    }
+}

@@ -1,0 +1,136 @@
+using RedisLocking.Leases;
+using RedisLocking.Tests.Diagnostics;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Leases;
+
+/// <summary>Loggers, listeners and callbacks of the application that block or throw.</summary>
+public sealed class ApplicationCodeTests : IAsyncDisposable
+{
+    private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(10);
+
+    private readonly ApplicationTelemetry _application = new();
+    private readonly ManualTime _time = new();
+    private readonly TcpProxy _network;
+    private readonly RedisLockProvider _locks;
+
+    public ApplicationCodeTests(RedisServerFixture redis)
+    {
+        _network = TcpProxy.Start(redis.Server.Port);
+        var options = new RedisLockOptions { ConnectionString = $"{_network.Endpoint},connectTimeout=60000", KeyPrefix = Providers.NewPrefix(), Ttl = Ttl, OperationDeadline = TimeSpan.FromMinutes(1) };
+        _locks = new RedisLockProvider(options, _time, _application, _application.Measured);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _application.Dispose();
+        await _network.DisposeAsync();
+        _locks.Dispose();
+    }
+
+    [Fact]
+    public async Task Leases_are_renewed_while_the_logger_and_the_metrics_listener_block()
+    {
+        var lease = (RedisLease)await _locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        _application.Block();
+
+        for (var renewal = 0; renewal < 5; renewal++)
+        {
+            var until = lease.Hold.Until;
+            await AdvanceAsync((Ttl / 3) + TimeSpan.FromSeconds(1));
+            await Eventually.BecomesTrueAsync(() => lease.Hold.Until > until, "the lease was renewed");
+            await Eventually.BecomesTrueAsync(() => !lease.Hold.IsRenewing, "the next renewal is scheduled");
+        }
+
+        lease.ThrowIfLost();
+        _application.Unblock();
+        await Eventually.BecomesTrueAsync(() => _application.Logged.Count("longer than its TTL") == 1, "the line was written later");
+    }
+
+    [Theory]
+    [InlineData(false, 200)]
+    [InlineData(true, 20_000)]
+    public async Task Every_holder_is_told_in_time_while_the_logger_and_the_metrics_listener_block(bool inSession, int count)
+    {
+        var session = inSession ? await _locks.OpenSessionAsync().WithPatience() : null;
+        var lost = await HoldAsync(count, name => session?.Mutex(name) ?? _locks.Mutex(name));
+        _network.HoldRequests();
+        _application.Block();
+
+        await AdvanceAsync(Ttl);
+
+        lost.Count(token => token.IsCancellationRequested).ShouldBe(count);
+        _application.Unblock();
+        await Eventually.BecomesTrueAsync(() => _application.Measured.Sum("redislocking.leases.held", "redislocking.lock.kind=mutex") == 0, "all losses were counted");
+    }
+
+    [Fact]
+    public async Task A_caller_that_is_stuck_in_the_metrics_listener_does_not_hold_up_the_timer()
+    {
+        var lost = await HoldAsync(1, _ => _locks.Mutex("job"));
+        _network.HoldRequests();
+        _application.Block();
+        _ = Task.Run(() => _locks.Mutex("job").TryAcquireAsync(Ttl).AsTask());
+        await Eventually.BecomesTrueAsync(() => _application.IsBusy, "the waiter is being counted");
+
+        await AdvanceAsync(Ttl);
+
+        lost[0].IsCancellationRequested.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Callbacks_that_block_hold_up_no_token_of_another_lease()
+    {
+        var unblock = new TaskCompletionSource();
+        var lost = await HoldAsync(200, name => _locks.Mutex(name));
+        var told = lost.Where((_, index) => index % 10 != 0).Select(token => token.CancelledAsync()).ToArray();
+        foreach (var token in lost.Where((_, index) => index % 10 == 0))
+            token.Register(unblock.Task.Wait);
+        _network.HoldRequests();
+        try
+        {
+            await AdvanceAsync(Ttl);
+
+            lost.ShouldAllBe(token => token.IsCancellationRequested);
+            await Task.WhenAll(told);
+        }
+        finally
+        {
+            unblock.SetResult();
+        }
+    }
+
+    [Fact]
+    public async Task A_logger_and_a_metrics_listener_that_throw_fail_no_call()
+    {
+        _application.Throw();
+
+        var first = await _locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var second = _locks.Mutex("job").AcquireAsync(Ttl).AsTask();
+
+        (await first.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await (await second.WithPatience()).ReleaseAsync().WithPatience()).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task The_holders_of_a_session_are_told_before_its_locks_are_freed()
+    {
+        var session = await _locks.OpenSessionAsync().WithPatience();
+        var lost = await HoldAsync(100, name => session.Mutex(name));
+        var calls = _network.ScriptCalls;
+        _application.Block();
+
+        var closing = session.CloseAsync().AsTask();
+
+        await Task.WhenAll(lost.Select(token => token.CancelledAsync()));
+        _network.ScriptCalls.ShouldBe(calls);
+        _application.Unblock();
+        (await closing.WithPatience()).ShouldBeTrue();
+    }
+
+    private static Task<CancellationToken[]> HoldAsync(int count, Func<LockName, IDistributedLock> lockOf) =>
+        Task.WhenAll(Enumerable.Range(0, count).Select(async index => (await lockOf($"device:{index}").AcquireAsync(TimeSpan.Zero)).Lost)).WithPatience();
+
+    // Timers fire on the advancing thread, which would hang if they reached the application.
+    private Task AdvanceAsync(TimeSpan by) => Task.Run(() => _time.Advance(by)).WithPatience();
+}

@@ -1,0 +1,59 @@
+using RedisLocking.Elections;
+using RedisLocking.Leases;
+using RedisLocking.Mutexes;
+using RedisLocking.Permits;
+using RedisLocking.Scripting;
+using RedisLocking.Tests.DetachedLeases;
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Leases;
+
+/// <summary>A call reaches Redis when the lock has another holder than the one that it was meant for.</summary>
+public sealed class LatePacketTests : UnansweredTests
+{
+    private const string Key = "locks:{job}";
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("writer")]
+    [InlineData("permit")]
+    [InlineData("leader")]
+    public async Task A_late_renewal_never_shortens_a_lease(string kind)
+    {
+        await using var lease = kind == "leader"
+            ? await Peer.Locks.Election("job").CampaignAsync("me").WithPatience()
+            : await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var hold = ((RedisLease)lease).Hold;
+        string[] call = kind switch
+        {
+            "mutex" => [MutexScripts.All.Renew.Text, "1", Key],
+            "leader" => [ElectionScripts.For(holdOff: null).Renew.Text, "2", Key, $"{Key}:leader"],
+            _ => [PermitScripts.All.Renew.Text, "1", Key],
+        };
+
+        (await Server.CliAsync(["EVAL", .. call, "60000", hold.Id])).Text.ShouldEndWith("\u0001");
+        (await hold.Owner.PinAsync(hold, TimeSpan.FromMinutes(1)).WithPatience()).ShouldBeTrue();
+
+        var seen = await Others.Locks.Administration.FindAsync("job").WithPatience();
+        (seen!.Holders.ShouldHaveSingleItem().ExpiresIn > Ttl / 2).ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("writer")]
+    public async Task A_forced_release_that_arrives_late_takes_the_lock_from_no_later_holder(string kind)
+    {
+        var first = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var late = Peer.Network.DetainNextRequestContaining(HashOf(kind == "mutex" ? MutexScripts.All.Force : PermitScripts.All.Force));
+        await Should.ThrowAsync<LockUnavailableException>(() => Peer.Locks.Administration.ForceReleaseAsync("job").WithPatience());
+        await first.DisposeAsync();
+        var next = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+
+        await late.DeliverAsync().WithPatience();
+
+        (await next.ReleaseAsync().WithPatience()).ShouldBeTrue();
+    }
+
+    private static string HashOf(RedisScript script) => Convert.ToHexStringLower(script.Hash);
+}

@@ -1,0 +1,60 @@
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Leases;
+
+/// <summary>While a machine is suspended, its timestamps and timers stand still. Only its wall clock shows the missing time.</summary>
+public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLifetime
+{
+    private static readonly TimeSpan Ttl = TimeSpan.FromHours(1), Moment = TimeSpan.FromMilliseconds(250);
+
+    private readonly ManualTime _time = new();
+    private Peer _peer = null!;
+
+    public async ValueTask InitializeAsync() => _peer = await Peer.OpenAsync(redis.Server, Providers.NewPrefix(), options => options.Ttl = Ttl, _time);
+
+    public ValueTask DisposeAsync() => _peer.DisposeAsync();
+
+    [Fact]
+    public async Task A_holder_whose_machine_slept_past_its_TTL_is_told_when_it_wakes()
+    {
+        await using var lease = await AcquireAsync();
+        var lost = lease.Lost;
+
+        Sleep(Ttl);
+
+        lost.IsCancellationRequested.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task After_a_shorter_sleep_the_renewal_that_is_due_is_sent()
+    {
+        await using var lease = await AcquireAsync();
+
+        Sleep(Ttl / 2);
+
+        await Eventually.BecomesTrueAsync(
+            () => _peer.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") == 1, "the lease was renewed");
+        lease.ThrowIfLost();
+    }
+
+    [Fact]
+    public async Task Neither_an_earlier_sleep_nor_a_wall_clock_that_is_set_back_ends_a_lease()
+    {
+        Sleep(Ttl * 2);
+        await using var lease = await AcquireAsync();
+
+        _time.StepWallClock(-Ttl * 2);
+        _time.Advance(Moment);
+
+        lease.Lost.IsCancellationRequested.ShouldBeFalse();
+    }
+
+    private Task<ILockLease> AcquireAsync() => _peer.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+
+    private void Sleep(TimeSpan time)
+    {
+        _time.StepWallClock(time);
+        _time.Advance(Moment);
+    }
+}

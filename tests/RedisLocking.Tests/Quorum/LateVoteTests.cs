@@ -1,0 +1,65 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Connections;
+using RedisLocking.Diagnostics;
+using RedisLocking.Leases;
+using RedisLocking.Quorum;
+using RedisLocking.Scripting;
+using RedisLocking.TestSupport;
+using RedisLocking.Timing;
+
+namespace RedisLocking.Tests.Quorum;
+
+/// <summary>Votes that are given back must not be those of a lease with a holder.</summary>
+public sealed class LateVoteTests
+{
+    private const string Key = "locks:{job}";
+
+    [Fact]
+    public async Task Each_attempt_after_a_split_vote_has_its_own_id()
+    {
+        await using var five = await FiveServers.StartAsync();
+        foreach (var server in five.Servers)
+        {
+            await server.CliAsync("SET", Key, $"v1/other/1/{server.Port}/1");
+            await server.CliAsync("CONFIG", "SET", "slowlog-log-slower-than", "0");
+        }
+
+        (await five.Open(options => options.OperationDeadline = TimeSpan.FromMinutes(1)).Mutex("job").TryAcquireAsync().WithPatience()).ShouldBeNull();
+
+        var logs = await Task.WhenAll(five.Servers.Select(server => server.CliAsync("SLOWLOG", "GET", "128")));
+        var ids = logs.SelectMany(log => log.Items).Select(entry => entry.Items[3].Texts.ToArray())
+            .Where(command => command[0] == "EVALSHA" && command.Contains(Key)).Select(command => command[^1]);
+        ids.Distinct().Count().ShouldBe(10);
+    }
+
+    [Fact]
+    public async Task A_call_for_more_tokens_that_fails_gives_no_vote_back()
+    {
+        const string id = "v1/here/1/aaa/1";
+        await using var redis = await RedisServer.StartAsync();
+        await redis.CliAsync("SET", Key, id);
+        var (clock, keys) = (new MonotonicClock(TimeProvider.System), new KeySpace("locks"));
+        using var metrics = new LockMetrics(factory: null);
+        using var host = new LeaseHost(clock, metrics, NullLogger.Instance);
+        await using var connection = RedisConnection.To(redis.ConnectionString, clock, NullLogger.Instance);
+        var server = new QuorumServer("one", connection, keys, host, TimeSpan.FromMinutes(1));
+        await ReleaseAnotherAsync();
+        var call = new Answer(keys.Of("job"), id, new BatchedTerms(60_000, Tokens: 1));
+        var extension = new QuorumAcquire(call, [server, server, server], clock, extends: true, _ => { });
+
+        extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, id), reply: 1);
+        extension.GiveUp();
+        extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, id), reply: 1);
+
+        await ReleaseAnotherAsync();
+        (await redis.CliAsync("GET", Key)).Text.ShouldBe(id);
+
+        // Releases keep their order, so earlier ones have run when this one is answered.
+        Task ReleaseAnotherAsync()
+        {
+            var release = new Answer(keys.Of("another"), id);
+            server.Releases.Send(release);
+            return release.Reply.WithPatience();
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using RedisLocking.Leases;
+using RedisLocking.Tests.DetachedLeases;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Waiting;
+
+/// <summary>A lease that was handed over is as strong as one that was free.</summary>
+public sealed class HandedLeaseTests : UnansweredTests
+{
+    private const string Key = "locks:{job}";
+
+    [Theory]
+    [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
+    public async Task A_pause_right_after_a_hand_off_costs_no_lease(string kind)
+    {
+        var time = new ManualTime();
+        await using var next = await Peer.OpenAsync(Server, configure: options => options.Ttl = Ttl, time: time);
+        var holder = await Others.Locks.RivalOf(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var waiting = next.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
+        await Server.UntilQueuedAsync(Key);
+        await holder.DisposeAsync();
+        var lease = await waiting.WithPatience();
+
+        next.Network.HoldRequests();
+        time.Advance(Ttl / 4);
+
+        lease.ThrowIfLost();
+        (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan((long)Ttl.TotalMilliseconds / 2);
+        next.Network.PassRequests();
+        await lease.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("permit")]
+    public async Task A_waiter_that_missed_its_turn_is_the_next_one(string kind)
+    {
+        await using var last = await Peer.OpenAsync(Server);
+        var holder = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var slow = Peer.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
+        await Peer.UntilJoinedAsync(kind: kind == "permit" ? "semaphore" : kind);
+        var id = (await Server.UntilQueuedAsync(Key))[0];
+        var behind = last.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
+        await Server.UntilQueuedAsync(Key, places: 2);
+
+        // As after a claim that has ended, when the lock has gone to the next waiter.
+        await Server.CliAsync("ZREM", $"{Key}:queue", id);
+
+        (await Server.UntilQueuedAsync(Key, places: 2))[0].ShouldContain(Peer.Random);
+        await holder.DisposeAsync();
+        await Task.WhenAll(new[] { slow, behind }.Select(async waiting => await (await waiting).DisposeAsync())).WithPatience();
+    }
+
+    [Fact]
+    public async Task A_hold_near_its_longest_time_gets_the_full_TTL_before_it_passes_inside_the_process()
+    {
+        var (time, longest) = (new ManualTime(), TimeSpan.FromSeconds(10));
+        await using var peer = await Peer.OpenAsync(Server, configure: options => (options.MaxHold, options.LocalPassBudget) = (longest, longest), time: time);
+        var holder = await Others.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var (first, second) = (peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask(), peer.Locks.Mutex("job").AcquireAsync(Ttl).AsTask());
+        await peer.UntilJoinedAsync();
+        await holder.DisposeAsync();
+        var lease = await first.WithPatience();
+        time.Advance(longest * 0.9);
+
+        await lease.DisposeAsync();
+
+        await using var next = (RedisLease)await second.WithPatience();
+        (next.Hold.Until - next.GrantedAt).ShouldBe(longest - LeaseClock.Margin(longest));
+    }
+}
