@@ -14,6 +14,7 @@ internal sealed class AbortOnLoss : IAsyncDisposable
     private readonly CancellationToken _ofServer;
     private readonly CancellationTokenRegistration _abort;
     private readonly CancellationTokenSource _aborted;
+    private Task _aborting = Task.CompletedTask;
 
     public AbortOnLoss(HttpContext context, ILockLease lease)
     {
@@ -22,7 +23,7 @@ internal sealed class AbortOnLoss : IAsyncDisposable
         _ofServer = context.RequestAborted;
 
         // The later of two callbacks runs first, and the token must not wait for the server.
-        _abort = lease.Lost.UnsafeRegister(static context => ((HttpContext)context!).Abort(), context);
+        _abort = lease.Lost.UnsafeRegister(static abort => ((AbortOnLoss)abort!).BeginAbort(), this);
         _aborted = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, _ofServer);
         context.RequestAborted = _aborted.Token;
     }
@@ -31,6 +32,7 @@ internal sealed class AbortOnLoss : IAsyncDisposable
     {
         // The server soon uses the context for another request, which must not be aborted.
         await _abort.DisposeAsync().ConfigureAwait(false);
+        await _aborting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _context.RequestAborted = _ofServer;
         _aborted.Dispose();
 
@@ -38,4 +40,7 @@ internal sealed class AbortOnLoss : IAsyncDisposable
         if (_lease.Lost.IsCancellationRequested)
             _context.Abort();
     }
+
+    // The server logs an abort, and a slow logger must not occupy the threads that tell other requests of their loss.
+    private void BeginAbort() => _aborting = Task.Run(_context.Abort, CancellationToken.None);
 }

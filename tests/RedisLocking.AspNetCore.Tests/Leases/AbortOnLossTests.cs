@@ -22,6 +22,7 @@ public sealed class AbortOnLossTests
         locks.Dispose();
 
         (await server.SeenAtAbort.Task.WithPatience()).ShouldBeTrue();
+        server.WasAbortedOnThreadPool.ShouldBeTrue("a server logs the abort, which must not occupy a thread that signals losses");
     }
 
     [Fact]
@@ -44,6 +45,12 @@ public sealed class AbortOnLossTests
 
         public CancellationToken RequestAborted { get; set; }
 
-        public void Abort() => SeenAtAbort.TrySetResult(RequestAborted.IsCancellationRequested);
+        public bool WasAbortedOnThreadPool { get; private set; }
+
+        public void Abort()
+        {
+            WasAbortedOnThreadPool = Thread.CurrentThread.IsThreadPoolThread;
+            SeenAtAbort.TrySetResult(RequestAborted.IsCancellationRequested);
+        }
     }
 }
