@@ -91,6 +91,7 @@ public sealed class RedisLockProvider : ILockProvider, IAsyncDisposable, IDispos
         _messages = MessageConnection.Beside(_connection, client, clock, logger);
         _host = setup.NewHost(_connection);
         _sweeper = new Sweeper(_host);
+        _connection.WhenRestored(_sweeper.Hurry);
         var runner = new ScriptRunner(_connection, _keys, clock)
         {
             WhyNoCluster = options.ReplicaAcks > 0 ? $"{nameof(options.ReplicaAcks)} is not offered on a Cluster, where each lock has a primary of its own: set it to 0"

@@ -62,7 +62,11 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IAsyncDisposable, I
         _freed = new FreedChannel(_keys.FreedChannel, clock);
         _servers = [.. _options.Quorum.Select(server => new QuorumServer(NameOf(server), RedisConnection.To(server, clock, logger), _keys, _host, _options.OperationDeadline))];
         foreach (var server in _servers)
+        {
             _freed.ListenOn(server.Connection);
+            server.Connection.WhenRestored(_sweeper.Hurry);
+        }
+
         _admission = new ServerRejoin(_servers, clock, _options.HoldOff);
         var ids = new LeaseIds(clock.Provider);
         var reports = _servers.OrderBy(server => server.Name, StringComparer.Ordinal).Select(server => new ReportStore(server.Runner, _options.OperationDeadline));

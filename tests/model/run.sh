@@ -105,7 +105,7 @@ holds "who waits is served" "-DLIVENESS" liveness
 
 is_caught NO_COMPARE_ON_RELEASE a ""
 is_caught RENEWAL_RECREATES d ""
-is_caught REASK_READDS a ""
+is_caught REASK_READDS d ""
 is_caught BEGINS_ON_MESSAGE a ""
 is_caught COUNT_FROM_ANSWER a ""
 is_caught LEAVE_DROPS_GRANT d ""

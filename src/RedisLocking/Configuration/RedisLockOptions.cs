@@ -36,8 +36,8 @@ public sealed class RedisLockOptions
     public TimeSpan OperationDeadline { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How long a caller with a wait goes on waiting while Redis does not answer. After that, or at the end of its wait, it
-    /// gets <see cref="LockUnavailableException"/>.
+    /// How long a caller with a wait goes on waiting after an operation has failed, while Redis does not answer. After that, or at
+    /// the end of its wait, it gets <see cref="LockUnavailableException"/>.
     /// </summary>
     /// <value>0 (the first failed operation ends the wait) or more. Default: 15 s. Ignored until the provider has been connected once.</value>
     public TimeSpan MaxOutage { get; set; } = TimeSpan.FromSeconds(15);

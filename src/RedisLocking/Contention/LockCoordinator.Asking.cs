@@ -125,7 +125,7 @@ internal sealed partial class LockCoordinator : IWakeable
 
             if (IsAsking_NeedsGate(id))
             {
-                gone = reply.Result == AskResult.Gone ? _place : null;
+                gone = reply.Result is AskResult.Gone or AskResult.Refused ? _place : null;
                 step = ApplyAskReply_NeedsGate(id, joins, sent, tokens, reply);
             }
             else

@@ -179,6 +179,10 @@ internal sealed partial class LockCoordinator : IHoldOwner
         if (_stage != Stage.ToppingUp)
             return Step.Nothing;
         var step = token > 0 || (token < 0 && now < _until) ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
+
+        // If Redis has lost the hold, the lock may be free. The next attempt then decides the waits that have ended.
+        if (token == 0 && failure is null)
+            return step;
         return step with { Ended = _waiters.RemoveAll(static waiter => waiter.AsksOnce), Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(now) };
     }
 

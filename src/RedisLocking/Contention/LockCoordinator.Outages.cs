@@ -31,23 +31,22 @@ internal sealed partial class LockCoordinator
     private Step RepeatAsk_NeedsGate(StoreFailure failure, bool mayBeLate, TimeSpan deadline)
     {
         _place!.JoinMayBeLate |= mayBeLate;
-        var sent = deadline - _kind.Store.OperationDeadline;
         if (_outage is not null || failure is not { MayHaveRun: true, IsLasting: false } || Now >= deadline - ScriptRunner.TooShort)
-            return WaitOut_NeedsGate(failure, sent);
+            return WaitOut_NeedsGate(failure);
 
         // One cut connection fails no caller.
-        _outage = new Outage(sent, Failure: null);
+        _outage = new Outage(Now, Failure: null);
         return Step.Ask(_id, joins: false, deadline);
     }
 
     /// <summary>An attempt has failed, or its grant cannot be used. If it may have run, the id may have the lock.</summary>
-    private Step FailAttempt_NeedsGate(StoreFailure failure, TimeSpan since)
+    private Step FailAttempt_NeedsGate(StoreFailure failure)
     {
         _hold = null;
-        if (WaitsOut_NeedsGate(failure, since) && _waiters.Any(static waiter => !waiter.AsksOnce))
+        if (WaitsOut_NeedsGate(failure) && _waiters.Any(static waiter => !waiter.AsksOnce))
         {
             TakePlace_NeedsGate(inFront: false).JoinMayBeLate = failure.MayHaveRun;
-            return WaitOut_NeedsGate(failure, since);
+            return WaitOut_NeedsGate(failure);
         }
 
         Forget_NeedsGate();
@@ -55,22 +54,22 @@ internal sealed partial class LockCoordinator
     }
 
     private Step FailLateGrant_NeedsGate() => FailAttempt_NeedsGate(
-        new StoreFailure($"the answer took longer than the TTL of {_terms.Ttl.TotalMilliseconds:0} ms", mayHaveRun: true, innerException: null), Now - _terms.Ttl);
+        new StoreFailure($"the answer took longer than the TTL of {_terms.Ttl.TotalMilliseconds:0} ms", mayHaveRun: true, innerException: null));
 
-    private Step WaitOut_NeedsGate(StoreFailure failure, TimeSpan since)
+    private Step WaitOut_NeedsGate(StoreFailure failure)
     {
-        if (!WaitsOut_NeedsGate(failure, since))
+        if (!WaitsOut_NeedsGate(failure))
             return FailWaiters_NeedsGate(failure, LeaveQueue_NeedsGate());
 
-        _outage = new Outage(_outage?.Since ?? since, failure);
+        _outage = new Outage(_outage?.Since ?? Now, failure);
         _place!.AskLater(Now);
         var failed = _waiters.RemoveAll(static waiter => waiter.AsksOnce);
         return LeaveIfUnused_NeedsGate() with { Ended = failed, Failure = failure };
     }
 
-    private bool WaitsOut_NeedsGate(StoreFailure failure, TimeSpan since) => _kind.WaitsOut(failure, Now - (_outage?.Since ?? since));
+    private bool WaitsOut_NeedsGate(StoreFailure failure) => _kind.WaitsOut(failure, (Now - _outage?.Since) ?? TimeSpan.Zero);
 
-    /// <param name="Since">When the first call was sent that has failed.</param>
+    /// <param name="Since">When the first call failed. Not when it was sent, because this process may have been paused since.</param>
     /// <param name="Failure">What a caller gets whose wait ends now. Null while the first call is repeated.</param>
     private sealed record Outage(TimeSpan Since, StoreFailure? Failure);
 }

@@ -13,7 +13,7 @@ internal sealed partial class LockCoordinator
     {
         Step step;
         lock (_stripe.Gate)
-            step = FailAttempt_NeedsGate(failure, since: Deadline - _kind.Store.OperationDeadline);
+            step = FailAttempt_NeedsGate(failure);
         Do(step);
     }
 
@@ -58,7 +58,6 @@ internal sealed partial class LockCoordinator
 
     private async Task AcknowledgeAsync(Hold hold, string? how)
     {
-        var sent = Now;
         StoreFailure? failure = null;
         try
         {
@@ -75,7 +74,7 @@ internal sealed partial class LockCoordinator
             step = hold.IsOver ? FailLateGrant_NeedsGate()
                 : failure is null ? StartTurn_NeedsGate(hold, how)
                 : failure.IsLasting ? FailWaiters_NeedsGate(failure, GiveBack_NeedsGate(hold))
-                : FailAttempt_NeedsGate(failure, sent);
+                : FailAttempt_NeedsGate(failure);
         }
 
         Do(step);

@@ -69,7 +69,7 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// than an outage.
     /// </summary>
     /// <param name="failure">The failure.</param>
-    /// <param name="outage">How long the store has not answered.</param>
+    /// <param name="outage">The time since the first call failed.</param>
     public bool WaitsOut(StoreFailure failure, TimeSpan outage) => !failure.IsLasting && store.WasReached && outage < services.MaxOutage;
 
     public string NextId(string? owner) => services.Ids.Next(idSuffix, owner);

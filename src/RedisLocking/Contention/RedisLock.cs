@@ -83,7 +83,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
             return taken;
         }
-        catch (StoreFailure failure) when (wait.Left != TimeSpan.Zero && kind.WaitsOut(failure, Host.Clock.Now - began))
+        catch (StoreFailure failure) when (wait.Left != TimeSpan.Zero && kind.WaitsOut(failure, outage: TimeSpan.Zero))
         {
             return null;
         }

@@ -295,6 +295,9 @@ internal sealed class Hold : BatchedCall, IScheduled
     {
         if (!TryMarkLost(cause))
             return;
+
+        // This may be the holder's thread, which must get its answer from Lost or ThrowIfLost.
+        using var critical = TimeCritical.Enter();
         _lease?.LoseWithHold();
         ReportLoss();
     }

@@ -18,7 +18,7 @@ public static class RedisLeaseExtensions
     /// </param>
     /// <remarks>
     /// If the result is false, guard a new transaction. This throws if the lease is lost. It does not throw in one case: the transaction was executed
-    /// at the moment of a renewal, which is at least a third of the TTL after this call. A guarded lease does not pass to the next waiter inside the
+    /// at the moment of a renewal, which is at least a third of the TTL after this call, or of a late packet. A guarded lease does not pass to the next waiter inside the
     /// process without a call to Redis.
     /// </remarks>
     /// <exception cref="LockLostException">The lease was lost or released.</exception>

@@ -23,6 +23,7 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
 
     private readonly Lock _gate = new();
     private readonly HashSet<Swept> _sweeping = [];
+    private volatile Task _hurrying = Task.CompletedTask;
 
     /// <summary>The number of ids that are being swept.</summary>
     public int Count
@@ -50,14 +51,23 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
         swept.Start();
     }
 
+    /// <summary>Tries all ids now, because Redis is back. A caller that has waited for Redis may stand behind its own earlier id.</summary>
+    public void Hurry()
+    {
+        // Each connection of each server reports its return.
+        if (_hurrying.IsCompleted)
+            _hurrying = TryAllAsync();
+    }
+
     /// <summary>Tries once more to delete the remaining ids, for one second at most. The others end by their TTL.</summary>
-    public async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync() => await Task.WhenAny(TryAllAsync(), Task.Delay(DrainTimeout, host.Clock.Provider)).ConfigureAwait(false);
+
+    private Task<bool[]> TryAllAsync()
     {
         Swept[] left;
         lock (_gate)
             left = [.. _sweeping];
-        var trying = Task.WhenAll(left.Select(swept => swept.TryAsync()));
-        await Task.WhenAny(trying, Task.Delay(DrainTimeout, host.Clock.Provider)).ConfigureAwait(false);
+        return Task.WhenAll(left.Select(swept => swept.TryAsync()));
     }
 
     private LeaseHost Host => host;
@@ -72,6 +82,7 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
     {
         private TimeSpan _began;
         private int _attempts;
+        private volatile bool _isDeleted;
         private WheelLinks _links;
 
         private LeaseHost Host => sweeper.Host;
@@ -89,6 +100,8 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
         /// <summary>Tries once. Returns true if the id was found and deleted.</summary>
         public async Task<bool> TryAsync()
         {
+            if (_isDeleted)
+                return true;
             try
             {
                 if (!await delete().ConfigureAwait(false))
@@ -100,6 +113,7 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
                 return false;
             }
 
+            _isDeleted = true;
             Host.Metrics.Swept();
             Host.Logger.Swept(leaseId);
             return true;

@@ -21,19 +21,20 @@
 -- Needs    Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua, Waiting/wake.lua, Mutexes/handoff.lua
 local lock, queue, counter = KEYS[1], KEYS[2], KEYS[3]
 local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] ~= '0'
+local holder = holder_of(lock)
 
 local function granted()
   local token, failure = next_token(counter)
   if failure then
     return failure
   end
-  local mark = redis.call('EXISTS', queue) == 1 and '+' or ''
+  -- A late ask must not remove the mark of a pin.
+  local mark = (holder == id .. '+' or redis.call('EXISTS', queue) == 1) and '+' or ''
   redis.call('SET', lock, id .. mark, 'PX', ttl)
   keep_token(counter, token + ARGV[3] - 1)
   return { 1, token, 0 }
 end
 
-local holder = holder_of(lock)
 if holder then
   local failure = layout_error(holder, lock)
   if failure then

@@ -14,9 +14,12 @@ internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockSto
 
     public override string DetachedSuffix => KindSuffix.Writer;
 
-    // Leaving with the upgrade's id would restore the reader, which no longer has a holder. Leaving with the reader's id
-    // ends it.
-    public override void SweepReleased(LockKeys keys, string leaseId) => Sweep(keys, readerId);
+    // Leaving with the upgrade's id restores the reader, which no longer has a holder either.
+    public override void SweepReleased(LockKeys keys, string leaseId)
+    {
+        Sweep(keys, leaseId);
+        Sweep(keys, readerId);
+    }
 
     private static string SuffixOf(string readerId) => string.Concat(KindSuffix.Upgrade, readerId.AsSpan(readerId.LastIndexOf('/') + 1)[..^1]);
 }

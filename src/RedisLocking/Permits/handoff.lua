@@ -2,8 +2,10 @@
 -- permits. Later callers wait behind them, so neither readers nor writers starve.
 --
 -- The queue is a sorted set of lease ids, one for each waiting caller. The whole part of the score is the order of arrival, from
--- 1. An upgrade has 0 and comes before all others, because none of them can get the lock before its reader leaves. A half is
--- added if the process was subscribed to its wake channel when it last asked. If it was subscribed then and is not now, the
+-- 2. A caller that has missed its turn has 1. An upgrade has 0 and comes before all others, because none of them can get the lock
+-- before its reader leaves.
+--
+-- A half is added if the process was subscribed to its wake channel when it last asked. If it was subscribed then and is not now, the
 -- process has died, and its place is dropped even if there is no room, because a dead writer must not block readers. An upgrade
 -- whose reader has ended is dropped too. If a process was not subscribed, it still gets the lock, and finds the grant when it
 -- asks again. In a Cluster no place is dropped for its subscription, see Waiting/wake.lua.
@@ -60,7 +62,7 @@ local function join(queue, id, place, channels, ttl)
     place = 0
   elseif not place then
     local last = redis.call('ZREVRANGE', queue, 0, 0, 'WITHSCORES')
-    place = math.floor(tonumber(last[2] or '0')) + 1
+    place = math.max(math.floor(tonumber(last[2] or '0')), 1) + 1
   end
   local heard = is_heard(channels, id)
   redis.call('ZADD', queue, place + (heard and 0.5 or 0), id)

@@ -5,7 +5,7 @@
 -- KEYS[1]  the lock
 -- KEYS[2]  its queue
 -- KEYS[3]  the last token
--- ARGV[1]  the lease id; for a reader, its upgrade ends too
+-- ARGV[1]  the lease id
 -- ARGV[2]  the TTL of a claim in ms
 -- ARGV[3]  the beginning of the names of wake channels
 -- Returns  1  the id held the lock
@@ -23,11 +23,13 @@ end
 
 spread(lock)
 local found, ends = find(lock, id)
+-- The upgrade of a reader may have a holder, although the reader's id has none.
+found = found == id
 if found and kind_of(id) == 'u' then
   redis.call('ZADD', lock, ends, reader_of(id))
   redis.call('ZREM', lock, id)
 elseif found then
-  drop(lock, found)
+  drop(lock, id)
 end
 hand_off(lock, queue, KEYS[3], ARGV[2], ARGV[3])
 return found and 1 or 0

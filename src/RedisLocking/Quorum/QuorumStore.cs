@@ -63,7 +63,7 @@ internal sealed class QuorumStore : ILockStore
         return outcome.What switch
         {
             GrantOutcome.Kind.Granted => new AskReply(AskResult.Granted, outcome.Token.Value, InFront: 0, HasOtherPermitCount: false),
-            GrantOutcome.Kind.Unavailable => throw outcome.Failure!,
+            _ when outcome.Failure is { } failure => throw failure,
             _ => new AskReply(AskResult.Queued, outcome.Milliseconds, InFront: 0, HasOtherPermitCount: false),
         };
     }

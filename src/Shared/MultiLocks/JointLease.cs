@@ -28,7 +28,15 @@ internal sealed class JointLease : ILockLease
 
     public FencingToken FencingToken => _parts[0].FencingToken;
 
-    public CancellationToken Lost => (Volatile.Read(ref _lost) ?? MakeLost()).Token;
+    public CancellationToken Lost
+    {
+        get
+        {
+            // Each part reads its clock. The link to its token is a callback, which may not have run yet.
+            var lost = Volatile.Read(ref _lost) ?? MakeLost();
+            return !lost.IsCancellationRequested && Array.Find(_parts, static part => part.Lost.IsCancellationRequested) is { } ended ? ended.Lost : lost.Token;
+        }
+    }
 
     public void ThrowIfLost()
     {

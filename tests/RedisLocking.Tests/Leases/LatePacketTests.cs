@@ -55,5 +55,29 @@ public sealed class LatePacketTests : UnansweredTests
         (await next.ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
+    [Fact]
+    public async Task A_late_message_for_a_reader_takes_nothing_from_its_upgrade()
+    {
+        var reader = await Peer.Locks.ReadLock("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var writer = await reader.TryUpgradeAsync(TimeSpan.Zero).WithPatience();
+        var before = await Server.ScriptsRunAsync();
+
+        await Server.CliAsync("PUBLISH", Peer.WakeChannel, $"v1 {reader.FencingToken} 1000 {reader.LeaseId} {Key}");
+        await Server.UntilAskedAsync(before);
+
+        (await writer!.ReleaseAsync().WithPatience()).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task A_late_ask_removes_no_pin()
+    {
+        await using var lease = (RedisLease)await Peer.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await lease.PinAsync().WithPatience();
+
+        await Server.CliAsync("EVAL", MutexScripts.All.Ask.Text, "3", Key, $"{Key}:queue", "locks:token", lease.LeaseId, "60000", "1", "0", "1000", "locks:wake:", "30000");
+
+        (await Server.CliAsync("GET", Key)).Text.ShouldBe($"{lease.LeaseId}+");
+    }
+
     private static string HashOf(RedisScript script) => Convert.ToHexStringLower(script.Hash);
 }

@@ -27,6 +27,31 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
     }
 
     [Fact]
+    public async Task A_holder_of_several_locks_reads_its_loss_before_the_timer_fires()
+    {
+        await using var lease = await _peer.Locks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero).WithPatience();
+        lease.Lost.IsCancellationRequested.ShouldBeFalse();
+
+        _time.StepWallClock(Ttl);
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+
+        lease.Lost.IsCancellationRequested.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task A_waiter_does_not_take_its_own_sleep_for_an_outage_of_Redis()
+    {
+        _peer.Network.HoldReplies();
+        var waiting = _peer.Locks.Mutex("job").AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
+
+        Sleep(Ttl / 2);
+        _peer.Network.PassReplies();
+
+        await using var lease = await _time.CreepUntilAsync(waiting).WithPatience();
+        lease.ThrowIfLost();
+    }
+
+    [Fact]
     public async Task After_a_shorter_sleep_the_renewal_that_is_due_is_sent()
     {
         await using var lease = await AcquireAsync();
