@@ -49,10 +49,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
             return new ReaderAwaitable(call);
 
         // Copied, because the batch may contain other calls when this one is repeated.
-        var (keys, arguments, deadline) = (batch.Keys.ToArray(), batch.Arguments.ToArray(), batch.Deadline);
-        return new ReaderAwaitable(RepeatedCall.AnswerAsync(call, Repeat, runner.Clock.Provider));
-
-        Task<RedisResult>? Repeat() =>
-            runner.Clock.Now < deadline ? spare.Connected?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(script.Script, keys, arguments), ScriptRunner.OnPrimary) : null;
+        var (keys, arguments) = (batch.Keys.ToArray(), batch.Arguments.ToArray());
+        return new ReaderAwaitable(RepeatedCall.AnswerAsync(
+            call, () => spare.Connected?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(script.Script, keys, arguments), ScriptRunner.OnPrimary), runner.Clock, batch.Deadline));
     }
 }

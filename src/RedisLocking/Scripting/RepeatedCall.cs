@@ -13,22 +13,25 @@ internal sealed class RepeatedCall : TaskCompletionSource<RedisResult>
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50);
 
     private readonly Func<Task<RedisResult>?> _repeat;
+    private readonly MonotonicClock _clock;
+    private readonly TimeSpan _deadline;
     private readonly ITimer _timer;
 
-    private RepeatedCall(TimeProvider time, Func<Task<RedisResult>?> repeat)
+    private RepeatedCall(Func<Task<RedisResult>?> repeat, MonotonicClock clock, TimeSpan deadline)
     {
-        _repeat = repeat;
-        _timer = ThreadTimer.Create(time, static call => _ = ((RepeatedCall)call!).RepeatAsync(), this);
+        (_repeat, _clock, _deadline) = (repeat, clock, deadline);
+        _timer = ThreadTimer.Create(clock.Provider, static call => _ = ((RepeatedCall)call!).RepeatAsync(), this);
     }
 
     /// <param name="call">The call.</param>
-    /// <param name="repeat">Repeats the call. Returns null if there is no connection, or no time.</param>
-    /// <param name="time">The clock.</param>
-    public static Task<RedisResult> AnswerAsync(Task<RedisResult> call, Func<Task<RedisResult>?> repeat, TimeProvider time)
+    /// <param name="repeat">Repeats the call. Returns null if there is no connection.</param>
+    /// <param name="clock">The clock.</param>
+    /// <param name="deadline">The call is not repeated after this time.</param>
+    public static Task<RedisResult> AnswerAsync(Task<RedisResult> call, Func<Task<RedisResult>?> repeat, MonotonicClock clock, TimeSpan deadline)
     {
         if (call.IsCompleted)
             return call;
-        var repeated = new RepeatedCall(time, repeat);
+        var repeated = new RepeatedCall(repeat, clock, deadline);
         repeated._timer.Change(Soon, Timeout.InfiniteTimeSpan);
         _ = repeated.TakeAsync(call);
         return repeated.Task;
@@ -53,7 +56,7 @@ internal sealed class RepeatedCall : TaskCompletionSource<RedisResult>
     {
         try
         {
-            if (!Task.IsCompleted && _repeat() is { } again)
+            if (!Task.IsCompleted && _clock.Now < _deadline && _repeat() is { } again)
                 TrySetResult(await new ReaderAwaitable(again));
         }
         catch (Exception)
