@@ -175,6 +175,58 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
         await Should.ThrowAsync<IOException>(() => client.SendAsync("PING"));
     }
 
+    [Fact]
+    public async Task A_held_request_of_a_client_that_was_cut_runs_after_those_of_a_later_connection()
+    {
+        await using var client = await ConnectAsync();
+        var connection = await OnlyConnectionAsync();
+        connection.HoldRequests();
+        var late = client.SendAsync("APPEND", _key, "late");
+        await Eventually.BecomesTrueAsync(() => _proxy.Requests == 1, "the proxy has the request");
+
+        connection.CutClient();
+
+        await late.ShouldThrowAsync<IOException>();
+        await using var next = await ConnectAsync();
+        await next.SendAsync("APPEND", _key, "early, ");
+        connection.PassRequests();
+        await Eventually.BecomesTrueAsync(async () => await StoredAsync() == "early, late", "the held request ran");
+    }
+
+    [Fact]
+    public async Task One_connection_loses_its_replies_and_is_dropped_while_a_later_one_works()
+    {
+        await using var client = await ConnectAsync();
+        var connection = await OnlyConnectionAsync();
+        await using var next = await ConnectAsync();
+
+        connection.HoldReplies();
+
+        var unanswered = client.SendAsync("SET", _key, "value");
+        await Eventually.BecomesTrueAsync(async () => (await next.SendAsync("GET", _key)).Text == "value", "the command ran");
+        connection.Drop();
+        await unanswered.ShouldThrowAsync<IOException>();
+        (await next.SendAsync("PING")).Text.ShouldBe("PONG");
+    }
+
+    [Fact]
+    public async Task Faults_of_a_connection_that_has_ended_do_nothing()
+    {
+        await using var client = await ConnectAsync();
+        var connection = await OnlyConnectionAsync();
+
+        await _proxy.DisposeAsync();
+
+        Should.NotThrow(connection.CutClient);
+        Should.NotThrow(connection.Drop);
+    }
+
+    private async Task<OpenConnection> OnlyConnectionAsync()
+    {
+        await Eventually.BecomesTrueAsync(() => _proxy.OpenConnections().Count > 0, "the proxy has the connection");
+        return _proxy.OpenConnections().ShouldHaveSingleItem();
+    }
+
     private Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(_proxy.Port, null, Patience);
 
     private async Task<string?> StoredAsync() => (await redis.Server.CliAsync("GET", _key)).Text;

@@ -17,6 +17,7 @@ internal sealed class ProxiedConnection : IDisposable
     private readonly CancellationTokenSource _dropped = new();
     private readonly TrafficGate _traffic = new();
     private volatile RequestTrap? _cutBy;
+    private volatile bool _isClientCut;
 
     public ProxiedConnection(TcpProxy proxy, Socket client, Socket server)
     {
@@ -25,6 +26,10 @@ internal sealed class ProxiedConnection : IDisposable
         _server = server;
         client.NoDelay = server.NoDelay = true;
     }
+
+    public TrafficGate Requests { get; } = new();
+
+    public TrafficGate Replies { get; } = new();
 
     public async Task RunAsync()
     {
@@ -50,6 +55,20 @@ internal sealed class ProxiedConnection : IDisposable
     /// <summary>Carries nothing more, until it is dropped.</summary>
     public void Freeze() => _traffic.Close();
 
+    /// <summary>Ends the connection for the client only. Unlike closing, a shutdown keeps the bytes that were not read yet.</summary>
+    public void CutClient()
+    {
+        _isClientCut = true;
+        try
+        {
+            _client.Shutdown(SocketShutdown.Both);
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            // The connection has already ended.
+        }
+    }
+
     public void Dispose()
     {
         CloseSockets();
@@ -74,6 +93,7 @@ internal sealed class ProxiedConnection : IDisposable
             if (_cutBy?.Detained is { } detained)
                 await DetainAsync(detained);
             await _proxy.Commands.PassAsync(_dropped.Token);
+            await Requests.PassAsync(_dropped.Token);
             await _traffic.PassAsync(_dropped.Token);
             await SendAsync(_server, rewriting is null ? bytes : rewriting.Take(bytes.Span));
             _proxy.CountToServer(bytes.Length);
@@ -130,8 +150,9 @@ internal sealed class ProxiedConnection : IDisposable
         {
             await DelayAsync(_proxy.DelayToClient);
             await _proxy.Replies.PassAsync(_dropped.Token);
+            await Replies.PassAsync(_dropped.Token);
             await _traffic.PassAsync(_dropped.Token);
-            if (_cutBy is not null)
+            if (_cutBy is not null || _isClientCut)
                 continue;
 
             await SendAsync(_client, buffer.AsMemory(0, read));

@@ -103,6 +103,13 @@ public sealed class TcpProxy : IAsyncDisposable
     /// <summary>Lets held requests and all later ones pass.</summary>
     public void PassRequests() => Commands.Open();
 
+    /// <summary>The connections that are open now, for faults that spare the others and all later ones.</summary>
+    public IReadOnlyList<OpenConnection> OpenConnections()
+    {
+        lock (_gate)
+            return [.. _connections.Keys.Select(connection => new OpenConnection(this, connection))];
+    }
+
     /// <summary>Resets every open connection. New ones are accepted.</summary>
     public void DropConnections()
     {
@@ -197,6 +204,15 @@ public sealed class TcpProxy : IAsyncDisposable
         lock (_gate)
             running = [.. _connections.Values];
         await Task.WhenAll(running);
+    }
+
+    internal void Drop(ProxiedConnection connection)
+    {
+        lock (_gate)
+        {
+            if (_connections.ContainsKey(connection))
+                connection.Drop();
+        }
     }
 
     internal void CountRequest(ReadOnlySpan<byte> request)
