@@ -1,5 +1,9 @@
 #!/usr/bin/env bash
-# A long fault campaign over all topologies: tests/faults.sh [--minutes N] [--seed S] [--topology NAME]. Default: 60 minutes, seed 1.
+# A long fault campaign over all topologies:
+#
+#   tests/faults.sh [--minutes N] [--seed S] [--topology NAME] [--faults WORD,WORD] [--client least|newest|VERSION]
+#
+# Default: 60 minutes, seed 1, all faults, the newest StackExchange.Redis. --faults plays those whose names contain one of the words.
 # Prints the counts of each topology as it ends, and a table of all at the end; the exit code is 0 if there was no violation. A
 # violation is printed with its seed and the shortest excerpt, and drawn as an SVG whose path is printed.
 #
@@ -7,5 +11,26 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-dotnet build tests/RedisLocking.FaultTests --configuration Release --nologo --verbosity quiet
-exec dotnet tests/RedisLocking.FaultTests/bin/Release/net10.0/RedisLocking.FaultTests.dll campaign "$@"
+client_version() {
+  sed -nE "s|.*<$1[^>]*>([0-9.]+)</$1>.*|\1|p" Directory.Packages.props
+}
+
+client=newest
+arguments=(campaign)
+while (($#)); do
+  if [[ $1 == --client ]]; then
+    client=${2:?--client needs least, newest or a version}
+    shift
+  else
+    arguments+=("$1")
+  fi
+  shift
+done
+case $client in
+  least) client=$(client_version LeastStackExchangeRedisVersion) ;;
+  newest) client=$(client_version StackExchangeRedisVersion) ;;
+esac
+
+echo "StackExchange.Redis $client"
+dotnet build tests/RedisLocking.FaultTests --configuration Release --nologo --verbosity quiet -p:StackExchangeRedisVersion="$client"
+exec dotnet tests/RedisLocking.FaultTests/bin/Release/net10.0/RedisLocking.FaultTests.dll "${arguments[@]}"

@@ -55,6 +55,16 @@ internal sealed class Arena : IAsyncDisposable
         return killed.Name;
     }
 
+    /// <summary>Starts a worker for each one that has crashed, so that the campaign can go on.</summary>
+    public async Task ReplaceCrashedAsync()
+    {
+        for (var place = 0; place < _workers.Length; place++)
+        {
+            if (_workers[place].HasEnded)
+                await ReplaceAsync(place);
+        }
+    }
+
     /// <summary>Has all workers end what they began, and returns all that was ever said.</summary>
     public async Task<IReadOnlyList<HistoryEvent>> DrainAsync()
     {

@@ -47,12 +47,20 @@ internal sealed class Campaign
     private async Task PlayAsync(TimeSpan end)
     {
         var random = new Random(_plan.Seed);
-        var deck = new Deck(_plan.Faults ?? _arena.Servers.Faults, random);
-        while (Clock.Now < end)
+        CampaignFault[] faults = [.. (_plan.Faults ?? _arena.Servers.Faults).Where(_plan.Plays)];
+        var deck = new Deck(faults, random);
+        while (faults.Length > 0 && Clock.Now < end)
         {
             await Task.Delay(_plan.Pause * (1 + (2 * random.NextDouble())));
             await HappenAsync(deck.Next(), new Random(random.Next()));
+            await _arena.ReplaceCrashedAsync();
             await _figures.TakeAsync();
+        }
+
+        if (_plan.Last is { } last)
+        {
+            await Task.Delay(_plan.Pause);
+            await HappenAsync(last, new Random(_plan.Seed));
         }
     }
 
@@ -93,6 +101,7 @@ internal sealed class Campaign
         }
     }
 
-    // Besides the locks: the client chooses among several primaries by a key of its own.
-    private static bool IsLeft(string key) => !key.StartsWith("locks:token", StringComparison.Ordinal) && key != "__Booksleeve_TieBreak";
+    // Besides the locks: the client chooses among several primaries by a key of its own. The locks of probes were checked after their fault.
+    private static bool IsLeft(string key) =>
+        !key.StartsWith("locks:token", StringComparison.Ordinal) && !key.Contains(CampaignRules.ProbePrefix, StringComparison.Ordinal) && key != "__Booksleeve_TieBreak";
 }

@@ -19,6 +19,12 @@ internal sealed record CampaignPlan
     /// <summary>Instead of those of the topology. Default: null, those.</summary>
     public IReadOnlyList<CampaignFault>? Faults { get; init; }
 
+    /// <summary>Chooses among the faults. If it leaves none, the campaign ends at once. Default: all.</summary>
+    public Func<CampaignFault, bool> Plays { get; init; } = _ => true;
+
+    /// <summary>A fault that is played after <see cref="Length"/>, whatever the seed has chosen. Default: null, none.</summary>
+    public CampaignFault? Last { get; init; }
+
     /// <summary>Processes. Default: 4.</summary>
     public int Workers { get; init; } = 4;
 

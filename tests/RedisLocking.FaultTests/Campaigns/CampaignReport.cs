@@ -13,13 +13,15 @@ internal sealed record CampaignReport(
     /// <summary>Whether nothing was as it must never be.</summary>
     public bool IsClean => Verdict.IsClean && ChannelsAtEnd.Count == 0;
 
-    /// <summary>A line of counts for each, the first violations, and where their pictures are.</summary>
+    /// <summary>A line of counts for each, the first violations of each check, and where their pictures are.</summary>
     public override string ToString()
     {
         List<string> lines = [$"{Plan}: {Verdict.Violations.Count} violations; {Verdict.Counts}", $"  {Servers}; {OfProcesses()}"];
         if (ChannelsAtEnd.Count > 0)
             lines.Add($"  somebody still listens to {string.Join(", ", ChannelsAtEnd)}");
-        foreach (var (number, violation) in Verdict.Violations.OrderBy(one => one.Excerpt.Count).Take(MostShown).Index())
+        var byCheck = Verdict.Violations.OrderBy(one => one.Excerpt.Count).ToLookup(one => one.Check);
+        lines.AddRange(byCheck.Select(check => $"  {check.Count()} violations of \"{check.Key}\""));
+        foreach (var (number, violation) in byCheck.SelectMany(check => check.Take(MostShown)).Index())
             lines.Add($"{violation}{Environment.NewLine}  the picture: {Draw(violation, number)}");
         return string.Join(Environment.NewLine, lines);
     }

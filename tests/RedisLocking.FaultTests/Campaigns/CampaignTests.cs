@@ -1,3 +1,5 @@
+using RedisLocking.FaultTests.Campaigns.Faults;
+
 namespace RedisLocking.FaultTests.Campaigns;
 
 /// <summary>Real processes over each topology, with faults that a seed chose: no violation, and only the documented double holds.</summary>
@@ -5,6 +7,19 @@ public sealed class CampaignTests(ITestOutputHelper output)
 {
     // Another one for each topology, so that together they meet nearly all faults in the time there is.
     private const int FirstSeed = 21;
+
+    // These faults take several seconds, so each topology gets one of them.
+    private static readonly Dictionary<string, ProbedFault> LastFaults = new()
+    {
+        ["memory only"] = SilentConnections.ToWorker,
+        ["AOF"] = BadApplicationCode.Blocked.InPartition(),
+        ["password"] = new LatePacketsOnOneConnection(),
+        ["TLS"] = BadApplicationCode.Throwing.InPartition(),
+        ["Sentinel"] = BadApplicationCode.Slow,
+        ["Cluster"] = BadApplicationCode.Blocked,
+        ["quorum"] = SilentConnections.BothWays,
+        ["no right to a channel"] = new LatePacketsAfterCut(),
+    };
 
     public static TheoryData<string> Topologies => [.. CampaignTopologies.All.Keys];
 
@@ -17,7 +32,9 @@ public sealed class CampaignTests(ITestOutputHelper output)
             Topology = topology,
             Servers = CampaignTopologies.All[topology],
             Seed = FirstSeed + CampaignTopologies.All.Keys.ToList().IndexOf(topology),
-            Length = TimeSpan.FromSeconds(10),
+            Length = TimeSpan.FromSeconds(7),
+            Plays = fault => fault is not ProbedFault,
+            Last = LastFaults[topology],
         });
 
         output.WriteLine(report.ToString());

@@ -8,9 +8,9 @@ internal static class LongCampaign
     /// <summary>Runs what the command line says, and returns the process' exit code: 0 if there was no violation.</summary>
     public static async Task<int> RunAsync(string[] options)
     {
-        if (Parse(options) is not var (minutes, seed, only) || CampaignTopologies.All.Keys.Where(name => only is null || name == only).ToList() is not { Count: > 0 } topologies)
+        if (Parse(options) is not var (minutes, seed, only, words) || CampaignTopologies.All.Keys.Where(name => only is null || name == only).ToList() is not { Count: > 0 } topologies)
         {
-            await Console.Error.WriteLineAsync($"Usage: campaign --minutes N --seed S [--topology \"NAME\"], where NAME is one of: {string.Join(", ", CampaignTopologies.All.Keys)}");
+            await Console.Error.WriteLineAsync($"Usage: campaign --minutes N --seed S [--topology \"NAME\"] [--faults \"WORD,WORD\"], where NAME is one of: {string.Join(", ", CampaignTopologies.All.Keys)}");
             return 2;
         }
 
@@ -23,22 +23,29 @@ internal static class LongCampaign
                 Servers = CampaignTopologies.All[topology],
                 Seed = seed,
                 Length = TimeSpan.FromMinutes(minutes) / topologies.Count,
+                Plays = fault => words is null || words.Any(word => fault.Name.Contains(word, StringComparison.OrdinalIgnoreCase)),
             });
             Console.WriteLine(report);
             reports.Add(report);
+        }
+
+        if (reports.TrueForAll(report => report.Verdict.Counts.Faults.Count == 0))
+        {
+            await Console.Error.WriteLineAsync("No fault was played. --faults takes parts of the faults' names, for example \"application,late,silent\".");
+            return 2;
         }
 
         Console.WriteLine(CampaignTable.Of(reports));
         return reports.TrueForAll(report => report.IsClean) ? 0 : 1;
     }
 
-    private static (double Minutes, int Seed, string? Topology)? Parse(string[] options)
+    private static (double Minutes, int Seed, string? Topology, string[]? Faults)? Parse(string[] options)
     {
         var values = options.Chunk(2).ToDictionary(pair => pair[0], pair => pair.ElementAtOrDefault(1));
         var (minutes, seed) = (values.GetValueOrDefault("--minutes", "60"), values.GetValueOrDefault("--seed", "1"));
-        var areKnown = values.Keys.All(name => name is "--minutes" or "--seed" or "--topology");
+        var areKnown = values.Keys.All(name => name is "--minutes" or "--seed" or "--topology" or "--faults");
         return areKnown && double.TryParse(minutes, CultureInfo.InvariantCulture, out var length) && length > 0 && int.TryParse(seed, CultureInfo.InvariantCulture, out var number)
-            ? (length, number, values.GetValueOrDefault("--topology"))
+            ? (length, number, values.GetValueOrDefault("--topology"), values.GetValueOrDefault("--faults")?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             : null;
     }
 }

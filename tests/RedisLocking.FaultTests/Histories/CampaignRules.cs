@@ -3,6 +3,9 @@ namespace RedisLocking.FaultTests.Histories;
 /// <summary>What a run is measured by, beyond what is always true.</summary>
 internal sealed record CampaignRules
 {
+    /// <summary>Begins the name of each lock that only one process asks for, for one probe.</summary>
+    public const string ProbePrefix = "probe-";
+
     /// <summary>When the documented faults let two hold at once. Default: never.</summary>
     public IReadOnlyList<Window> Windows { get; init; } = [];
 

@@ -18,6 +18,8 @@ internal static class HistoryChecker
             new FencedRegisterCheck(),
             new HoldersWriteCheck(rules.Windows),
             new WaitsEndCheck(rules.Patience),
+            new NoStuckLockCheck(rules.Patience),
+            new NoFailureCheck(),
             new NothingLeftCheck(rules.KeysAtEnd, rules.KeyPrefix),
         ];
         Violation[] violations = [.. checks.SelectMany(check => check.Find(history))];

@@ -25,6 +25,9 @@ internal abstract record AskEvent(TimeSpan At, string Process, int Ask) : Histor
 /// <summary>Asks for a lock, read off the clock before it was sent, and waits as long as it says at most.</summary>
 internal sealed record Asked(TimeSpan At, string Process, int Ask, string Lock, HeldAs As, TimeSpan Wait) : AskEvent(At, Process, Ask)
 {
+    /// <summary>Whether no other process ever asks for this lock.</summary>
+    public bool IsProbe => Lock.StartsWith(CampaignRules.ProbePrefix, StringComparison.Ordinal);
+
     protected override string Says => $"asked {Ask} for {Lock} as {As}, ready to wait {Wait.TotalMilliseconds} ms";
 }
 
@@ -105,6 +108,18 @@ internal enum WriteOutcome
 internal sealed record Ended(TimeSpan At, string Process) : HistoryEvent(At, Process)
 {
     protected override string Says => "ended";
+}
+
+/// <summary>The process crashed, hangs, or got an exception that the library must not throw.</summary>
+internal sealed record Failed(TimeSpan At, string Process, string Why) : HistoryEvent(At, Process)
+{
+    protected override string Says => $"failed: {Why}";
+}
+
+/// <summary>Redis still has a lock of the process, long after the process released it or was told that it did not get it.</summary>
+internal sealed record Stuck(TimeSpan At, string Process, string Lock) : HistoryEvent(At, Process)
+{
+    protected override string Says => $"has left {Lock} in Redis";
 }
 
 /// <summary>Something was done to a process, a server or the network, from <c>At</c> until <c>Until</c>.</summary>

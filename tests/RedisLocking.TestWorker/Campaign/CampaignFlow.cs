@@ -12,25 +12,34 @@ internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register,
         }
     }
 
+    /// <summary>Acquires, holds and releases once.</summary>
+    public async Task TakeAsync(Choice choice, TimeSpan wait, CancellationToken impatient)
+    {
+        var at = EventLog.Now;
+        int[] asks = [.. choice.Names.Select(name => log.Asked(at, name, choice.Kind, wait))];
+        ILockLease? lease;
+        try
+        {
+            lease = await choice.Lock.TryAcquireAsync(wait, impatient);
+        }
+        catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException or ApplicationCodeException)
+        {
+            Say("unavailable", asks);
+            return;
+        }
+
+        if (lease is null)
+            Say("refused", asks);
+        else
+            await HoldAsync(choice, asks, lease);
+    }
+
     private async Task RunOnceAsync()
     {
         var choice = Choice.Of(locks, random, options.Ttl);
         var wait = random.Next(10) < 4 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(random.Next(200, 3000));
         using var impatient = new CancellationTokenSource(random.Next(10) == 0 ? TimeSpan.FromMilliseconds(random.Next(1, 300)) : Timeout.InfiniteTimeSpan);
-        var at = EventLog.Now;
-        int[] asks = [.. choice.Names.Select(name => log.Asked(at, name, choice.Kind, wait))];
-        try
-        {
-            var lease = await choice.Lock.TryAcquireAsync(wait, impatient.Token);
-            if (lease is null)
-                Say("refused", asks);
-            else
-                await HoldAsync(choice, asks, lease);
-        }
-        catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException)
-        {
-            Say("unavailable", asks);
-        }
+        await TakeAsync(choice, wait, impatient.Token);
     }
 
     private async Task HoldAsync(Choice choice, int[] asks, ILockLease lease)
@@ -40,15 +49,12 @@ internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register,
         foreach (var (ask, part) in asks.Zip(parts))
         {
             log.Granted(granted, ask, part);
-            part.Lost.Register(() => log.Say("lost", EventLog.Now, ask));
             watch.Add(ask, part.Lost);
         }
 
-        // Mostly short; now and then long enough to be renewed.
-        var hold = random.Next(20) == 0 ? options.LongestHold * (1 + (2 * random.NextDouble())) / 3 : TimeSpan.FromMilliseconds(random.Next(30));
         await WriteAsync(choice, parts);
-        while (TimeProvider.System.GetElapsedTime(granted) < hold && Looks("kept", asks, parts))
-            await Task.Delay(random.Next(1, 20));
+        if (!choice.IsProbe)
+            await WorkAsync(granted, asks, parts);
 
         // A holder that does not look before it writes is what the tokens are for.
         if (random.Next(4) == 0 || Looks("kept", asks, parts))
@@ -57,6 +63,18 @@ internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register,
             watch.Remove(ask);
         _ = Looks("releasing", asks, parts);
         await ReleaseAsync(asks, lease);
+    }
+
+    private async Task WorkAsync(long granted, int[] asks, ILockLease[] parts)
+    {
+        // Mostly short; now and then long enough to be renewed.
+        var hold = random.Next(20) == 0 ? options.LongestHold * (1 + (2 * random.NextDouble())) / 3 : TimeSpan.FromMilliseconds(random.Next(30));
+
+        // A look at an expired lease fires its token. Only a holder that does not look shows whether the token fires by itself.
+        var looks = random.Next(2) == 0;
+        bool IsHeld() => looks ? Looks("kept", asks, parts) : asks.All(watch.IsHeld);
+        while ((watch.HoldersStay || TimeProvider.System.GetElapsedTime(granted) < hold) && IsHeld())
+            await Task.Delay(random.Next(1, 20));
     }
 
     private async Task WriteAsync(Choice choice, ILockLease[] parts)
@@ -92,7 +110,7 @@ internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register,
         {
             outcome = await lease.ReleaseAsync() ? "ours" : "not-ours";
         }
-        catch (LockUnavailableException)
+        catch (Exception failure) when (failure is LockUnavailableException or ApplicationCodeException)
         {
             outcome = "unknown";
         }

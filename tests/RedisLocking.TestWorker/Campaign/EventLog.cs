@@ -29,6 +29,9 @@ internal sealed class EventLog(TextWriter output)
 
     public void Wrote(long at, string name, FencingToken token, string outcome, long sent) => Write("wrote", at, $"{name} {token} {outcome} {sent}");
 
+    /// <summary>All probes whose names have this prefix have ended.</summary>
+    public void Probed(string prefix) => Write("probed", Now, $"{prefix}");
+
     /// <summary>What the process uses now.</summary>
     public void Figures() =>
         Write("figures", Now, $"{ThreadPool.ThreadCount} {Timer.ActiveCount} {GC.GetTotalMemory(forceFullCollection: false)}");

@@ -1,32 +1,71 @@
 using System.Collections.Concurrent;
-using RedisLocking.TestWorker.Starvation;
 
 namespace RedisLocking.TestWorker.Campaign;
 
 /// <summary>
-/// While the thread pool is blocked, looks from a thread of its own at the tokens of what the process holds. A lease counts as held for as long
-/// as its token does not say that it is lost.
+/// Reports each lease as held until a callback of its token has run. It never reads the lease again, because that would check the clock and
+/// hide a late signal. It has a thread of its own, so a blocked thread pool does not stop it.
 /// </summary>
-internal sealed class HolderWatch(EventLog log)
+internal sealed class HolderWatch
 {
-    private readonly ConcurrentDictionary<int, CancellationToken> _held = [];
+    // The callback may be this many rounds late. Rounds are counted instead of time, because a stopped process or a busy machine delays this
+    // thread as it delays those of the library.
+    private const int RoundsOfGrace = 20;
 
-    public void Add(int ask, CancellationToken lost) => _held[ask] = lost;
+    private static readonly TimeSpan BetweenRounds = TimeSpan.FromMilliseconds(15);
 
-    public void Remove(int ask) => _held.TryRemove(ask, out _);
+    private readonly ConcurrentDictionary<int, long> _heldSince = [];
+    private readonly EventLog _log;
+    private readonly ApplicationCode _application;
 
-    /// <summary>Blocks the thread pool for that long. Returns when it is free again, and runs on no thread of it.</summary>
-    public void Starve(TimeSpan length)
+    public HolderWatch(EventLog log, ApplicationCode application)
     {
-        using var blocked = new BlockedPool();
-        for (var began = EventLog.Now; TimeProvider.System.GetElapsedTime(began) < length; Thread.Sleep(5))
+        (_log, _application) = (log, application);
+        new Thread(Watch) { IsBackground = true }.Start();
+    }
+
+    /// <summary>Whether holders keep their leases until they are lost, so that a fault meets leases that need renewals.</summary>
+    public bool HoldersStay
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    public void Add(int ask, CancellationToken lost)
+    {
+        _heldSince[ask] = EventLog.Now;
+        try
         {
-            foreach (var (ask, lost) in _held)
+            lost.Register(() =>
             {
-                // The clock is read first: the lease was held then.
-                var at = EventLog.Now;
-                if (!lost.IsCancellationRequested)
-                    log.Say("kept", at, ask);
+                Remove(ask);
+                _log.Say("lost", EventLog.Now, ask);
+                _application.OnLost();
+            });
+        }
+        catch (ApplicationCodeException)
+        {
+            // The lease was already lost, so the callback ran here.
+        }
+    }
+
+    public bool IsHeld(int ask) => _heldSince.ContainsKey(ask);
+
+    public void Remove(int ask) => _heldSince.TryRemove(ask, out _);
+
+    private void Watch()
+    {
+        for (var rounds = new Queue<long>(); ; Thread.Sleep(BetweenRounds))
+        {
+            rounds.Enqueue(EventLog.Now);
+            if (rounds.Count <= RoundsOfGrace)
+                continue;
+
+            var at = rounds.Dequeue();
+            foreach (var (ask, since) in _heldSince)
+            {
+                if (since < at)
+                    _log.Say("kept", at, ask);
             }
         }
     }

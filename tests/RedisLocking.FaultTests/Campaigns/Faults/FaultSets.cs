@@ -4,7 +4,18 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 internal static class FaultSets
 {
     /// <summary>What happens to processes, whatever Redis they use.</summary>
-    public static IReadOnlyList<CampaignFault> OfProcesses { get; } = [PausedWorker.Holder, PausedWorker.Waiter, new BlockedThreadPool(), new KilledWorker()];
+    public static IReadOnlyList<CampaignFault> OfProcesses { get; } =
+    [
+        PausedWorker.Holder, PausedWorker.Waiter, new BlockedThreadPool(), new KilledWorker(),
+        BadApplicationCode.Slow, BadApplicationCode.Blocked, BadApplicationCode.Throwing,
+    ];
+
+    /// <summary>What happens to the connections of a process, wherever they go through proxies.</summary>
+    public static IReadOnlyList<CampaignFault> OfConnections { get; } =
+    [
+        BadApplicationCode.Slow.InPartition(), BadApplicationCode.Blocked.InPartition(), BadApplicationCode.Throwing.InPartition(),
+        new LatePacketsAfterCut(), new LatePacketsOnOneConnection(), SilentConnections.BothWays, SilentConnections.ToWorker,
+    ];
 
     /// <summary>What is played over replicas, too.</summary>
     public static IReadOnlyList<CampaignFault> OverSeveralServers { get; } =
@@ -17,7 +28,7 @@ internal static class FaultSets
     /// <summary>And what can be played over one server with a network before it; a restart comes on top.</summary>
     public static IReadOnlyList<CampaignFault> OverOneServer { get; } =
     [
-        .. OverSeveralServers,
+        .. OverSeveralServers, .. OfConnections,
         new PausedServer(TimeSpan.FromSeconds(2)), CutNetwork.ToServer, CutNetwork.ToWorker, new SlowNetwork(),
     ];
 }

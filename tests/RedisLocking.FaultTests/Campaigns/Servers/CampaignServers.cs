@@ -36,6 +36,10 @@ internal abstract class CampaignServers : IAsyncDisposable
         return keys;
     }
 
+    /// <summary>The names of the locks that are held in Redis now.</summary>
+    public async Task<IEnumerable<string>> LockNamesAsync() =>
+        (await KeysAsync()).Distinct().Select(key => key.Split('{', '}')).Where(parts => parts is ["locks:", _, ""]).Select(parts => parts[1]);
+
     /// <summary>The channels of the locks to which somebody listens.</summary>
     public async Task<IReadOnlyList<string>> ChannelsAsync()
     {

@@ -58,7 +58,7 @@ internal sealed class OneServer : CampaignServers
     {
         var server = await RedisServer.StartAsync();
         await server.CliAsync("ACL", "SETUSER", "default", "resetchannels");
-        return new OneServer(server, FaultSets.OfProcesses);
+        return new OneServer(server, [.. FaultSets.OfProcesses, .. FaultSets.OfConnections]);
     }
 
     public override WorkerAccess Connect()

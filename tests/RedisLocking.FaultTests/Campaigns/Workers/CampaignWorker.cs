@@ -8,12 +8,16 @@ namespace RedisLocking.FaultTests.Campaigns.Workers;
 /// <summary>A process of a campaign, and all that it said.</summary>
 internal sealed class CampaignWorker : IAsyncDisposable
 {
+    // Longer than the longest wait and the patience of the checks, so that they name a wait that hangs.
+    private static readonly TimeSpan ToStop = TimeSpan.FromSeconds(50);
+
     private readonly WorkerProcess _process;
     private readonly Task _reading;
     private readonly List<HistoryEvent> _events = [];
     private readonly HashSet<int> _waiting = [], _holding = [];
     private readonly Lock _gate = new();
     private TimeSpan? _ended;
+    private volatile bool _isEnding;
 
     private CampaignWorker(string name, WorkerProcess process, WorkerAccess access)
     {
@@ -26,7 +30,9 @@ internal sealed class CampaignWorker : IAsyncDisposable
     /// <summary>How it reaches Redis.</summary>
     public WorkerAccess Access { get; }
 
-    /// <summary>Whether it holds something now, as far as it has said.</summary>
+    public bool HasEnded => _reading.IsCompleted;
+
+    /// <summary>Whether it holds a lock that others want, as far as it has said.</summary>
     public bool Holds
     {
         get
@@ -54,17 +60,53 @@ internal sealed class CampaignWorker : IAsyncDisposable
         return new CampaignWorker(name, await WorkerProcess.StartAsync(access.ConnectionString, arguments), access);
     }
 
-    public void Pause() => _process.Pause();
+    public void Pause()
+    {
+        if (!HasEnded)
+            _process.Pause();
+    }
 
-    public void Resume() => _process.Resume();
+    public void Resume()
+    {
+        if (!HasEnded)
+            _process.Resume();
+    }
 
     /// <summary>Has its thread pool blocked for that long.</summary>
-    public Task StarveAsync(TimeSpan length) => _process.SendAsync($"starve {Milliseconds(length)}");
+    public Task StarveAsync(TimeSpan length) => TellAsync($"starve {Milliseconds(length)}");
+
+    /// <summary>Sends a command; see <c>Commands</c> of the worker.</summary>
+    public async Task TellAsync(string command)
+    {
+        Record(new Told(Clock.Now, Name, command));
+        try
+        {
+            await _process.SendAsync(command);
+        }
+        catch (IOException)
+        {
+            // The process has crashed, which the reader records.
+        }
+    }
+
+    /// <summary>Whether all probes whose names have this prefix have ended.</summary>
+    public bool HasProbed(string prefix)
+    {
+        lock (_gate)
+            return _events.FindLast(one => one is Probed) is Probed last && last.Prefix == prefix;
+    }
+
+    public void Record(HistoryEvent one)
+    {
+        lock (_gate)
+            Add(one);
+    }
 
     /// <summary>Until now it lived; what it held, it holds no longer.</summary>
     public async Task KillAsync()
     {
-        _ended = Clock.Now;
+        _isEnding = true;
+        _ended ??= Clock.Now;
         await _process.KillAsync();
         await _reading.WithPatience();
     }
@@ -72,9 +114,15 @@ internal sealed class CampaignWorker : IAsyncDisposable
     /// <summary>Has it end what it began, and returns when it has ended.</summary>
     public async Task StopAsync()
     {
-        await _process.SendAsync("stop");
-        await _reading.WithPatience();
-        _ended ??= Clock.Now;
+        _isEnding = true;
+        await TellAsync("stop");
+        if (await Task.WhenAny(_reading, Task.Delay(ToStop)) != _reading)
+        {
+            Record(new Failed(Clock.Now, Name, "it did not stop, because a call hangs"));
+            await KillAsync();
+        }
+
+        await _reading;
     }
 
     /// <summary>All that it said, once it has ended.</summary>
@@ -94,12 +142,13 @@ internal sealed class CampaignWorker : IAsyncDisposable
     {
         while (await _process.NextLineOrEndAsync() is { } line)
         {
-            if (!EventLine.IsWhole(line))
-                continue;
-            var one = EventLine.Parse(Name, line);
-            lock (_gate)
-                Add(one);
+            if (EventLine.IsWhole(line))
+                Record(EventLine.Parse(Name, line));
         }
+
+        if (!_isEnding)
+            Record(new Failed(Clock.Now, Name, "it crashed; see the standard error"));
+        _ended ??= Clock.Now;
     }
 
     private void Add(HistoryEvent one)
@@ -107,12 +156,12 @@ internal sealed class CampaignWorker : IAsyncDisposable
         _events.Add(one);
         switch (one)
         {
-            case Asked asked:
+            case Asked { IsProbe: false } asked:
                 _waiting.Add(asked.Ask);
                 break;
             case Granted granted:
-                _waiting.Remove(granted.Ask);
-                _holding.Add(granted.Ask);
+                if (_waiting.Remove(granted.Ask))
+                    _holding.Add(granted.Ask);
                 break;
             case Refused or Unavailable:
                 _waiting.Remove(((AskEvent)one).Ask);

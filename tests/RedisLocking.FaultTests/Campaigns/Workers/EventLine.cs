@@ -9,7 +9,7 @@ internal static class EventLine
     /// <summary>Whether it is all there: a process that is killed may have written half of its last one.</summary>
     public static bool IsWhole(string line) => line.EndsWith(" .", StringComparison.Ordinal);
 
-    /// <exception cref="InvalidDataException">The worker failed, or said something else.</exception>
+    /// <exception cref="InvalidDataException">The line is no event.</exception>
     public static HistoryEvent Parse(string process, string line)
     {
         var words = line.Split(' ')[..^1];
@@ -26,6 +26,8 @@ internal static class EventLine
             ["released", _, var ask, var outcome] => new Released(at, process, Number(ask), ReleaseOf(outcome)),
             ["wrote", _, var name, var token, var outcome, var sent] => new Wrote(at, process, name, Long(token), WriteOf(outcome), Clock.At(Long(sent))),
             ["figures", _, var threads, var timers, var heap] => new Figures(at, process, Number(threads), Number(timers), Long(heap)),
+            ["probed", _, var prefix] => new Probed(at, process, prefix),
+            ["failed", _, .. var why] => new Failed(at, process, string.Join(' ', why)),
             _ => throw new InvalidDataException($"{process} said: {line}"),
         };
     }

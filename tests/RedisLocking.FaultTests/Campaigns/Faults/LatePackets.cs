@@ -1,0 +1,52 @@
+using RedisLocking.FaultTests.Campaigns.Workers;
+
+namespace RedisLocking.FaultTests.Campaigns.Faults;
+
+/// <summary>A worker's connections break while requests are on their way. Redis gets these requests after it has answered later ones.</summary>
+internal sealed class LatePacketsAfterCut : ProbedFault
+{
+    public override string Name => "late packets after a cut";
+
+    protected override async Task HappenToAsync(CampaignWorker worker, Random random)
+    {
+        var connections = ConnectionsOf(worker, random);
+        connections.ForEach(connection => connection.HoldRequests());
+        await Task.Delay(Between(random, 100, 700));
+        connections.ForEach(connection => connection.CutClient());
+        await Task.Delay(Between(random, 200, 2500));
+        connections.ForEach(connection => connection.PassRequests());
+    }
+}
+
+/// <summary>
+/// The requests of one connection after the other are late, while the worker's other connections work. So the two copies of a renewal arrive
+/// far apart. A partition follows, because a lease that a late copy has shortened does harm only if it is not renewed.
+/// </summary>
+internal sealed class LatePacketsOnOneConnection : ProbedFault
+{
+    private const int Rounds = 3;
+
+    // The spare client repeats a renewal that has no answer after 50 ms.
+    private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(70);
+
+    public override string Name => "late packets on one connection";
+
+    protected override async Task HappenToAsync(CampaignWorker worker, Random random)
+    {
+        var (networks, first) = (worker.Access.Networks.ToList(), random.Next(100));
+        if (random.Next(2) == 0)
+            await KeepLeasesAsync(worker);
+        networks.ForEach(network => network.DelayToClient = Delay);
+        foreach (var round in Enumerable.Range(first, Rounds))
+        {
+            var late = networks.Select(network => network.OpenConnections()).Where(open => open.Count > 0).Select(open => open[round % open.Count]).ToList();
+            late.ForEach(connection => connection.HoldRequests());
+            await Task.Delay(Between(random, 300, 1100));
+            late.ForEach(connection => connection.PassRequests());
+        }
+
+        networks.ForEach(network => network.DelayToClient = TimeSpan.Zero);
+        await Task.Delay(Delay);
+        await PartitionAsync(worker, Between(random, 1000, 2000));
+    }
+}

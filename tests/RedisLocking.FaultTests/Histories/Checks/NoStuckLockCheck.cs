@@ -1,0 +1,37 @@
+namespace RedisLocking.FaultTests.Histories.Checks;
+
+/// <summary>A lock without a holder does not stay in Redis, and is not reported as held.</summary>
+internal sealed class NoStuckLockCheck(TimeSpan patience) : IHistoryCheck
+{
+    public string Name => "no lock is stuck";
+
+    public IEnumerable<Violation> Find(History history)
+    {
+        var asks = history.Asks.ToLookup(story => ((Asked)story[0]).Lock);
+        foreach (var stuck in history.Events.OfType<Stuck>())
+            yield return Violation.Of(this, history, $"{stuck.Lock} stayed in Redis without a holder", [.. asks[stuck.Lock].SelectMany(story => story), stuck]);
+
+        foreach (var stories in asks)
+        {
+            if (stories.ToList() is [[Asked { IsProbe: true }, Refused] only])
+                yield return Violation.Of(this, history, $"{stories.Key} was refused to the only caller that ever asked for it", only);
+            else if (FindLongRefusal(stories) is { } excerpt)
+                yield return Violation.Of(this, history, $"{stories.Key} was refused for more than {patience.TotalSeconds:0} s without a holder", excerpt);
+        }
+    }
+
+    // A process that renews a hold without a lease keeps the lock beyond any TTL.
+    private HistoryEvent[]? FindLongRefusal(IEnumerable<IReadOnlyList<HistoryEvent>> stories)
+    {
+        IReadOnlyList<HistoryEvent>? first = null;
+        foreach (var (one, story) in stories.SelectMany(story => story.Select(one => (Event: one, Story: story))).OrderBy(pair => pair.Event.At))
+        {
+            if (one is Granted or Kept or Releasing)
+                first = null;
+            else if (one is Refused && story[0].At - (first ??= story)[^1].At > patience)
+                return [.. first, .. story];
+        }
+
+        return null;
+    }
+}
