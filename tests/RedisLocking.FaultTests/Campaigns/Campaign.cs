@@ -101,7 +101,9 @@ internal sealed class Campaign
         }
     }
 
-    // Besides the locks: the client chooses among several primaries by a key of its own. The locks of probes were checked after their fault.
     private static bool IsLeft(string key) =>
-        !key.StartsWith("locks:token", StringComparison.Ordinal) && !key.Contains(CampaignRules.ProbePrefix, StringComparison.Ordinal) && key != "__Booksleeve_TieBreak";
+        !key.StartsWith("locks:token", StringComparison.Ordinal)
+        && !key.Contains(CampaignRules.ProbePrefix, StringComparison.Ordinal) // Checked after its fault.
+        && !key.EndsWith("}:trace", StringComparison.Ordinal) // The trace of a holder that could not remove it expires after 10 minutes.
+        && key != "__Booksleeve_TieBreak"; // The client chooses among several primaries by this key.
 }

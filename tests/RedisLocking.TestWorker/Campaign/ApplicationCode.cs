@@ -18,6 +18,8 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
     private MeterListener? _meters;
     private ActivityListener? _activities;
 
+    public bool IsPlugged => _parts.Length > 0;
+
     /// <summary>Plugs in some of <c>logger</c>, <c>meters</c>, <c>activities</c> and <c>lost</c>.</summary>
     public void Plug(string[] parts)
     {

@@ -72,7 +72,7 @@ internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register,
 
         // A look at an expired lease fires its token. Only a holder that does not look shows whether the token fires by itself.
         var looks = random.Next(2) == 0;
-        bool IsHeld() => looks ? Looks("kept", asks, parts) : asks.All(watch.IsHeld);
+        bool IsHeld() => looks && watch.HoldersMayLook ? Looks("kept", asks, parts) : asks.All(watch.IsHeld);
         while ((watch.HoldersStay || TimeProvider.System.GetElapsedTime(granted) < hold) && IsHeld())
             await Task.Delay(random.Next(1, 20));
     }

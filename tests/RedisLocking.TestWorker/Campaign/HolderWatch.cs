@@ -31,6 +31,9 @@ internal sealed class HolderWatch
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>False during a fault of the application's code: all holders then rely on their tokens.</summary>
+    public bool HoldersMayLook => !_application.IsPlugged;
+
     public void Add(int ask, CancellationToken lost)
     {
         _heldSince[ask] = EventLog.Now;
