@@ -33,8 +33,8 @@ public sealed class WaitsEndTests
         new Story().AskedFor("a", 0, 100).Then(new Ended(Ms(50), "a")).Held("b", 500, 510, token: 1).Check(Patient).IsClean.ShouldBeTrue();
 
     [Fact]
-    public void A_process_that_crashed_in_a_wait_is_a_violation() =>
-        new Story().AskedFor("a", 0, 100).Then(new Failed(Ms(50), "a", "it crashed")).OnlyViolation(Patient).Check.ShouldBe("no process fails");
+    public void A_process_that_crashed_is_shown_with_its_open_ask() =>
+        new Story().AskedFor("a", 0, 100).Then(new Failed(Ms(50), "a", "it crashed")).OnlyViolation(Patient).Excerpt[0].ShouldBeOfType<Asked>();
 
     [Fact]
     public void A_process_that_was_stopped_has_that_much_more_time()

@@ -6,5 +6,11 @@ internal sealed class NoFailureCheck : IHistoryCheck
     public string Name => "no process fails";
 
     public IEnumerable<Violation> Find(History history) =>
-        history.Events.OfType<Failed>().Select(failed => Violation.Of(this, history, $"{failed.Process} failed: {failed.Why}", failed));
+        history.Events.OfType<Failed>().Select(failed => Violation.Of(this, history, $"{failed.Process} failed: {failed.Why}", [.. OldestOpenAsk(history, failed), failed]));
+
+    // If a call hangs, it is this one.
+    private static IReadOnlyList<HistoryEvent> OldestOpenAsk(History history, Failed failed) =>
+        history.Asks
+            .Where(story => story[0].Process == failed.Process && !story.Any(one => one is Refused or Unavailable or Released))
+            .MinBy(story => story[0].At) ?? [];
 }
