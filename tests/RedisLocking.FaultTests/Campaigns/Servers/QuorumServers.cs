@@ -21,7 +21,11 @@ internal sealed class QuorumServers : CampaignServers
     public static async Task<CampaignServers> StartAsync()
     {
         var servers = new QuorumServers(await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => RedisServer.StartAsync())));
-        await using var first = new RedisQuorumLockProvider(new RedisLockOptions { Quorum = [.. servers._servers.Select(server => server.ConnectionString)] });
+        await using var first = new RedisQuorumLockProvider(new RedisLockOptions
+        {
+            Quorum = [.. servers._servers.Select(server => server.ConnectionString)],
+            OperationDeadline = TimeSpan.FromSeconds(20),
+        });
         await first.InitializeAsync();
         return servers;
     }
