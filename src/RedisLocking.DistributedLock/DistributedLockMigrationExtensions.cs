@@ -27,6 +27,6 @@ public static class DistributedLockMigrationExtensions
         ArgumentNullException.ThrowIfNull(old);
         if (old is DistributedSynchronizationProvider adapter && adapter.IsOn(locks))
             throw new ArgumentException($"The old provider is a {nameof(DistributedSynchronizationProvider)} on the same locks. Pass the provider of DistributedLock that the other servers use.", nameof(old));
-        return new TogetherProvider(locks, new OldProvider(old), timeProvider ?? TimeProvider.System, loggerFactory);
+        return new TogetherProvider(locks, new OldProvider(old, loggerFactory), timeProvider ?? TimeProvider.System, loggerFactory);
     }
 }

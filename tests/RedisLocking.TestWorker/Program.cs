@@ -28,6 +28,12 @@ if (args is [var shared, "migrate", var deployment])
     return;
 }
 
+if (args is [var old, "migrate", "starved", var expiry])
+{
+    await StarvedMigrant.RunAsync(old, Milliseconds(expiry));
+    return;
+}
+
 if (args is [var server, "starved", var client, var leaseTtl, var blocked])
 {
     await StarvedHolder.RunAsync(server, client, Milliseconds(leaseTtl), Milliseconds(blocked));

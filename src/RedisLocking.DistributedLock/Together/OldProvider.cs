@@ -1,33 +1,43 @@
 using Medallion.Threading;
+using Microsoft.Extensions.Logging;
 using RedisLocking.OldLibraries.Together;
 
 namespace RedisLocking.Together;
 
 /// <summary>DistributedLock as the application used it until now.</summary>
-internal sealed class OldProvider(IDistributedLockProvider provider) : IOldLibrary
+internal sealed class OldProvider(IDistributedLockProvider provider, ILoggerFactory? loggerFactory) : IOldLibrary
 {
+    private bool _hasWarned;
+
     public IOldLock Mutex(LockName name, LeaseOptions? options)
     {
         var one = provider.CreateLock(name.Value);
-        return new OldLock(one.TryAcquireAsync);
+        return new OldLock(one.TryAcquireAsync, this);
     }
 
     public IOldLock ReadLock(LockName name)
     {
         var one = Provider<IDistributedReaderWriterLockProvider>("readers and writers").CreateReaderWriterLock(name.Value);
-        return new OldLock(one.TryAcquireReadLockAsync);
+        return new OldLock(one.TryAcquireReadLockAsync, this);
     }
 
     public IOldLock WriteLock(LockName name)
     {
         var one = Provider<IDistributedReaderWriterLockProvider>("readers and writers").CreateReaderWriterLock(name.Value);
-        return new OldLock(one.TryAcquireWriteLockAsync);
+        return new OldLock(one.TryAcquireWriteLockAsync, this);
     }
 
     public IOldLock Semaphore(LockName name, int permits)
     {
         var one = Provider<IDistributedSemaphoreProvider>("semaphores").CreateSemaphore(name.Value, permits);
-        return new OldLock(one.TryAcquireAsync);
+        return new OldLock(one.TryAcquireAsync, this);
+    }
+
+    // In the background, because a logger that throws must not leave the lock without a holder.
+    public void WarnOnceOfUnknownVersion(IDistributedSynchronizationHandle handle)
+    {
+        if (!Interlocked.Exchange(ref _hasWarned, true))
+            _ = Task.Run(() => loggerFactory?.CreateLogger(TogetherLog.Category).CannotWatch(handle.GetType().Assembly.FullName));
     }
 
     private T Provider<T>(string kind)

@@ -11,9 +11,10 @@ internal sealed class OldLock(IDistributedLockFactory factory, LockName name, Ti
     public async ValueTask<IOldHold?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         var longest = wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait;
+        var requested = time.GetTimestamp();
         var redLock = await factory.CreateLockAsync(name.Value, expiry, longest, Retry, cancellationToken).ConfigureAwait(false);
         if (redLock.IsAcquired)
-            return new WatchedRedLock(redLock, expiry, time);
+            return new WatchedRedLock(redLock, expiry, time).Start(requested);
 
         var status = redLock.Status;
         await redLock.DisposeAsync().ConfigureAwait(false);

@@ -64,6 +64,24 @@ public sealed class WatchedRedLockTests : IDisposable
     }
 
     [Fact]
+    public async Task A_lock_whose_properties_block_is_lost_by_the_clock()
+    {
+        var unblock = new TaskCompletionSource();
+        await using var lease = await _ours.TogetherWith(_old).Mutex("a", new LeaseOptions { Ttl = TimeSpan.FromSeconds(2) }).AcquireAsync(TimeSpan.Zero);
+        var lost = lease.Lost;
+        _old.OnRead = unblock.Task.Wait;
+
+        try
+        {
+            await lost.CancelledAsync();
+        }
+        finally
+        {
+            unblock.SetResult();
+        }
+    }
+
+    [Fact]
     public async Task A_release_ends_the_watch()
     {
         var lease = await _lock.AcquireAsync(TimeSpan.Zero);
@@ -108,7 +126,16 @@ public sealed class WatchedRedLockTests : IDisposable
 
         public string LockId => "1";
 
-        public bool IsAcquired => Status == RedLockStatus.Acquired;
+        public bool IsAcquired
+        {
+            get
+            {
+                OnRead?.Invoke();
+                return Status == RedLockStatus.Acquired;
+            }
+        }
+
+        public Action? OnRead { get; set; }
 
         public RedLockStatus Status { get; set; } = RedLockStatus.Acquired;
 

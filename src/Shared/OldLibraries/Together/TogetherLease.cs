@@ -50,10 +50,11 @@ internal sealed class TogetherLease : LockLease
     protected override void BeginRelease(TaskCompletionSource<bool> answer) => _ = ReleaseBothAsync(answer);
 
     // A holder that hangs must not keep the old lock after its MaxHold, or after an administrator took the lock away.
+    // The old library and the logger may block, so they do not run on the thread that signals losses.
     protected override void OnEnded(bool lost)
     {
         if (lost && _ours.Lost.IsCancellationRequested)
-            _ = _oldRelease.Value;
+            _ = Task.Run(() => _oldRelease.Value);
     }
 
     // The old lock is released first, so that the next waiter for ours finds it free.

@@ -1,0 +1,37 @@
+using System.Globalization;
+using RedisLocking.TestSupport;
+using RedisLocking.TestWorker;
+
+namespace RedisLocking.Migration.Tests;
+
+/// <summary>The real old libraries, which extend their locks on the thread pool.</summary>
+public sealed class BlockedPoolTests
+{
+    private const int ExpiryMilliseconds = 12_000;
+
+    [Fact]
+    public async Task Leases_outlast_the_old_expiry_and_are_lost_before_it_when_the_pool_is_blocked()
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var worker = await WorkerProcess.StartAsync(server, "migrate", "starved", ExpiryMilliseconds.ToString(CultureInfo.InvariantCulture));
+        await Task.Delay(ExpiryMilliseconds);
+
+        await worker.SendAsync("block");
+
+        (await worker.NextLineAsync()).ShouldBe("blocked");
+        var expired = await Task.WhenAll(ExpiredAsync(server, "mutex"), ExpiredAsync(server, "redlock:redlock")).WithPatience();
+        Dictionary<string, long> lost = [];
+        while (lost.Count < 5 && (await worker.NextLineAsync()).Split(' ') is ["lost", var name, var at])
+            lost[name] = long.Parse(at, CultureInfo.InvariantCulture);
+        lost.Keys.ShouldBe(["mutex", "reader", "writer", "permit", "redlock"], ignoreOrder: true);
+        lost["mutex"].ShouldBeLessThan(expired[0]);
+        lost["redlock"].ShouldBeLessThan(expired[1]);
+    }
+
+    private static async Task<long> ExpiredAsync(RedisServer server, string key)
+    {
+        while ((await server.CliAsync("PTTL", key)).Number is > 0 and var left)
+            await Task.Delay(TimeSpan.FromMilliseconds(left));
+        return TimeProvider.System.GetTimestamp();
+    }
+}

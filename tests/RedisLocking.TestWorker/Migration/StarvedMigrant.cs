@@ -1,0 +1,49 @@
+using System.Globalization;
+using Medallion.Threading.Redis;
+using RedisLocking.TestWorker.Starvation;
+using RedLockNet.SERedis;
+using RedLockNet.SERedis.Configuration;
+using StackExchange.Redis;
+
+namespace RedisLocking.TestWorker.Migration;
+
+/// <summary>
+/// Holds each kind of lock together with the old libraries, and says ready. After a line it blocks its thread pool, and says
+/// blocked. It says <c>lost NAME TIMESTAMP</c> for each loss, and ends with the next line.
+/// </summary>
+internal static class StarvedMigrant
+{
+    public static async Task RunAsync(string redis, TimeSpan expiry)
+    {
+        var patience = TimeSpan.FromSeconds(30);
+        await using var connection = await ConnectionMultiplexer.ConnectAsync(redis);
+        using var ours = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis, OperationDeadline = patience, Ttl = TimeSpan.FromMinutes(5) });
+        using var redLocks = RedLockFactory.Create([new RedLockMultiplexer(connection)]);
+        var both = ours.TogetherWith(new RedisDistributedSynchronizationProvider(connection.GetDatabase(), options => options.Expiry(expiry)));
+        IDistributedLock[] locks =
+        [
+            both.Mutex("mutex"), both.ReadLock("reader"), both.WriteLock("writer"), both.Semaphore("permit", 1),
+            ours.TogetherWith(redLocks).Mutex("redlock", new LeaseOptions { Ttl = expiry }),
+        ];
+        foreach (var one in locks)
+        {
+            var lease = await one.AcquireAsync(patience);
+            lease.Lost.Register(() => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"lost {one.Name} {TimeProvider.System.GetTimestamp()}")));
+        }
+
+        await Task.Factory.StartNew(Block, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    }
+
+    private static void Block()
+    {
+        Console.WriteLine("ready");
+        Console.ReadLine();
+
+        // A thread that the pool adds would run the timers first.
+        ThreadPool.GetMinThreads(out var workers, out var ports);
+        ThreadPool.SetMaxThreads(workers, ports);
+        using var blocked = new BlockedPool();
+        Console.WriteLine("blocked");
+        Console.ReadLine();
+    }
+}
