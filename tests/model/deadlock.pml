@@ -6,6 +6,10 @@
  * report and reads the others; the process ends its wait if it is the victim. A report may stay long after its wait, or
  * vanish, as after a failover. A process knows Redis' clock only up to one tick.
  *
+ * Each wait has a rank, which stands for "quick", "try" and "due". The victim has the highest rank, and then is the youngest.
+ * It may be ended at any later time, which covers quick and late victims. With MIXED, flow 0 runs the second release: it knows
+ * no ranks, and ends its wait if that is the youngest.
+ *
  * What is checked:
  *   a  the waits that a victim has seen were a cycle at one moment
  *   b  no cycle has two victims
@@ -17,6 +21,8 @@
  *   AGE_CHANGES          the beginning of a wait is estimated again for each report
  *   TIES_LOSE_BOTH       of two waits of the same age, each takes itself for the younger one
  *   TIES_WIN_BOTH        each takes itself for the older one
+ *   RANK_CHANGES         the rank of a wait is computed again for each report
+ *   IGNORES_OLD_RELEASE  a victim is chosen although the second release ends the cycle
  */
 #ifndef N
 #define N 2
@@ -42,15 +48,26 @@
 
 /* With two flows, the flow 2 % N is the first one again. */
 #define ALL(is, b) (is(0, b) && is(1, b) && is(2 % N, b))
-#define YIELDS(a, b) (COUNTS(a, b) && (a == b || OLDER(a, b)))
-#define IS_VICTIM(b) ALL(YIELDS, b)
+#define COEXIST (ALL(COUNTS, 0) && ALL(COUNTS, 1) && ALL(COUNTS, 2 % N) && ALL(REPORTED, 0))
+#define REPORTED(a, unused) (report[a].since > 0)
+#define BY_AGE(a, b) (a == b || OLDER(a, b))
+#define BY_RANK(a, b) (report[a].rank < report[b].rank || (report[a].rank == report[b].rank && BY_AGE(a, b)))
+#define BY_RULE(a, b) (a == 0 || BY_RANK(a, b))
+#if defined(IGNORES_OLD_RELEASE)
+#define IS_LAST(b) (b == 0 -> ALL(BY_AGE, 0) : ALL(BY_RULE, b))
+#elif defined(MIXED)
+#define IS_LAST(b) (ALL(BY_AGE, 0) -> b == 0 : (b != 0 && ALL(BY_RULE, b)))
+#else
+#define IS_LAST(b) ALL(BY_RANK, b)
+#endif
+#define IS_VICTIM(b) (COEXIST && IS_LAST(b))
 #define WAITING(a, unused) (began[a] > 0)
 #define FRESH(a, unused) (began[a] > 0 && report[a].number == number[a] && report[a].confirmed == LAST)
 
 /* A cycle is identified by the numbers of its waits. */
 #define CYCLE(x, y, z) (1 + x + 2 * y + 4 * z)
 
-typedef Report { byte number, since, confirmed }
+typedef Report { byte number, since, confirmed; bit rank }
 
 Report report[N];
 byte number[N], began[N];
@@ -64,19 +81,28 @@ inline estimate() {
   fi
 }
 
-inline clear(r) { r.number = 0; r.since = 0; r.confirmed = 0 }
+inline choose_rank() {
+  if
+  :: rank = 0
+  :: _pid == N - 1 -> rank = 1 /* One flow with two ranks is enough to reverse the order of age. */
+  fi
+}
 
-inline end_wait() { began[_pid] = 0; number[_pid]++; since = 0; seen = 0 }
+inline clear(r) { r.number = 0; r.since = 0; r.confirmed = 0; r.rank = 0 }
+
+inline end_wait() { began[_pid] = 0; number[_pid]++; since = 0; rank = 0; seen = 0 }
 
 active [N] proctype flow() {
   Report sent;
   byte since, seen;
+  bit rank;
 end:
   do
   :: atomic { began[_pid] == 0 && number[_pid] < WAITS && clock < LAST - 1 ->
        clock++;
        began[_pid] = clock;
        estimate();
+       choose_rank();
        if
        :: ALL(WAITING, 0) -> existed[CYCLE(number[0], number[1], number[2 % N])] = true
        :: else
@@ -86,6 +112,10 @@ end:
 #ifdef AGE_CHANGES
        estimate();
 #endif
+#ifdef RANK_CHANGES
+       choose_rank();
+#endif
+       sent.rank = rank;
        sent.number = number[_pid];
        sent.since = since;
        sent.confirmed = clock }
@@ -94,6 +124,7 @@ end:
        sent.confirmed = clock;
 #endif
        report[_pid].number = sent.number;
+       report[_pid].rank = sent.rank;
        report[_pid].since = sent.since;
        report[_pid].confirmed = sent.confirmed;
        if
@@ -101,7 +132,7 @@ end:
        :: else
        fi;
        clear(sent);
-       assert(!ALL(FRESH, 0) || IS_VICTIM(0) || IS_VICTIM(1) || IS_VICTIM(2 % N)) }
+       assert(!ALL(FRESH, 0) || (COEXIST && (IS_LAST(0) || IS_LAST(1) || IS_LAST(2 % N)))) }
   :: atomic { seen > 0 ->
        assert(existed[seen]);
        assert(!has_victim[seen]);

@@ -7,16 +7,46 @@ namespace RedisLocking;
 /// </remarks>
 public sealed class DeadlockOptions
 {
+    private readonly Setting<TimeSpan> _searchAfter = new();
+    private readonly Setting<bool> _detect = new();
+    private readonly Setting<bool> _quickVictim = new();
+
     /// <summary>
-    /// How long a caller that holds other locks waits before it searches for a deadlock. The youngest wait of a cycle then
-    /// ends with <see cref="LockDeadlockException"/>.
+    /// How long a caller that holds other locks waits before it searches for a deadlock. Setting it changes the default of
+    /// <see cref="QuickVictim"/>.
     /// </summary>
     /// <value>10 ms to 1 h. Default: 1 s. Ignored if <see cref="Detect"/> is false.</value>
-    public TimeSpan SearchAfter { get; set; } = TimeSpan.FromSeconds(1);
+    public TimeSpan SearchAfter
+    {
+        get => _searchAfter.Read(TimeSpan.FromSeconds(1));
+        set => _searchAfter.Write(value);
+    }
 
-    /// <summary>Whether the provider searches for deadlocks. If false, the callers of a deadlock wait until their waits end.</summary>
+    /// <summary>
+    /// Whether the provider searches for deadlocks. If false, the callers of a deadlock wait until their waits end. Setting
+    /// it changes the default of <see cref="QuickVictim"/>.
+    /// </summary>
     /// <value>Default: true.</value>
-    public bool Detect { get; set; } = true;
+    public bool Detect
+    {
+        get => _detect.Read(true);
+        set => _detect.Write(value);
+    }
+
+    /// <summary>
+    /// Whether a cycle gets its victim as soon as it is found. This can end a wait that would have succeeded, for example if
+    /// a flow has passed its lease to another task. If false, a cycle gets its victim just before its first wait would time
+    /// out, or after 30 s if no wait has a limit.
+    /// </summary>
+    /// <value>
+    /// Default: false, unless <see cref="Detect"/> or <see cref="SearchAfter"/> was set, in code or by configuration. Writing
+    /// back a value that was just read does not set an option. Ignored if <see cref="Detect"/> is false.
+    /// </value>
+    public bool QuickVictim
+    {
+        get => _quickVictim.Read(_detect.IsSet || _searchAfter.IsSet);
+        set => _quickVictim.Write(value);
+    }
 
     /// <summary>
     /// What happens if a flow requests a lock that it has acquired and not released. <see cref="LockRuleAction.Refuse"/>

@@ -1,6 +1,7 @@
 using RedisLocking.Deadlocks;
 using RedisLocking.Flows;
 using RedisLocking.Leases;
+using RedisLocking.Locks;
 
 namespace RedisLocking.Contention;
 
@@ -23,22 +24,21 @@ internal sealed partial class LockTable
     }
 
     /// <summary>Starts the timer for the search. Returns null if the wait cannot be part of a deadlock, or ends before the search.</summary>
-    private Alarm? StartSearchTimer(LockWaiter waiter, TimeSpan wait) =>
+    private Alarm? StartSearchTimer(LockWaiter waiter, TimeSpan wait, OnConflict onConflict) =>
         Rules.Searches(wait) && waiter.Request.Kind != LockKind.Election && FlowLeases.Of(Rules) is [_, ..] held
-            ? StartSearchTimer(new LongWait(waiter, held, Now, Interlocked.Increment(ref _lastWaitNumber)))
+            ? StartSearchTimer(new LongWait(waiter, held, Now, wait, onConflict, Interlocked.Increment(ref _lastWaitNumber)))
             : null;
 
     private Alarm StartSearchTimer(LongWait wait)
     {
-        var alarm = new Alarm(Time, Time.GetTimestamp(), Rules.SearchAfter!.Value, () => Search(wait));
+        var alarm = new Alarm(Time, Time.GetTimestamp(), Rules.SearchAfter!.Value, () => AddLongWait(wait));
         alarm.Start();
         return alarm;
     }
 
-    // A waiter gets no further leases, so only a new wait can complete a deadlock, and one search for each wait is enough.
-    private void Search(LongWait added)
+    // A waiter gets no further leases, so only a new wait can complete a cycle.
+    private void AddLongWait(LongWait added)
     {
-        Dictionary<WaitRecord, LongWait> waits;
         lock (_gate)
         {
             if (!added.Waiter.IsQueued_NeedsGate())
@@ -46,21 +46,55 @@ internal sealed partial class LockTable
             _longWaits[added.Waiter] = added;
             if (!added.Held.Any(lease => _held.GetValueOrDefault(lease.Name)?.Waiters.Any(_longWaits.ContainsKey) == true))
                 return;
-            waits = DescribeLongWaits_NeedsGate();
         }
 
-        foreach (var cycle in WaitGraph.FindCycles(waits.Keys))
+        Search();
+    }
+
+    private void Search()
+    {
+        var now = Now;
+        Dictionary<WaitRecord, LongWait> waits;
+        lock (_gate)
+            waits = DescribeLongWaits_NeedsGate();
+
+        foreach (var cycle in WaitGraph.FindCycles(waits.Keys, now))
         {
-            var victim = waits[cycle[0]].Waiter;
-            if (Leave(victim) is not null)
-                victim.Refuse(WaitGraph.ToException(cycle, Now));
+            var victim = waits[cycle.Victim];
+            if (!cycle.IsDue(now))
+                SearchAgainWhenDue(victim, cycle, now);
+            else if (Leave(victim.Waiter) is not null)
+                victim.Waiter.Refuse(cycle.ToException(now));
         }
+    }
+
+    private void SearchAgainWhenDue(LongWait victim, WaitCycle cycle, TimeSpan now)
+    {
+        var alarm = new Alarm(Time, since: 0, cycle.Due, Search);
+        Alarm? unused = alarm;
+        lock (_gate)
+        {
+            if (victim.NextSearch?.Due != cycle.Due)
+                (unused, victim.NextSearch) = (victim.NextSearch?.Alarm, (cycle.Due, alarm));
+        }
+
+        unused?.Dispose();
+        if (unused == alarm)
+            return;
+
+        alarm.Start();
+        if (victim.Waiter.Outcome.IsCompleted) // EndSearch may have missed the alarm.
+            alarm.Dispose();
+        if (unused is null) // A timer must not run the application's logger.
+            _ = Task.Run(() => cycle.Log(Rules.Logger, now));
     }
 
     private void EndSearch(LockWaiter waiter)
     {
+        Alarm? alarm;
         lock (_gate)
-            _longWaits.Remove(waiter);
+            alarm = _longWaits.Remove(waiter, out var wait) ? wait.NextSearch?.Alarm : null;
+        alarm?.Dispose();
     }
 
     private Dictionary<WaitRecord, LongWait> DescribeLongWaits_NeedsGate() =>
@@ -78,8 +112,15 @@ internal sealed partial class LockTable
         Holds = WaitRecord.StillHeld(wait.Held, wait.Waiter.Name, wait.Waiter.Upgrades?.LeaseId),
         Since = wait.Since,
         Confirmed = TimeSpan.MaxValue, // All waits are read under the gate, so none is outdated.
+        Rule = Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,
+        IsTry = wait.OnConflict == OnConflict.ReturnNull,
+        Due = wait.Since + WaitRecord.DueAfter(wait.Limit),
         Owner = wait.Waiter.Terms.Owner,
     };
 
-    private sealed record LongWait(LockWaiter Waiter, LockLease[] Held, TimeSpan Since, long Number);
+    private sealed record LongWait(LockWaiter Waiter, LockLease[] Held, TimeSpan Since, TimeSpan Limit, OnConflict OnConflict, long Number)
+    {
+        /// <summary>Set once the wait is the chosen victim of a cycle. Guarded by the gate.</summary>
+        public (TimeSpan Due, Alarm Alarm)? NextSearch { get; set; }
+    }
 }

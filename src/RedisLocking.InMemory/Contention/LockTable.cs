@@ -46,7 +46,7 @@ internal sealed partial class LockTable : ILeaseTable
     {
         using var timeout = wait == Timeout.InfiniteTimeSpan ? null : new Alarm(Time, Time.GetTimestamp(), wait, () => TimeOut(waiter));
         timeout?.Start();
-        using var search = StartSearchTimer(waiter, wait);
+        using var search = StartSearchTimer(waiter, wait, onConflict);
         using var cancellation = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), null);
         try
         {

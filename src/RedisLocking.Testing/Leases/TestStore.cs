@@ -14,7 +14,8 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     private volatile bool _isDisposed;
 
     /// <summary>The provider that grants the locks and finds deadlocks. It knows nothing about the test.</summary>
-    public InMemoryLockProvider Inside { get; } = new(new() { Deadlocks = { Detect = deadlocks.Detect, SearchAfter = deadlocks.SearchAfter } }, time, loggers);
+    public InMemoryLockProvider Inside { get; } =
+        new(new() { Deadlocks = { Detect = deadlocks.Detect, SearchAfter = deadlocks.SearchAfter, QuickVictim = deadlocks.QuickVictim } }, time, loggers);
 
     /// <summary>The rules for the code under test. They do not apply to the holders that the test simulates.</summary>
     public FlowRules Rules { get; } = new(deadlocks, loggers.CreateLogger("RedisLocking.InMemory"));

@@ -20,6 +20,8 @@ internal sealed partial class LockCoordinator
         }
     }
 
+    public void CountCycle() => Host.Metrics.Deadlocked(Kind);
+
     public void Abort(Waiter waiter, LockDeadlockException deadlock)
     {
         if (!TryRemove(waiter))
@@ -27,7 +29,7 @@ internal sealed partial class LockCoordinator
 
         try
         {
-            Host.Metrics.Deadlocked(Kind);
+            Host.Metrics.VictimEnded(Kind);
             Host.Logger.Deadlocked(Name, deadlock.Message);
         }
         finally

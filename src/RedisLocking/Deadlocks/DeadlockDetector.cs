@@ -37,6 +37,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
 
     // Only RunAsync uses these.
     private ClockReading? _clock;
+    private TimeSpan _refreshAt;
     private TimeSpan _pause = MinPause;
     private (int Index, TimeSpan Until) _fallback;
     private bool _hasReport;
@@ -63,12 +64,12 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private async Task RunAsync()
     {
         _clock = null;
-        var refreshAt = TimeSpan.Zero;
-        while (TryContinue(isDue: host.Clock.Now >= refreshAt, out var waits))
+        _refreshAt = TimeSpan.Zero;
+        while (TryContinue(isDue: host.Clock.Now >= _refreshAt, out var waits))
         {
             if (waits is not null)
             {
-                refreshAt = host.Clock.Now + RefreshInterval;
+                _refreshAt = host.Clock.Now + RefreshInterval;
 
                 // A logger or a meter listener of the application may throw. That must not end all later searches.
                 await SearchOrLogAsync(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -104,6 +105,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         }
         catch (StoreFailure failure)
         {
+            Array.ForEach(waits, wait => wait.Spare());
             _hasReport = false; // It ends by its TTL.
             _clock = null;
             _fallback = ((_fallback.Index + 1) % stores.Count, host.Clock.Now + FallbackTime);
@@ -128,8 +130,16 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         _hasReport = own.Count > 0;
         _clock = reply.Clock;
         _pause = MinPause + TimeSpan.FromSeconds(reply.Traffic / MaxBytesPerSecond);
-        foreach (var cycle in WaitGraph.FindCycles([.. own.Keys, .. reply.Waits]))
-            own.GetValueOrDefault(cycle[0])?.Abort(WaitGraph.ToException(cycle, reply.Clock.ServerTime));
+        var now = reply.Clock.ServerTime;
+        var cycles = WaitGraph.FindCycles([.. own.Keys, .. reply.Waits], now).FindAll(cycle => own.ContainsKey(cycle.Victim));
+        foreach (var wait in waits.Except(cycles.Select(cycle => own[cycle.Victim])))
+            wait.Spare();
+        foreach (var cycle in cycles)
+        {
+            if (cycle.Due > now && reply.Clock.Sent + (cycle.Due - now) is var due && due < _refreshAt)
+                _refreshAt = due;
+            own[cycle.Victim].Choose(cycle, now);
+        }
     }
 
     private Dictionary<WaitRecord, LongWait> Describe(LongWait[] waits, ClockReading clock)

@@ -1,4 +1,5 @@
 using RedisLocking.Leases;
+using RedisLocking.Locks;
 using RedisLocking.Waiting;
 
 namespace RedisLocking.Deadlocks;
@@ -11,6 +12,8 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
 {
     private ILocalQueue? _queue;
     private TimeSpan _since;
+    private TimeSpan? _due;
+    private bool _isCounted;
 
     public bool HasEnded => waiter.HasEnded;
 
@@ -26,10 +29,14 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         if (queue.Describe(waiter) is not { } blocked)
             return null;
 
-        // A waiter for several locks begins a new wait with each grant. The age of a wait never changes afterwards,
-        // because two processes could otherwise each take its own wait for the youngest.
+        // A waiter for several locks begins a new wait with each grant. The times of a wait never change afterwards,
+        // because two processes could otherwise each take its own wait for the victim.
         if (queue != _queue)
-            (_queue, _since) = (queue, clock.Latest(blocked.Taken is [.., var last] ? last.GrantedAt : waiter.Began));
+        {
+            (_queue, _isCounted) = (queue, false);
+            _since = clock.Latest(blocked.Taken is [.., var last] ? last.GrantedAt : waiter.Began);
+            _due = WaitRecord.DueAfter(waiter.Wait) is { } after ? clock.Earliest(waiter.Began + after) : null;
+        }
 
         var holds = WaitRecord.StillHeld([.. held, .. blocked.Taken], queue.Name, blocked.ReaderId);
         return holds.Length == 0 ? null : new WaitRecord
@@ -41,10 +48,34 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
             Holds = holds,
             Since = _since,
             Confirmed = clock.Earliest(now),
+            Rule = queue.Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,
+            IsTry = waiter.OnConflict == OnConflict.ReturnNull,
+            Due = _due,
             Owner = waiter.Terms.Owner,
         };
     }
 
-    /// <summary>Ends the wait that was described last. Does nothing if it has ended in another way.</summary>
-    public void Abort(LockDeadlockException deadlock) => _queue!.Abort(waiter, deadlock);
+    /// <summary>Makes the wait that was described last the victim of a cycle, and ends it if the cycle is due.</summary>
+    /// <param name="cycle">The cycle.</param>
+    /// <param name="now">The time on Redis' clock.</param>
+    public void Choose(WaitCycle cycle, TimeSpan now)
+    {
+        var queue = _queue!;
+        void Abort() => queue.Abort(waiter, cycle.ToException(now));
+
+        waiter.BeforeTimeout = Abort;
+        if (!_isCounted)
+        {
+            _isCounted = true;
+            queue.CountCycle();
+            if (!cycle.IsDue(now))
+                cycle.Log(queue.Rules.Logger, now);
+        }
+
+        if (cycle.IsDue(now))
+            Abort();
+    }
+
+    /// <summary>Lets the wait time out like any other, because it is not known to be a victim now.</summary>
+    public void Spare() => waiter.BeforeTimeout = null;
 }

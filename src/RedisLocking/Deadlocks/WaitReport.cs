@@ -43,6 +43,9 @@ internal static class WaitReport
         ["permits"] = wait.Permits,
         ["upgrade"] = wait.IsUpgrade,
         ["since"] = Microseconds(wait.Since),
+        ["quick"] = wait.Rule == VictimRule.Quick,
+        ["try"] = wait.IsTry,
+        ["due"] = wait.Due is { } due ? Microseconds(due) : null,
         ["owner"] = wait.Owner,
         ["holds"] = new JsonArray([.. wait.Holds.Select(hold => new JsonObject { ["lock"] = hold.Name.Value, ["token"] = hold.Token })]),
     };
@@ -54,12 +57,23 @@ internal static class WaitReport
         Permits = wait.GetProperty("permits").GetInt32(),
         IsUpgrade = wait.GetProperty("upgrade").GetBoolean(),
         Since = TimeSpan.FromMicroseconds(wait.GetProperty("since").GetInt64()),
+        Rule = RuleOf(wait),
+        IsTry = wait.TryGetProperty("try", out var isTry) && isTry.GetBoolean(),
+        Due = wait.TryGetProperty("due", out var due) && due.ValueKind != JsonValueKind.Null ? TimeSpan.FromMicroseconds(due.GetInt64()) : null,
         Owner = wait.GetProperty("owner").GetString(),
         Holds = [.. wait.GetProperty("holds").EnumerateArray().Select(hold => (NameIn(hold), hold.GetProperty("token").GetInt64()))],
         Confirmed = TimeSpan.FromMicroseconds(report.GetProperty("confirmed").GetInt64()),
         Machine = report.GetProperty("machine").GetString() ?? "",
         ProcessId = report.GetProperty("pid").GetInt32(),
     };
+
+    // The second release neither writes nor reads "quick", "try" and "due".
+    private static VictimRule RuleOf(JsonElement wait)
+    {
+        if (!wait.TryGetProperty("quick", out var quick))
+            return VictimRule.Youngest;
+        return quick.GetBoolean() ? VictimRule.Quick : VictimRule.Late;
+    }
 
     private static LockName NameIn(JsonElement parent) => new(parent.GetProperty("lock").GetString()!);
 

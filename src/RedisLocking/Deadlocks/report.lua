@@ -3,6 +3,9 @@
 -- The reports are a sorted set. A member is the random part of the provider's lease ids, a space, and the report. Its score is
 -- its end, in ms on this server's clock. A hash would be simpler, but needs permissions that mutexes do not need.
 --
+-- A late or repeated copy puts an older report back, or removes a newer one, until the provider's next call or for ARGV[3].
+-- That can delay a victim. It cannot invent a cycle: a report says when its waits were confirmed, and counts only for that time.
+--
 -- KEYS[1]  the reports
 -- ARGV[1]  the provider; empty: only read
 -- ARGV[2]  its report; empty: it has no long waits

@@ -33,6 +33,7 @@ internal sealed class LockMetrics : IDisposable
     private readonly Counter<long> _handOffs;
     private readonly Counter<long> _expiredClaims;
     private readonly Counter<long> _deadlocks;
+    private readonly Counter<long> _victims;
     private readonly Histogram<int> _locksPerCall;
 
     public LockMetrics(IMeterFactory? factory)
@@ -51,7 +52,8 @@ internal sealed class LockMetrics : IDisposable
         _queueLengths = _meter.CreateHistogram("redislocking.queue.length", "{waiter}", "The waiters in front of a new one, by kind and queue: the queue of this process (local) or of all processes (remote).", advice: QueueLengths);
         _handOffs = _meter.CreateCounter<long>("redislocking.handoffs", "{handoff}", "Grants to waiters, by kind and way: local (inside the process), remote (by message) or promoted (found by asking).");
         _expiredClaims = _meter.CreateCounter<long>("redislocking.claims.expired", "{claim}", "Hand-offs whose claim ended before their waiter could take the lock, by kind.");
-        _deadlocks = _meter.CreateCounter<long>("redislocking.deadlocks", "{deadlock}", "Deadlocks whose victim was in this process, by the kind of lock that it waited for.");
+        _deadlocks = _meter.CreateCounter<long>("redislocking.deadlocks", "{deadlock}", "Cycles of waits whose chosen victim is in this process, by the kind of lock that it waits for.");
+        _victims = _meter.CreateCounter<long>("redislocking.deadlock.victims", "{wait}", "Waits that were ended to break a cycle, by kind.");
         _locksPerCall = _meter.CreateHistogram("redislocking.call.locks", "{lock}", "Locks that shared a script call, by operation.", advice: LocksPerCall);
     }
 
@@ -86,6 +88,8 @@ internal sealed class LockMetrics : IDisposable
     public void ClaimExpired(string kind) => _writer.Add(_expiredClaims, 1, Tags(kind));
 
     public void Deadlocked(string kind) => _writer.Add(_deadlocks, 1, Tags(kind));
+
+    public void VictimEnded(string kind) => _writer.Add(_victims, 1, Tags(kind));
 
     public void Shared(string operation, int locks) => _writer.Record(_locksPerCall, locks, new MeasurementTags(LockTags.Operation, operation));
 

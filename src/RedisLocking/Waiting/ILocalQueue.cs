@@ -25,6 +25,9 @@ internal interface ILocalQueue
     /// <summary>Returns null unless the waiter is in this queue and is known to wait for other holders.</summary>
     BlockedWait? Describe(Waiter waiter);
 
+    /// <summary>Counts a cycle whose victim waits in this queue.</summary>
+    void CountCycle();
+
     /// <summary>Ends the wait of a deadlock's victim. Does nothing if the waiter has moved to another queue.</summary>
     void Abort(Waiter waiter, LockDeadlockException deadlock);
 }

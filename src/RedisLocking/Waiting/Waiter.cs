@@ -74,9 +74,16 @@ internal abstract class Waiter : IScheduled
     public ILocalQueue Queue => _queue!;
 
     /// <summary>How long the caller is willing to wait.</summary>
-    protected TimeSpan Wait { get; }
+    public TimeSpan Wait { get; }
 
-    protected OnConflict OnConflict { get; }
+    public OnConflict OnConflict { get; }
+
+    /// <summary>Set while the waiter is the chosen victim of a cycle. Ends it as that victim if the search is too late to do so.</summary>
+    public Action? BeforeTimeout
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
 
     /// <summary>Whether the waiter can hold locks during its wait. Otherwise no other caller can wait for it.</summary>
     protected virtual bool MayHoldLocks => FlowLeases.Any;
@@ -153,6 +160,7 @@ internal abstract class Waiter : IScheduled
             }
         }
 
+        BeforeTimeout?.Invoke();
         _due = true;
         Interlocked.MemoryBarrier();
         Queue.TimeOut(this);

@@ -12,27 +12,26 @@ internal sealed class WaitGraph
         _holders = waits.SelectMany(wait => wait.Holds, (wait, hold) => (wait, hold)).ToLookup(one => one.hold.Name, one => (one.wait, one.hold.Token));
     }
 
-    /// <summary>Returns one cycle for each victim. The victim is the first wait of its cycle, and the youngest.</summary>
+    /// <summary>Returns one cycle for each victim, whether it is due or not. The victims of the second release are left out.</summary>
     /// <remarks>
-    /// The waits are added in the order of their age, and a wait that completes a deadlock is left out. The result for a
-    /// wait therefore depends only on older ones, so processes that search at different times agree.
+    /// The victim is the last wait of its cycle in one order of all waits. That order uses only values that never change,
+    /// so processes that search at different times agree.
     /// </remarks>
-    public static IEnumerable<IReadOnlyList<WaitRecord>> FindCycles(IEnumerable<WaitRecord> waits)
+    public static List<WaitCycle> FindCycles(IEnumerable<WaitRecord> waits, TimeSpan now)
     {
-        List<WaitRecord> survivors = [];
-        var byAge = Reduce(waits)._waits.OrderBy(wait => wait.Since).ThenBy(wait => wait.Id.Provider, StringComparer.Ordinal).ThenBy(wait => wait.Id.Number);
-        foreach (var youngest in byAge)
-        {
-            // A record that was last confirmed before this wait began may have ended before it began.
-            if (Reduce(survivors.Append(youngest).Where(wait => wait.Confirmed >= youngest.Since)).FindCycle(youngest) is { } cycle)
-                yield return cycle;
-            else
-                survivors.Add(youngest);
-        }
-    }
+        var graph = Reduce(waits);
+        var byAge = graph._waits.OrderBy(wait => wait.Since).ThenBy(wait => wait.Id.Provider, StringComparer.Ordinal).ThenBy(wait => wait.Id.Number).ToList();
 
-    /// <summary>The exception for the victim of a cycle.</summary>
-    public static LockDeadlockException ToException(IReadOnlyList<WaitRecord> cycle, TimeSpan now) => new([.. cycle.Select(wait => wait.ToWait(now))]);
+        // The second release ends these waits whatever this process decides, so their cycles need no other victim.
+        var ended = byAge.Exists(wait => wait.Rule == VictimRule.Youngest)
+            ? graph.AddInOrder(byAge, isEnded: _ => true).Select(cycle => cycle.Victim).Where(wait => wait.Rule == VictimRule.Youngest)
+            : [];
+
+        // The wait that is about to time out loses the least, and its caller may have planned to give way. The sort is stable.
+        var inOrder = byAge.Except(ended).OrderBy(wait => wait.Rule).ThenBy(wait => wait.IsTry)
+            .ThenByDescending(wait => wait is { Rule: VictimRule.Late, Due: { } due } ? due : TimeSpan.MaxValue);
+        return graph.AddInOrder(inOrder, isEnded: cycle => cycle.IsDue(now));
+    }
 
     /// <summary>Removes the waits that can end, and those that block no other wait, until only deadlocks are left.</summary>
     private static WaitGraph Reduce(IEnumerable<WaitRecord> waits)
@@ -46,6 +45,60 @@ internal sealed class WaitGraph
                 return graph;
             graph = new WaitGraph(left);
         }
+    }
+
+    /// <summary>Returns the cycles that each wait completes with those before it. A victim that is ended blocks no later wait.</summary>
+    private List<WaitCycle> AddInOrder(IEnumerable<WaitRecord> waits, Func<WaitCycle, bool> isEnded)
+    {
+        HashSet<WaitRecord> survivors = [];
+        List<WaitCycle> cycles = [];
+        foreach (var wait in waits)
+        {
+            survivors.Add(wait);
+            if (FindDeadlock(wait, survivors) is not { } cycle)
+                continue;
+            cycles.Add(cycle);
+            if (isEnded(cycle))
+                survivors.Remove(wait);
+        }
+
+        return cycles;
+    }
+
+    /// <summary>A cycle of the victim whose waits have all existed at one moment. Null if there is none.</summary>
+    private WaitCycle? FindDeadlock(WaitRecord victim, HashSet<WaitRecord> among)
+    {
+        var reached = Reach(victim, among);
+        if (!reached.Contains(victim))
+            return null;
+
+        foreach (var moment in reached.Select(wait => wait.Confirmed).Where(moment => Existed(victim, moment)).Distinct().OrderDescending())
+        {
+            if (Reduce(reached.Where(wait => Existed(wait, moment))).FindCycle(victim) is { } cycle)
+                return new WaitCycle(cycle);
+        }
+
+        return null;
+
+        static bool Existed(WaitRecord wait, TimeSpan moment) => wait.Since <= moment && moment <= wait.Confirmed;
+    }
+
+    /// <summary>The waits that hold the lock that this one wants, those that hold their locks, and so on.</summary>
+    private HashSet<WaitRecord> Reach(WaitRecord start, HashSet<WaitRecord> among)
+    {
+        HashSet<WaitRecord> reached = [];
+        HashSet<LockName> seen = [start.Name];
+        var wanted = new Queue<LockName>(seen);
+        while (wanted.TryDequeue(out var name))
+        {
+            foreach (var (holder, _) in _holders[name])
+            {
+                if (among.Contains(holder) && reached.Add(holder) && seen.Add(holder.Name))
+                    wanted.Enqueue(holder.Name);
+            }
+        }
+
+        return reached;
     }
 
     // Tasks that share a lease count as one holder.

@@ -27,6 +27,14 @@ internal sealed class WaitRecord
 
     public required TimeSpan Confirmed { get; init; }
 
+    public required VictimRule Rule { get; init; }
+
+    /// <summary>Whether the caller gets null as a victim, and no exception.</summary>
+    public bool IsTry { get; init; }
+
+    /// <summary>When a cycle with this wait needs its victim, so that the wait does not time out. Null if it has no limit.</summary>
+    public TimeSpan? Due { get; init; }
+
     public string? Owner { get; init; }
 
     public string Machine { get; init; } = ThisMachine;
@@ -34,6 +42,12 @@ internal sealed class WaitRecord
     public int ProcessId { get; init; } = Environment.ProcessId;
 
     private static string ThisMachine { get; } = Environment.MachineName;
+
+    /// <summary>The time from the beginning of a wait of this length until <see cref="Due"/>.</summary>
+    /// <remarks>The rest of the wait is for the victim to release its locks: a tenth, from 250 ms to 1 s. A hundred years count as no limit.</remarks>
+    public static TimeSpan? DueAfter(TimeSpan wait) => wait == Timeout.InfiniteTimeSpan || wait.TotalDays >= 36_500
+        ? null
+        : wait - TimeSpan.FromMilliseconds(Math.Clamp(wait.TotalMilliseconds / 10, 250, 1000));
 
     /// <summary>The leases that a waiter still holds, for <see cref="Holds"/>.</summary>
     /// <param name="leases">The leases that it held when it began to wait.</param>

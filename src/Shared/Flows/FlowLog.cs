@@ -13,4 +13,7 @@ internal static partial class FlowLog
 
     [LoggerMessage(32, LogLevel.Warning, "An async flow requests lock '{Name}' after '{Held}' at {Site}, which is against the lock order")]
     public static partial void OutOfOrder(this ILogger logger, LockName name, LockName held, string site);
+
+    [LoggerMessage(33, LogLevel.Warning, "Possible deadlock: {Cycle}. The wait for lock '{Name}' is ended in {Seconds:0.#} s if the cycle lasts. It can end by itself if a caller has passed its lease to another task, or has not awaited a task or a request")]
+    public static partial void CycleFound(this ILogger logger, string cycle, LockName name, double seconds);
 }

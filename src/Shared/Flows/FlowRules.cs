@@ -33,6 +33,9 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     /// <summary>After how long a wait searches for a deadlock. Null if no wait does.</summary>
     public TimeSpan? SearchAfter { get; } = options.Detect ? options.SearchAfter : null;
 
+    /// <summary>Whether a cycle gets its victim as soon as it is found.</summary>
+    public bool HasQuickVictims { get; } = options.QuickVictim;
+
     /// <summary>Whether anything needs to know the leases that a flow has acquired.</summary>
     public bool TracksLeases => SearchAfter is not null || watch is not null || _recursion != LockRuleAction.Allow || _outOfOrder != LockRuleAction.Allow;
 

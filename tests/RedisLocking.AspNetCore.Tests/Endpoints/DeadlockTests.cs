@@ -19,7 +19,7 @@ public sealed class DeadlockTests
             await entered[1 - from].Task;
             await using var to = await locks.Mutex($"account:{1 - from}").TryAcquireAsync(Timeout.InfiniteTimeSpan);
             return to is null ? Results.Conflict() : Results.Ok();
-        }), services: services => services.AddSingleton<ILockProvider>(_ => new InMemoryLockProvider()));
+        }), services: services => services.AddSingleton<ILockProvider>(_ => new InMemoryLockProvider(new() { Deadlocks = { QuickVictim = true } })));
 
         var answers = await Task.WhenAll(app.Http.PostAsync("transfers/0", null), app.Http.PostAsync("transfers/1", null)).WithPatience();
 

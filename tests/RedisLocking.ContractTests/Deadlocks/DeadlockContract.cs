@@ -25,6 +25,23 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
     }
 
     [Fact]
+    public async Task A_try_is_the_victim_although_it_is_older()
+    {
+        var (trying, other) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
+        var attempt = trying.Start(() => Locks.Mutex("b").TryAcquireAsync(LongWait));
+        await PassSeveralSearchesAsync();
+        var younger = FinishAsync(other, OtherLocks.Mutex("a"));
+
+        (await PassUntilAsync(attempt)).ShouldBeNull();
+
+        await trying.DisposeAsync();
+        (await VictimsAsync(younger)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public Task The_documented_retry_loop_finishes_ten_opposing_transfers() => TenOpposingTransfersShouldFinishAsync();
+
+    [Fact]
     public async Task A_younger_wait_behind_a_cycle_is_no_victim()
     {
         var (first, second, behind) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")), await HoldAsync(Locks.Mutex("c")));

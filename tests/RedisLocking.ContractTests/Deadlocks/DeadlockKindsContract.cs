@@ -168,11 +168,4 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         (await VictimsAsync(first, FinishAsync(inSession, session.Mutex("b")))).ShouldHaveSingleItem().Name.Value.ShouldBe("b");
         session.Lost.IsCancellationRequested.ShouldBeFalse();
     }
-
-    private async Task<IReadOnlyList<LockWait>> ListedAsync(int count)
-    {
-        IReadOnlyList<LockWait> waits = [];
-        await PassUntilAsync(async () => (waits = await OtherAdministration.ListWaitsAsync()).Count == count, $"{count} waits are listed");
-        return waits;
-    }
 }

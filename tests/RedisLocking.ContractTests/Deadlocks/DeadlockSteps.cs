@@ -4,19 +4,20 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ContractTests.Deadlocks;
 
 /// <summary>The steps that the suites about deadlocks share.</summary>
-public abstract class DeadlockSteps(ProviderFixture fixture) : ProviderContract(fixture, new DeadlockOptions { SearchAfter = SearchAfter })
+public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? options = null)
+    : ProviderContract(fixture, options ?? new DeadlockOptions { SearchAfter = SearchAfter })
 {
     protected static readonly TimeSpan SearchAfter = TimeSpan.FromMilliseconds(50);
 
     protected static Task<HoldingFlow<ILockLease>> HoldAsync(IDistributedLock one) => HoldingFlow.StartAsync(() => one.AcquireAsync(LongWait));
 
     /// <summary>Lets the flow wait for another lock, and then release all that it has. Returns null unless it was a victim.</summary>
-    protected static async Task<LockDeadlockException?> FinishAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted)
+    protected static async Task<LockDeadlockException?> FinishAsync(HoldingFlow<ILockLease> flow, IDistributedLock wanted, TimeSpan? wait = null)
     {
         await using var held = flow;
         try
         {
-            await using var lease = await flow.Start(() => wanted.AcquireAsync(LongWait));
+            await using var lease = await flow.Start(() => wanted.AcquireAsync(wait ?? LongWait));
             return null;
         }
         catch (LockDeadlockException deadlock)
@@ -43,6 +44,26 @@ public abstract class DeadlockSteps(ProviderFixture fixture) : ProviderContract(
 
     protected async Task<LockDeadlockException[]> VictimsAsync(params Task<LockDeadlockException?>[] flows) =>
         [.. (await PassUntilAsync(Task.WhenAll(flows))).OfType<LockDeadlockException>()];
+
+    protected async Task TenOpposingTransfersShouldFinishAsync()
+    {
+        // Both accounts are held at first, so that the transfers start together.
+        var start = await HoldAsync(Locks.AllOf("account:0", "account:1"));
+        var transfers = Task.WhenAll(Enumerable.Range(0, 10).Select(index => Repository.Tests.Snippets.Deadlocks.TransferAsync(
+            index < 5 ? Locks : OtherLocks, $"account:{index % 2}", $"account:{1 - (index % 2)}", () => Task.Delay(5), CancellationToken.None)));
+        await PassSeveralSearchesAsync();
+        await start.DisposeAsync();
+
+        await PassUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have ended");
+        await transfers;
+    }
+
+    protected async Task<IReadOnlyList<LockWait>> ListedAsync(int count)
+    {
+        IReadOnlyList<LockWait> waits = [];
+        await PassUntilAsync(async () => (waits = await OtherAdministration.ListWaitsAsync()).Count == count, $"{count} waits are listed");
+        return waits;
+    }
 
     protected Task PassSeveralSearchesAsync() => Provider.PassAsync(8 * SearchAfter);
 }

@@ -15,7 +15,7 @@ public sealed class DeadlockTests
         {
             older = other.Start(() => app.Locks.Mutex("account:1").AcquireAsync(Timeout.InfiniteTimeSpan, CancellationToken.None));
             var credit = app.Sender.Send(new Credit(), ct);
-            app.Time.Advance(TimeSpan.FromSeconds(1));
+            app.Time.Advance(TimeSpan.FromSeconds(59));
             return credit;
         });
         other = await HoldingFlow.StartAsync(() => app.Locks.Mutex("account:2").AcquireAsync(TimeSpan.Zero));

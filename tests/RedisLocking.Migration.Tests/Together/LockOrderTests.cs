@@ -6,7 +6,7 @@ namespace RedisLocking.Migration.Tests;
 /// <summary>Old servers, new ones, and those with both libraries take several locks at once, in turns that a wrong order turns into a deadlock.</summary>
 public sealed class LockOrderTests : IDisposable
 {
-    private readonly TestLocks _ours = new();
+    private readonly TestLocks _ours = new(timeProvider: null, new DeadlockOptions { QuickVictim = true });
     private readonly TestLocks _old = new();
     private readonly ILockProvider _both;
 

@@ -5,21 +5,23 @@ namespace RedisLocking.Repository.Tests.Snippets;
 /// <summary>The code of docs/deadlocks.md.</summary>
 internal static class Deadlocks
 {
-    public static async Task TransferAsync(ILockProvider locks, LockName from, LockName to, Func<Task> transferAsync, CancellationToken ct)
+    public static async Task TransferAsync(ILockProvider locks, string from, string to, Func<Task> transferAsync, CancellationToken ct)
     {
         #region deadlock-retry
+        string[] names = [from, to];
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await using var first = await locks.Mutex(from).AcquireAsync(TimeSpan.FromSeconds(30), ct);
-                await using var second = await locks.Mutex(to).AcquireAsync(TimeSpan.FromSeconds(30), ct);
+                await using var first = await locks.Mutex(names[0]).AcquireAsync(TimeSpan.FromSeconds(30), ct);
+                await using var second = await locks.Mutex(names[1]).AcquireAsync(TimeSpan.FromSeconds(2), ct);
                 await transferAsync();
                 return;
             }
-            catch (LockDeadlockException) when (attempt < 3)
+            catch (LockConflictException) when (attempt < 10)    // includes LockDeadlockException
             {
-                // The first lock is released here, so the other caller continues.
+                // The first lock is released here. All retries use one order, so they cannot deadlock with each other.
+                Array.Sort(names, StringComparer.Ordinal);
             }
         }
         #endregion

@@ -24,6 +24,7 @@ public sealed class DeadlockSearchTests
         await ShouldHaveOneVictimAsync(() => new RedisLockProvider(Options(server.ConnectionString), loggerFactory: log, meterFactory: measured));
 
         measured.Sum("redislocking.deadlocks", "redislocking.lock.kind=mutex").ShouldBe(1);
+        measured.Sum("redislocking.deadlock.victims", "redislocking.lock.kind=mutex").ShouldBe(1);
         log.Count("Deadlock: this caller holds").ShouldBe(1);
         await Eventually.BecomesTrueAsync(async () => await server.KeysAsync() is ["locks:token"], "the reports have ended");
     }
@@ -36,7 +37,7 @@ public sealed class DeadlockSearchTests
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument.Name == "redislocking.deadlocks" && instrument.Meter.Scope == meters)
+            if (instrument.Name.StartsWith("redislocking.deadlock", StringComparison.Ordinal) && instrument.Meter.Scope == meters)
                 listener.EnableMeasurementEvents(instrument);
         };
         listener.SetMeasurementEventCallback<long>((_, _, _, _) => throw new InvalidOperationException("A bug of the application."));

@@ -4,6 +4,8 @@ namespace RedisLocking.Tests.Deadlocks;
 
 public sealed class WaitGraphTests
 {
+    private static readonly TimeSpan Now = TimeSpan.FromSeconds(100);
+
     [Theory]
     [InlineData(4, false)]
     [InlineData(5, true)]
@@ -27,6 +29,43 @@ public sealed class WaitGraphTests
     public void Tasks_that_share_a_permit_are_one_holder() =>
         Victims(Wait(1, "smtp", "a", token: 9), Wait(2, "smtp", "a", token: 9), Wait(3, "a", "smtp", permits: 2)).ShouldBeEmpty();
 
+    [Theory]
+    [InlineData(4, false)]
+    [InlineData(5, true)]
+    public void An_older_victim_must_be_confirmed_after_the_youngest_began_too(int confirmed, bool counts) =>
+        Victims(Wait(1, "a", "b", confirmed: confirmed, isTry: true), Wait(5, "b", "a")).ShouldBe(counts ? [1] : []);
+
+    [Fact]
+    public void A_try_gives_way_when_another_wait_of_its_cycle_is_due()
+    {
+        var cycle = Cycles(Wait(1, "a", "b", rule: VictimRule.Late, isTry: true), Wait(2, "b", "a", rule: VictimRule.Late, due: 200)).ShouldHaveSingleItem();
+
+        (cycle.Victim.Id.Number, cycle.Due.TotalSeconds, cycle.IsDue(Now)).ShouldBe((1, 200, false));
+    }
+
+    [Theory]
+    [InlineData(98, false)]
+    [InlineData(99, true)]
+    public void A_late_copy_of_a_report_makes_no_cycle_due(int confirmed, bool isDue) =>
+        Cycles(Wait(1, "a", "b", rule: VictimRule.Late, confirmed: confirmed), Wait(2, "b", "a", rule: VictimRule.Late, due: 100))[0].IsDue(Now).ShouldBe(isDue);
+
+    [Fact]
+    public void A_victim_that_is_not_due_hides_no_cycle_that_is() =>
+        Cycles(Wait(1, "catalog", "a", rule: VictimRule.Late), Wait(2, "a", "catalog", rule: VictimRule.Late, due: 200), Wait(3, "catalog", "a", rule: VictimRule.Late, due: 100))
+            .Single(cycle => cycle.IsDue(Now)).Victim.Id.Number.ShouldBe(3);
+
+    [Fact]
+    public void The_provider_that_asks_for_a_quick_victim_has_it()
+    {
+        var cycle = Cycles(Wait(1, "a", "b", due: 300), Wait(2, "b", "a", rule: VictimRule.Late, isTry: true, due: 200)).ShouldHaveSingleItem();
+
+        (cycle.Victim.Id.Number, cycle.IsDue(Now)).ShouldBe((1, true));
+    }
+
+    [Fact]
+    public void A_cycle_that_the_second_release_ends_gets_no_other_victim() =>
+        Victims(Wait(1, "a", "b", isTry: true), Wait(2, "b", "a", rule: VictimRule.Youngest)).ShouldBeEmpty();
+
     [Fact]
     public void In_random_graphs_all_others_can_finish_and_no_victim_could()
     {
@@ -34,10 +73,12 @@ public sealed class WaitGraphTests
         for (var round = 0; round < 500; round++)
         {
             var waits = Enumerable.Range(1, 8).Select(id => (id, Wanted: random.Next(6)))
-                .Select(one => Wait(one.id, $"lock:{random.Next(6)}", $"lock:{one.Wanted}", permits: 1 + (one.Wanted % 2))).ToArray();
+                .Select(one => Wait(
+                    one.id, $"lock:{random.Next(6)}", $"lock:{one.Wanted}", permits: 1 + (one.Wanted % 2),
+                    rule: random.Next(2) == 0 ? VictimRule.Late : VictimRule.Quick, isTry: random.Next(2) == 0, due: random.Next(10, 20))).ToArray();
             random.Shuffle(waits);
 
-            var chosen = WaitGraph.FindCycles(waits).Select(cycle => cycle[0]).ToList();
+            var chosen = WaitGraph.FindCycles(waits, Now).Select(cycle => cycle.Victim).ToList();
 
             Unfinished([.. waits.Except(chosen)]).ShouldBeEmpty();
             chosen.ForEach(victim => Unfinished([.. waits.Except(chosen), victim]).ShouldContain(victim));
@@ -55,13 +96,21 @@ public sealed class WaitGraphTests
         return waits;
     }
 
-    private static long[] Victims(params WaitRecord[] waits) => [.. WaitGraph.FindCycles(waits).Select(cycle => cycle[0].Id.Number)];
+    private static List<WaitCycle> Cycles(params WaitRecord[] waits) => WaitGraph.FindCycles(waits, Now);
 
-    private static WaitRecord Wait(int id, string holds, string wants, int? since = null, int confirmed = 100, int permits = 1, int? token = null) => new()
+    private static long[] Victims(params WaitRecord[] waits) => [.. Cycles(waits).Select(cycle => cycle.Victim.Id.Number)];
+
+    private static WaitRecord Wait(
+        int id, string holds, string wants, int? since = null, int confirmed = 100, int permits = 1, int? token = null,
+        VictimRule rule = VictimRule.Quick, bool isTry = false, int? due = null)
+    => new()
     {
         Id = ("provider", id),
         Name = wants,
         Permits = permits,
+        Rule = rule,
+        IsTry = isTry,
+        Due = due * TimeSpan.FromSeconds(1),
         Holds = [(holds, token ?? id)],
         Since = TimeSpan.FromSeconds(since ?? id),
         Confirmed = TimeSpan.FromSeconds(confirmed),

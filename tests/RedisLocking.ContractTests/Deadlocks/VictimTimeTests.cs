@@ -1,0 +1,32 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ContractTests.Deadlocks;
+
+/// <summary>The exact times of the default options, which only an injected clock can show.</summary>
+public sealed class VictimTimeTests
+{
+    [Theory]
+    [InlineData(2_000, 1_750)]
+    [InlineData(5_000, 4_500)]
+    [InlineData(60_000, 59_000)]
+    [InlineData(Timeout.Infinite, 30_000)]
+    public async Task A_cycle_is_logged_after_a_second_and_gets_its_victim_when_it_is_due(int waitMilliseconds, int dueMilliseconds)
+    {
+        var (time, wait) = (new ManualTime(), TimeSpan.FromMilliseconds(waitMilliseconds));
+        using var log = new RecordedLog(LogLevel.Warning);
+        using var locks = new InMemoryLockProvider(new(), time, log);
+        var first = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(wait));
+        var second = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(wait));
+        var (older, younger) = (first.Start(() => locks.Mutex("b").AcquireAsync(wait)), second.Start(() => locks.Mutex("a").AcquireAsync(wait)));
+
+        time.Advance(TimeSpan.FromSeconds(1));
+        await Eventually.BecomesTrueAsync(() => log.Count("holds 'a' and waits for 'b'. The wait for lock 'a' is ended in") == 1, "the cycle is logged");
+        time.Advance(TimeSpan.FromMilliseconds(dueMilliseconds - 1000));
+
+        (await Should.ThrowAsync<LockDeadlockException>(younger.WithPatience())).Cycle[0].Waited.ShouldBe(TimeSpan.FromMilliseconds(dueMilliseconds));
+        await second.DisposeAsync();
+        await using var granted = await older.WithPatience();
+        time.ArmedTimers.ShouldBe(0);
+    }
+}

@@ -1,0 +1,69 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Deadlocks;
+
+/// <summary>The default options in Redis. A report that the test writes stands for the other process of the cycle.</summary>
+public sealed class LateVictimTests
+{
+    private const string LateRule = """ "quick":false,"try":false,"due":null, """;
+
+    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+
+    [Fact]
+    public async Task A_cycle_that_ends_by_itself_is_logged_and_counted_once_and_has_no_victim()
+    {
+        await using var server = await RedisServer.StartAsync();
+        using var measured = new Measurements();
+        using var log = new RecordedLog(LogLevel.Warning);
+        using var locks = new RedisLockProvider(Options(server), loggerFactory: log, meterFactory: measured);
+        var (wait, blocker) = await CloseCycleAsync(server, locks, LateRule, Long);
+
+        await Eventually.BecomesTrueAsync(() => log.Count("a caller in process 412 on web-1 holds 'b' and waits for 'a'") > 0, "the cycle is logged");
+        await Task.Delay(TimeSpan.FromSeconds(1));
+        await blocker.DisposeAsync();
+
+        await using var granted = await wait.WithPatience();
+        log.Count("Possible deadlock").ShouldBe(1);
+        measured.Sum("redislocking.deadlocks", "redislocking.lock.kind=mutex").ShouldBe(1);
+        measured.Sum("redislocking.deadlock.victims", "redislocking.lock.kind=mutex").ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_cycle_with_an_older_wait_of_the_second_release_gets_a_quick_victim()
+    {
+        await using var server = await RedisServer.StartAsync();
+        using var locks = new RedisLockProvider(Options(server));
+
+        var (wait, _) = await CloseCycleAsync(server, locks, rule: "", Long);
+
+        (await Should.ThrowAsync<LockDeadlockException>(wait.WithPatience())).Cycle[1].Machine.ShouldBe("web-1");
+    }
+
+    [Fact]
+    public async Task A_victim_that_the_search_has_not_ended_in_time_is_told_the_cycle_at_its_timeout()
+    {
+        await using var server = await RedisServer.StartAsync();
+        using var log = new RecordedLog(LogLevel.Warning);
+        using var locks = new RedisLockProvider(Options(server), loggerFactory: log);
+        var (wait, _) = await CloseCycleAsync(server, locks, LateRule, TimeSpan.FromSeconds(10));
+        await Eventually.BecomesTrueAsync(() => log.Count("Possible deadlock") > 0, "the cycle is found");
+
+        await server.CliAsync("CLIENT", "PAUSE", "12000");
+
+        await Should.ThrowAsync<LockDeadlockException>(wait.WithPatience());
+    }
+
+    private static RedisLockOptions Options(RedisServer server) => new() { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(20) };
+
+    private static async Task<(Task<ILockLease> Wait, ILockLease Blocker)> CloseCycleAsync(RedisServer server, RedisLockProvider locks, string rule, TimeSpan wait)
+    {
+        await server.CliAsync("ZADD", "locks:waits", "9000000000000", $$"""
+            other {"version":1,"machine":"web-1","pid":412,"confirmed":9000000000000000,"waits":[
+            {"id":1,"lock":"a","permits":1,"upgrade":false,"since":1,{{rule}}"owner":null,"holds":[{"lock":"b","token":1}]}]}
+            """);
+        var blocker = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(Long));
+        var flow = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(Long));
+        return (flow.Start(() => locks.Mutex("b").AcquireAsync(wait)), blocker.Lease);
+    }
+}

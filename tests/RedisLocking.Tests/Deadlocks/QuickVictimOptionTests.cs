@@ -1,0 +1,50 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace RedisLocking.Tests.Deadlocks;
+
+public sealed class QuickVictimOptionTests
+{
+    [Fact]
+    public void Setting_Detect_or_SearchAfter_changes_only_the_default()
+    {
+        new DeadlockOptions().QuickVictim.ShouldBeFalse();
+        new DeadlockOptions { Detect = true }.QuickVictim.ShouldBeTrue();
+        new DeadlockOptions { SearchAfter = TimeSpan.FromSeconds(1) }.QuickVictim.ShouldBeTrue();
+        new DeadlockOptions { QuickVictim = false, Detect = true }.QuickVictim.ShouldBeFalse();
+        new DeadlockOptions { Detect = true, QuickVictim = false }.QuickVictim.ShouldBeFalse();
+    }
+
+    [Theory]
+    [InlineData("Recursion=Refuse", false)]
+    [InlineData("Detect=true", true)]
+    [InlineData("SearchAfter=00:00:01", true)]
+    [InlineData("QuickVictim=true", true)]
+    [InlineData("SearchAfter=00:00:02 QuickVictim=false", false)]
+    public void Only_what_the_configuration_names_counts_as_set(string settings, bool isQuick)
+    {
+        var configuration = Configuration(settings);
+        using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
+
+        // The package has a generated binder. An application usually binds by reflection.
+        services.GetRequiredService<IOptions<RedisLockOptions>>().Value.Deadlocks.QuickVictim.ShouldBe(isQuick);
+        configuration.Get<RedisLockOptions>()!.Deadlocks.QuickVictim.ShouldBe(isQuick);
+    }
+
+    [Fact]
+    public void Code_can_set_an_option_after_the_binder()
+    {
+        var options = new RedisLockOptions();
+        Configuration("Recursion=Refuse").Bind(options);
+
+        options.Deadlocks.Detect = true;
+
+        options.Deadlocks.QuickVictim.ShouldBeTrue();
+    }
+
+    private static IConfiguration Configuration(string settings) => new ConfigurationBuilder()
+        .AddInMemoryCollection([new("ConnectionString", "127.0.0.1:1")])
+        .AddInMemoryCollection(settings.Split(' ').Select(one => one.Split('=')).ToDictionary(pair => $"Deadlocks:{pair[0]}", string? (pair) => pair[1]))
+        .Build();
+}
