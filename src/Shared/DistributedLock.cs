@@ -36,8 +36,8 @@ internal abstract class DistributedLock : IDistributedLock
     }
 
     /// <summary>Acquires one of several locks. The request for all of them has been checked and added to the flow already.</summary>
-    public ValueTask<ILockLease> AcquirePartAsync(TimeSpan wait, CancellationToken cancellationToken) =>
-        cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease>(cancellationToken) : AcquireCoreAsync(wait, OnConflict.Throw, cancellationToken)!;
+    public ValueTask<ILockLease?> AcquirePartAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
+        cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : AcquireCoreAsync(wait, onConflict, cancellationToken);
 
     /// <summary>Whether the lease is for this lock, or for one of its parts.</summary>
     public virtual bool IsLockOf(LockLease lease) => lease.Name == Name && lease.Rules == Rules;

@@ -12,16 +12,17 @@ internal sealed class TestJointLock(TestLock[] locks, IDistributedLock inside, T
 {
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
+        // With a wait, the locks are requested one after the other, and the refused one records the event.
+        if (wait != TimeSpan.Zero)
+            return await base.AcquireCoreAsync(wait, onConflict, cancellationToken).ConfigureAwait(false);
+
         try
         {
             return await base.AcquireCoreAsync(wait, OnConflict.Throw, cancellationToken).ConfigureAwait(false);
         }
         catch (LockConflictException conflict)
         {
-            // With a wait, the locks were requested one after the other, and the refused one has already recorded the
-            // event.
-            if (wait == TimeSpan.Zero)
-                store.History.Add(LockEventKind.Refused, conflict.Name);
+            store.History.Add(LockEventKind.Refused, conflict.Name);
             if (onConflict == OnConflict.ReturnNull)
                 return null;
             throw;

@@ -65,7 +65,7 @@ internal abstract class JointLock : DistributedLock
         var budget = new WaitBudget(_time, wait);
         var attempt = wait == TimeSpan.Zero
             ? await TakeAllAsync(cancellationToken).ConfigureAwait(false)
-            : await TakeAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false) ?? await TakeInOrderAsync(budget, cancellationToken).ConfigureAwait(false);
+            : await TakeAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false) ?? await TakeInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
         return attempt.ToLease(Order, wait, onConflict);
     }
 
@@ -87,9 +87,9 @@ internal abstract class JointLock : DistributedLock
 
     /// <summary>Takes the locks one after the other without waiting: all of them, or none.</summary>
     protected ValueTask<JointAttempt> TakeInOrderAsync(CancellationToken cancellationToken) =>
-        TakeInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), cancellationToken);
+        TakeInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
 
-    private async ValueTask<JointAttempt> TakeInOrderAsync(WaitBudget wait, CancellationToken cancellationToken)
+    private async ValueTask<JointAttempt> TakeInOrderAsync(WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         var leases = new ILockLease[Order.Length];
         var taken = 0;
@@ -98,8 +98,10 @@ internal abstract class JointLock : DistributedLock
             for (; taken < Order.Length; taken++)
             {
                 var index = Order[taken];
-                leases[index] = await Locks[index].AcquirePartAsync(wait.Left, cancellationToken).ConfigureAwait(false);
-                FlowLeases.Lend(leases[index]);
+                if (await Locks[index].AcquirePartAsync(wait.Left, onConflict, cancellationToken).ConfigureAwait(false) is not { } lease)
+                    return JointAttempt.Conflict(Locks[index].Name, null);
+                leases[index] = lease;
+                FlowLeases.Lend(lease);
             }
 
             return JointAttempt.Granted(leases);

@@ -24,11 +24,13 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
             cycle[(index + 1) % length].Holds.ShouldBe([cycle[index].Name]);
     }
 
-    [Fact]
-    public async Task A_try_is_the_victim_although_it_is_older()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_try_is_the_victim_although_it_is_older(bool wantsSeveral)
     {
         var (trying, other) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
-        var attempt = trying.Start(() => Locks.Mutex("b").TryAcquireAsync(LongWait));
+        var attempt = trying.Start(() => (wantsSeveral ? Locks.AllOf("b", "c") : Locks.Mutex("b")).TryAcquireAsync(LongWait));
         await PassSeveralSearchesAsync();
         var younger = FinishAsync(other, OtherLocks.Mutex("a"));
 
