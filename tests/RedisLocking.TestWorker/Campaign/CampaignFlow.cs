@@ -22,7 +22,7 @@ internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register,
         {
             lease = await choice.Lock.TryAcquireAsync(wait, impatient);
         }
-        catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException or ApplicationCodeException)
+        catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException)
         {
             Say("unavailable", asks);
             return;
@@ -110,7 +110,7 @@ internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register,
         {
             outcome = await lease.ReleaseAsync() ? "ours" : "not-ours";
         }
-        catch (Exception failure) when (failure is LockUnavailableException or ApplicationCodeException)
+        catch (LockUnavailableException)
         {
             outcome = "unknown";
         }

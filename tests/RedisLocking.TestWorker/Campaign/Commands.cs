@@ -1,5 +1,4 @@
 using System.Globalization;
-using RedisLocking.TestWorker.Starvation;
 
 namespace RedisLocking.TestWorker.Campaign;
 
@@ -31,8 +30,7 @@ internal sealed class Commands(EventLog log, HolderWatch watch, ApplicationCode 
         switch (line.Split(' '))
         {
             case ["starve", var length]:
-                using (new BlockedPool())
-                    Thread.Sleep(Milliseconds(length));
+                watch.Starve(Milliseconds(length));
                 break;
             case ["stay"]:
                 watch.HoldersStay = true;

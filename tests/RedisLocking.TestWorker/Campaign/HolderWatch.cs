@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RedisLocking.TestWorker.Starvation;
 
 namespace RedisLocking.TestWorker.Campaign;
 
@@ -14,7 +15,7 @@ internal sealed class HolderWatch
 
     private static readonly TimeSpan BetweenRounds = TimeSpan.FromMilliseconds(15);
 
-    private readonly ConcurrentDictionary<int, long> _heldSince = [];
+    private readonly ConcurrentDictionary<int, (long Since, CancellationToken Lost)> _held = [];
     private readonly EventLog _log;
     private readonly ApplicationCode _application;
 
@@ -36,7 +37,7 @@ internal sealed class HolderWatch
 
     public void Add(int ask, CancellationToken lost)
     {
-        _heldSince[ask] = EventLog.Now;
+        _held[ask] = (EventLog.Now, lost);
         try
         {
             lost.Register(() =>
@@ -52,9 +53,25 @@ internal sealed class HolderWatch
         }
     }
 
-    public bool IsHeld(int ask) => _heldSince.ContainsKey(ask);
+    public bool IsHeld(int ask) => _held.ContainsKey(ask);
 
-    public void Remove(int ask) => _heldSince.TryRemove(ask, out _);
+    public void Remove(int ask) => _held.TryRemove(ask, out _);
+
+    /// <summary>Blocks the thread pool for that long. Meanwhile a lease counts as held until its token is cancelled, without any grace.</summary>
+    public void Starve(TimeSpan length)
+    {
+        using var blocked = new BlockedPool();
+        for (var began = EventLog.Now; TimeProvider.System.GetElapsedTime(began) < length; Thread.Sleep(5))
+        {
+            foreach (var (ask, (_, lost)) in _held)
+            {
+                // The clock is read first: the lease was held then.
+                var at = EventLog.Now;
+                if (!lost.IsCancellationRequested)
+                    _log.Say("kept", at, ask);
+            }
+        }
+    }
 
     private void Watch()
     {
@@ -65,7 +82,7 @@ internal sealed class HolderWatch
                 continue;
 
             var at = rounds.Dequeue();
-            foreach (var (ask, since) in _heldSince)
+            foreach (var (ask, (since, _)) in _held)
             {
                 if (since < at)
                     _log.Say("kept", at, ask);
