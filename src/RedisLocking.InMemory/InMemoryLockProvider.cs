@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Administration;
 using RedisLocking.Contention;
 using RedisLocking.DetachedLeases;
@@ -38,7 +37,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IDisposable, IAsyncDis
         if (options.FindMistake() is { } mistake)
             throw new ArgumentException(mistake, nameof(options));
 
-        var logger = loggerFactory?.CreateLogger(LockLog.Category) ?? NullLogger.Instance;
+        var logger = new IsolatedLogger(loggerFactory?.CreateLogger(LockLog.Category));
         _defaults = LeaseTerms.Of(options.Ttl, options.MaxHold);
         _table = new LockTable(new LeaseSource(timeProvider ?? TimeProvider.System))
         {

@@ -2,6 +2,7 @@ using RedisLocking.Deadlocks;
 using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Contention;
 
@@ -53,6 +54,7 @@ internal sealed partial class LockTable
 
     private void Search()
     {
+        using var critical = TimeCritical.Enter();
         var now = Now;
         Dictionary<WaitRecord, LongWait> waits;
         lock (_gate)
@@ -85,8 +87,8 @@ internal sealed partial class LockTable
         alarm.Start();
         if (victim.Waiter.Outcome.IsCompleted) // EndSearch may have missed the alarm.
             alarm.Dispose();
-        if (unused is null) // A timer must not run the application's logger.
-            _ = Task.Run(() => cycle.Log(Rules.Logger, now));
+        if (unused is null)
+            cycle.Log(Rules.Logger, now);
     }
 
     private void EndSearch(LockWaiter waiter)

@@ -27,15 +27,8 @@ internal sealed partial class LockCoordinator
         if (!TryRemove(waiter))
             return;
 
-        try
-        {
-            Host.Metrics.VictimEnded(Kind);
-            Host.Logger.Deadlocked(Name, deadlock.Message);
-        }
-        finally
-        {
-            // Even if a logger throws, because no timeout finds the waiter any more.
-            waiter.EndAsVictim(deadlock);
-        }
+        Host.Metrics.VictimEnded(Kind);
+        Host.Logger.Deadlocked(Name, deadlock.Message);
+        waiter.EndAsVictim(deadlock);
     }
 }

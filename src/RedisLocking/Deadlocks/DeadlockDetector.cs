@@ -71,7 +71,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
             {
                 _refreshAt = host.Clock.Now + RefreshInterval;
 
-                // A logger or a meter listener of the application may throw. That must not end all later searches.
+                // An answer of an unexpected form must not end all later searches.
                 await SearchOrLogAsync(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
