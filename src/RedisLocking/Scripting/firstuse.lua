@@ -1,5 +1,7 @@
 -- Lets an unused server grant locks at once. Running it again changes nothing.
 --
+-- The call is never sent again if it may have run. If it is unanswered and arrives late, it counts as made at that time.
+--
 -- KEYS[1]  the last token
 -- ARGV     none
 -- Returns  1

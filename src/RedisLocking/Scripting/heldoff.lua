@@ -4,6 +4,8 @@
 -- A grant takes a token, so such a server refuses to create tokens. If a script needs tokens for something else, Scripting/token.lua
 -- follows again after the functions that grant.
 --
+-- A repeated or late call cannot shorten the time, because it counts from when a script runs, by the server's clock.
+--
 -- KEYS     of the script that uses it: the key of the last token; beside it are its :member and its :held-off, which holds the run id
 --          and when it ends, in ms on the server's clock
 -- ARGV     none; HOLD_OFF, the longest TTL in ms, is put before this text

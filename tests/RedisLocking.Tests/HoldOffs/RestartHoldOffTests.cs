@@ -20,7 +20,7 @@ public sealed class RestartHoldOffTests
         await GrantsAsync(locks);
         foreach (var one in EveryKind(locks))
             await (await one.AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
-        (await server.KeysAsync()).ShouldBe(["locks:token", "locks:token:member"]);
+        (await server.KeysAsync()).ShouldBe(["locks:token", "locks:token:member", "locks:token:promotion"]);
     }
 
     [Fact]

@@ -1,0 +1,117 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.HoldOffs;
+
+/// <summary>Server A follows B, loses what B never got, and is promoted again under the same run id.</summary>
+public sealed class FailbackTests : IAsyncLifetime
+{
+    private static readonly RedisServerOptions QuickSync = new() { ExtraArguments = ["--repl-diskless-sync-delay", "0"] };
+
+    private RedisServer _a = null!;
+    private RedisServer _b = null!;
+
+    public async ValueTask InitializeAsync() => (_a, _b) = (await RedisServer.StartAsync(QuickSync), await RedisServer.StartAsync(QuickSync));
+
+    public async ValueTask DisposeAsync()
+    {
+        await _a.DisposeAsync();
+        await _b.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_server_that_is_promoted_again_grants_nothing_until_the_time_has_passed(bool isOtherAsked)
+    {
+        await using var locks = Open(_a);
+        await locks.InitializeAsync().WithPatience();
+        await TakeOverAsync(_b, from: _a);
+        await using var forgotten = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        if (isOtherAsked)
+            await HeldOffAsync(_b);
+
+        await TakeOverAsync(_a, from: _b);
+
+        await HeldOffAsync(_a);
+        (await _a.CliAsync("EXISTS", "locks:token:member")).Number.ShouldBe(0, "earlier releases look only at this key");
+        await MakeTimePassAsync(_a);
+        await GrantsAsync(_a);
+        await GrantsAsync(_a);
+    }
+
+    [Fact]
+    public async Task A_hold_off_from_before_the_failover_does_not_count()
+    {
+        await HeldOffAsync(_a);
+        await MakeTimePassAsync(_a);
+        await TakeOverAsync(_b, from: _a);
+        await GrantsAsync(_a);
+
+        await TakeOverAsync(_a, from: _b);
+
+        await HeldOffAsync(_a);
+    }
+
+    [Fact]
+    public async Task A_new_replication_id_without_a_promotion_stops_no_grants()
+    {
+        await TakeOverAsync(_a, from: _b);
+        await using var locks = Open(_a);
+        await locks.InitializeAsync().WithPatience();
+        var promoted = await ReplicationAsync(_a, "master_replid");
+
+        await _a.CliAsync("CONFIG", "SET", "repl-backlog-ttl", "1");
+        await Eventually.BecomesTrueAsync(async () => await ReplicationAsync(_a, "master_replid") != promoted, "the backlog is freed");
+        await GrantsAsync(_a);
+
+        var freed = await ReplicationAsync(_a, "master_replid");
+        await FollowAsync(_b, _a);
+        (await ReplicationAsync(_a, "master_replid")).ShouldNotBe(freed);
+        await GrantsAsync(_a);
+    }
+
+    [Fact]
+    public async Task A_promoted_server_that_an_earlier_release_has_admitted_goes_on_granting()
+    {
+        await TakeOverAsync(_a, from: _b);
+        var run = RedisInfo.Fields(await _a.CliAsync("INFO", "server"))["run_id"];
+        await _a.CliAsync("MSET", "locks:token", "5", "locks:token:member", run);
+
+        await GrantsAsync(_a);
+
+        (await _a.CliAsync("GET", "locks:token:member")).Text.ShouldBe(run);
+        await TakeOverAsync(_b, from: _a);
+        await TakeOverAsync(_a, from: _b);
+        await HeldOffAsync(_a);
+    }
+
+    private static async Task TakeOverAsync(RedisServer server, RedisServer from)
+    {
+        await FollowAsync(server, from);
+        await server.CliAsync("REPLICAOF", "NO", "ONE");
+    }
+
+    private static async Task FollowAsync(RedisServer replica, RedisServer primary)
+    {
+        await replica.CliAsync(["REPLICAOF", .. primary.Endpoint.Split(':')]);
+        await Eventually.BecomesTrueAsync(
+            async () => await ReplicationAsync(replica, "master_link_status") == "up" && await ReplicationAsync(replica, "master_repl_offset") == await ReplicationAsync(primary, "master_repl_offset"),
+            "the replica has the data");
+    }
+
+    private static async Task<string> ReplicationAsync(RedisServer server, string field) => RedisInfo.Fields(await server.CliAsync("INFO", "replication"))[field];
+
+    private static async Task MakeTimePassAsync(RedisServer server) =>
+        await server.CliAsync("SET", "locks:token:held-off", (await server.CliAsync("GET", "locks:token:held-off")).Text!.Split('/')[0] + "/0");
+
+    private static async Task HeldOffAsync(RedisServer server) =>
+        (await Should.ThrowAsync<LockUnavailableException>(() => GrantsAsync(server))).Message.ShouldContain("grants nothing for another");
+
+    private static async Task GrantsAsync(RedisServer server)
+    {
+        await using var locks = Open(server);
+        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+    }
+
+    private static RedisLockProvider Open(RedisServer server) => Providers.Open(server, options => options.RestartHoldOff = TimeSpan.FromMinutes(10));
+}
