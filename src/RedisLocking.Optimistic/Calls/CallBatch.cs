@@ -17,6 +17,9 @@ internal sealed class CallBatch
 
     public IReadOnlyList<StoreCall> Calls => _calls;
 
+    /// <summary>The first deadline of the calls that still wait. Null if none waits.</summary>
+    public TimeSpan? NextDeadline => _calls.Min(call => call.IsCompleted ? default(TimeSpan?) : call.Deadline);
+
     public bool TryAdd(StoreCall call)
     {
         if (_calls.Count == Kind.MaxCalls || _size + call.Arguments.Length > MaxBytes)
@@ -29,7 +32,7 @@ internal sealed class CallBatch
     /// <summary>Removes calls that nothing waits for any more. Use only before the batch is sent.</summary>
     public void RemoveCompleted() => _calls.RemoveAll(call => call.IsCompleted);
 
-    /// <summary>Builds the arguments of the script.</summary>
+    /// <summary>Builds the arguments of the script. A call that has ended keeps its position, but is not sent again.</summary>
     /// <param name="number">The number of this script call, or 0 if it changes nothing.</param>
     /// <param name="recordTtl">How long its record is kept, in milliseconds.</param>
     public RedisValue[] ArgumentsOf(RedisValue number, RedisValue recordTtl)
@@ -37,7 +40,7 @@ internal sealed class CallBatch
         var arguments = new RedisValue[2 + _calls.Count];
         (arguments[0], arguments[1]) = (number, recordTtl);
         for (var index = 0; index < _calls.Count; index++)
-            arguments[2 + index] = _calls[index].Arguments;
+            arguments[2 + index] = _calls[index].IsCompleted ? EmptyPartOf(_calls[index]) : _calls[index].Arguments;
         return arguments;
     }
 
@@ -59,6 +62,13 @@ internal sealed class CallBatch
         }
 
         return [.. found];
+    }
+
+    private static byte[] EmptyPartOf(StoreCall call)
+    {
+        var part = new PartWriter();
+        part.Add(call.Keys.Count);
+        return part.ToArray();
     }
 
     private int FindSingleSlot(string? partition)

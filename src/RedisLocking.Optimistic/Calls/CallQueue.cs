@@ -4,18 +4,22 @@ namespace RedisLocking.Optimistic.Calls;
 
 /// <summary>
 /// Queues calls of one kind and sends them in batches. While batches are in flight, new calls wait and are sent together
-/// when an answer arrives. A call never waits just to fill a batch. In a Cluster, each call is sent alone and at once,
-/// because a script must stay in one slot.
+/// when an answer arrives, or turns out to be slow. A call never waits just to fill a batch. In a Cluster, each call is sent
+/// alone and at once, because a script must stay in one slot.
 /// </summary>
 /// <remarks>A queued call needs no timer of its own. The batches in flight have earlier deadlines, and make room when they end.</remarks>
 internal sealed class CallQueue(CallSender sender, ScriptRunner runner)
 {
     // Two batches keep Redis busy while the answer to one is processed. With more, the batches would be smaller, and each
     // call would cost more.
-    private const int MaxInFlight = 2;
+    private const int UsualInFlight = 2;
+
+    // On a slow network, a call has no time to wait for the round trip of another. This limits what a stalled server is sent.
+    private const int MaxInFlight = 64;
 
     private readonly Lock _gate = new();
     private readonly Queue<StoreCall> _waiting = new();
+    private readonly HashSet<CallBatch> _slow = [];
     private int _inFlight;
 
     public void Send(StoreCall call)
@@ -24,7 +28,7 @@ internal sealed class CallQueue(CallSender sender, ScriptRunner runner)
         lock (_gate)
         {
             _waiting.Enqueue(call);
-            batch = TakeNext();
+            batch = TakeNext_NeedsGate(UsualInFlight + _slow.Count);
         }
 
         if (batch is not null)
@@ -33,21 +37,35 @@ internal sealed class CallQueue(CallSender sender, ScriptRunner runner)
 
     private async Task SendBatchesAsync(CallBatch batch)
     {
-        var sending = sender.SendAsync(batch);
+        var sending = sender.SendAsync(batch, OnSlow);
         while (true)
         {
             var answers = await sending.ConfigureAwait(false);
-            if (TakeNextAfterCompletion() is not { } next)
+            if (TakeNextAfterCompletion(batch) is not { } next)
             {
                 DeliverAnswers(batch, answers);
                 return;
             }
 
             // Send the next batch before the answers are processed, so that Redis can work in the meantime.
-            sending = sender.SendAsync(next);
+            sending = sender.SendAsync(next, OnSlow);
             DeliverAnswers(batch, answers);
             batch = next;
         }
+    }
+
+    private void OnSlow(CallBatch batch)
+    {
+        List<CallBatch> waiting = [];
+        lock (_gate)
+        {
+            _slow.Add(batch);
+            while (TakeNext_NeedsGate(MaxInFlight) is { } next)
+                waiting.Add(next);
+        }
+
+        foreach (var next in waiting)
+            _ = SendBatchesAsync(next);
     }
 
     private static void DeliverAnswers(CallBatch batch, PartAnswer[]? answers)
@@ -56,20 +74,21 @@ internal sealed class CallQueue(CallSender sender, ScriptRunner runner)
             batch.Calls[index].OnAnswer(answers[index]);
     }
 
-    private CallBatch? TakeNextAfterCompletion()
+    private CallBatch? TakeNextAfterCompletion(CallBatch batch)
     {
         lock (_gate)
         {
             _inFlight--;
-            return TakeNext();
+            _slow.Remove(batch);
+            return TakeNext_NeedsGate(UsualInFlight + _slow.Count);
         }
     }
 
-    private CallBatch? TakeNext()
+    private CallBatch? TakeNext_NeedsGate(int limit)
     {
         // While the type of the server is unknown, for example during an outage, keep few attempts in flight, because
         // each may fail.
-        if (_waiting.Count == 0 || (_inFlight >= MaxInFlight && !runner.Connection.Cluster.IsKnownToBeCluster))
+        if (_waiting.Count == 0 || (_inFlight >= Math.Min(limit, MaxInFlight) && !runner.Connection.Cluster.IsKnownToBeCluster))
             return null;
         _inFlight++;
         var batch = new CallBatch(_waiting.Dequeue());

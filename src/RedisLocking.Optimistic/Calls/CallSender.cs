@@ -14,23 +14,22 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
     // Longer than a packet of an abandoned call can stay in the network.
     private static readonly RedisValue RecordTtl = (long)TimeSpan.FromMinutes(10).TotalMilliseconds;
 
-    // An answer can be lost without an error. Several short attempts leave time to ask again, which one long wait would
-    // not.
-    private const int Attempts = 4;
-
+    private readonly ScriptResender _resender = new(runner, operationDeadline);
     private readonly Lanes _lanes = new();
 
     /// <summary>Returns the answers in the order of the calls. Returns null if all calls were completed with an exception.</summary>
-    public async Task<PartAnswer[]?> SendAsync(CallBatch batch)
+    /// <param name="batch">The calls.</param>
+    /// <param name="onSlow">Called after each attempt that leaves the batch in flight.</param>
+    public async Task<PartAnswer[]?> SendAsync(CallBatch batch, Action<CallBatch> onSlow)
     {
         var lane = batch.Kind.Writes ? _lanes.Take() : null;
         try
         {
-            return await SendAsync(batch, lane).ConfigureAwait(false);
+            return await SendAsync(batch, lane, onSlow).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            // Keys in two hash slots, or an unexpected exception of the client. Pass it to the callers.
+            // Keys in two hash slots, or an answer in an unknown form. Pass it to the callers.
             foreach (var call in batch.Calls)
                 call.OnFailure(failure);
             return null;
@@ -42,66 +41,44 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
         }
     }
 
-    private async Task<PartAnswer[]?> SendAsync(CallBatch batch, string? lane)
+    private async Task<PartAnswer[]?> SendAsync(CallBatch batch, string? lane, Action<CallBatch> onSlow)
     {
         RedisValue number = lane is null ? 0 : _lanes.NextNumber();
-        var mayHaveHappened = false;
+        var sending = new ResentCall(_resender, batch.Kind.Script, cluster => batch.KeysOf(keys, cluster, lane));
+        StoreFailure? failure = null;
         while (true)
         {
-            if (!mayHaveHappened && HasNoCallsLeft(batch))
-                return null;
+            EndCallsThatAreOver(batch, sending, failure);
 
-            var until = AttemptDeadline(batch);
-            StoreFailure failure;
+            // The answer to an earlier copy has a part for each call that was sent.
+            if (!sending.MayHaveRun)
+                batch.RemoveCompleted();
+            if (batch.NextDeadline is not { } deadline)
+                return null;
+            if (sending.IsInFlight)
+                onSlow(batch);
+
             try
             {
-                var answer = await runner.RunAsync(batch.Kind.Script, cluster => batch.KeysOf(keys, cluster, lane), batch.ArgumentsOf(number, RecordTtl), until).ConfigureAwait(false);
+                var answer = await sending.AttemptAsync(batch.ArgumentsOf(number, RecordTtl), deadline).ConfigureAwait(false);
                 return PartAnswer.Split((RedisResult[])answer!, batch.Calls.Count);
             }
             catch (StoreFailure known)
             {
                 failure = known;
             }
-
-            mayHaveHappened |= failure.MayHaveRun && lane is not null;
-            var isFinal = !failure.MayHaveRun && until - runner.Clock.Now > ScriptRunner.TooShort;
-            foreach (var call in batch.Calls)
-            {
-                if (isFinal || IsLate(call))
-                    call.OnFailure(new StoreUnavailableException(call.Name, failure.Message, mayHaveHappened, failure));
-            }
-
-            if (batch.Calls.All(call => call.IsCompleted))
-                return null;
         }
     }
 
-    // Nothing has been executed yet, so cancelled and late calls can be removed from the batch.
-    private bool HasNoCallsLeft(CallBatch batch)
+    private void EndCallsThatAreOver(CallBatch batch, ResentCall sending, StoreFailure? failure)
     {
+        var mayHaveHappened = sending.MayHaveRun && batch.Kind.Writes;
         foreach (var call in batch.Calls)
         {
-            if (call.CancellationToken.IsCancellationRequested)
+            if (!mayHaveHappened && call.CancellationToken.IsCancellationRequested)
                 call.Cancel();
-            else if (IsLate(call))
-                call.OnFailure(new StoreUnavailableException(call.Name, runner.WhyNoAnswer ?? "Redis did not answer in time", mayHaveHappened: false));
+            else if (sending.IsRefused || call.Deadline - runner.Clock.Now <= ScriptRunner.TooShort)
+                call.OnFailure(new StoreUnavailableException(call.Name, failure?.Message ?? runner.WhyNoAnswer ?? "Redis did not answer in time", mayHaveHappened, failure));
         }
-
-        batch.RemoveCompleted();
-        return batch.Calls.Count == 0;
-    }
-
-    private bool IsLate(StoreCall call) => call.Deadline - runner.Clock.Now <= ScriptRunner.TooShort;
-
-    private TimeSpan AttemptDeadline(CallBatch batch)
-    {
-        var until = runner.Clock.Now + (operationDeadline / Attempts);
-        foreach (var call in batch.Calls)
-        {
-            if (!call.IsCompleted && call.Deadline < until)
-                until = call.Deadline;
-        }
-
-        return until;
     }
 }

@@ -4,9 +4,11 @@
 -- KEYS     of the calling script: the keys that all parts share, then the keys of each part. A part refers to its keys by
 --          their position among its own.
 -- ARGV     of the calling script: two arguments of the call (see Calls/record.lua), then one MessagePack array for each
---          part. It contains the number of its keys, and its arguments, which are strings and numbers.
+--          part. It contains the number of its keys, and its arguments, which are strings and numbers. A part whose
+--          caller has given up has no arguments.
 -- Returns  PARTS               the number of parts
 --          begin_part(shared)  goes to the next part; shared is the number of keys that all parts share
+--          is_abandoned()      whether the part has no arguments
 --          take()              the next argument of the part
 --          take_place()        the next argument as a position in KEYS, or 0 if it is 0
 --          skip(count)         skips that many arguments
@@ -15,6 +17,10 @@
 local PARTS = #ARGV - 2
 local number_of_part = 0
 local part, at, base, next_base
+
+local function is_abandoned()
+  return #part == 1
+end
 
 local function take()
   at = at + 1

@@ -1,11 +1,13 @@
 -- Executes a call only once, however often it arrives. An answer may be lost, and the client then sends the call again. A
--- packet of an earlier attempt may also arrive much later. Therefore, if a call changes something, its answer is stored
--- beside the data.
+-- packet of an earlier attempt may also arrive much later. Therefore, if a call may change something, its answer is stored
+-- beside the data. A refusal is stored too, because a late copy could find other data and succeed.
 --
 -- A client numbers its calls and sends them in lanes, with one call at a time in each lane. The record of a lane contains
--- the number and the answers of its last call that changed something. If the same number arrives again, it gets the stored
+-- the number and the answers of its last call that could write. If the same number arrives again, it gets the stored
 -- answers. A smaller number belongs to a call that the client has abandoned. A client therefore has only as many records
 -- as it has had calls in flight at once, and they are removed by their TTL.
+--
+-- An error of the whole script is not stored. If another copy is unanswered then, the client reports the outcome as unknown.
 --
 -- KEYS     of the calling script: the lane
 -- ARGV     of the calling script: the number of the call, or 0 if it changes nothing; how long the record is kept, in ms;
@@ -18,7 +20,7 @@
 --          clear_answer()  empties the answer of the part
 --          The answer is one flat table, because each nested table in a reply costs Redis more than its content. For each
 --          part it contains the number of values, and then the values. For a part that failed with COMPARE, ENDED or
---          LAYOUT, the values are -1 and the error.
+--          LAYOUT, the values are -1 and the error. For an abandoned part, there are none.
 -- Errors   STALE: the client has abandoned the call. TRYAGAIN: the hash slot is moving. Any other error of a part, if nothing was
 --          changed before it.
 -- Needs    Calls/parts.lua
@@ -74,7 +76,10 @@ local function once(lane, shared, run, finish)
     begin_part(shared)
     tell(0)
     start = count
-    local done, wrote = pcall(run)
+    local done, wrote = true, false
+    if not is_abandoned() then
+      done, wrote = pcall(run)
+    end
     if done then
       changed = changed or wrote
     else
@@ -95,6 +100,11 @@ local function once(lane, shared, run, finish)
   end
   if changed then
     finish()
+  elseif number > 0 then
+    -- A server without free memory accepts SET only after another command that writes.
+    redis.pcall('PEXPIRE', lane, ARGV[2])
+  end
+  if number > 0 then
     redis.call('SET', lane, string.format('%.0f ', number) .. cmsgpack.pack(told), 'PX', ARGV[2])
   end
   return told

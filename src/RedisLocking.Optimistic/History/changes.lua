@@ -1,5 +1,7 @@
 -- Lists changes in the order of their revisions. The changes of one transaction have one revision.
 --
+-- A repeated or late copy is harmless: it removes only entries that have ended when it runs, as every call does.
+--
 -- KEYS[1]  any key of the hash slot
 -- KEYS[2]  the revision
 -- ARGV     the call and its parts (see Calls/parts.lua). The arguments of a part are

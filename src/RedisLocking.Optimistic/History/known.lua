@@ -1,5 +1,7 @@
 -- Finds the last change of a watch that the history has. A failover can lose changes that the watch has already returned.
 --
+-- A repeated or late copy is harmless, because the script only reads.
+--
 -- KEYS[1]  any key of the hash slot
 -- KEYS[2]  the revision
 -- ARGV     the call and its parts (see Calls/parts.lua). The arguments of a part are the number of ids, and the ids of changes, the

@@ -1,5 +1,7 @@
 -- Switches the history of a store on or off, removes old states, or returns the last revision.
 --
+-- A repeated or late copy of a call that may write is not executed, also if the call was refused (see Calls/record.lua).
+--
 -- KEYS[1]  the lane of the call (see Calls/record.lua), or any key of the hash slot if the number of the call is 0
 -- KEYS[2]  the revision
 -- ARGV     the call and its parts (see Calls/parts.lua). The arguments of a part are one of

@@ -5,6 +5,9 @@
 -- written, tells the caller to begin again. Several processes can build at the same time. The first that ends its scan is
 -- enough.
 --
+-- A repeated or late copy is harmless: it adds only entries that exist when it runs, and a step of another build is refused. A
+-- late first step can begin a build, which the next listing joins.
+--
 -- KEYS[1]  a key of the hash slot that never exists, so that Redis refuses the step while the slot moves to another node
 -- KEYS[2]  the revision
 -- ARGV     the call and its parts (see Calls/parts.lua). The arguments of a part are

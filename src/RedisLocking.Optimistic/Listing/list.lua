@@ -1,5 +1,7 @@
 -- Reads a page of the entries of a range, and counts them. The cost depends on the page, not on the number of entries.
 --
+-- A repeated or late copy is harmless: it removes only what has ended or is missing when it runs.
+--
 -- KEYS[1]  any key of the hash slot
 -- KEYS[2]  the revision
 -- ARGV     the call and its parts (see Calls/parts.lua). The arguments of a part are

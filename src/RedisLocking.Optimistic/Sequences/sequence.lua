@@ -1,5 +1,7 @@
 -- Takes, returns and sets the numbers of sequences.
 --
+-- A repeated or late copy of a call that may write is not executed, also if the call was refused (see Calls/record.lua).
+--
 -- KEYS[1]  the lane of the call (see Calls/record.lua), or any key if the number of the call is 0
 -- KEYS[i]  the sequence of each part
 -- ARGV     the call and its parts (see Calls/parts.lua). The arguments of a part are

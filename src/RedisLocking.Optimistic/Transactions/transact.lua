@@ -1,6 +1,8 @@
 -- Transactions. Each one compares, and then executes one of two lists of operations. Operations can be nested transactions.
 -- A transaction changes everything that its operations say, or nothing.
 --
+-- A repeated or late copy of a call that may write is not executed, also if the call was refused (see Calls/record.lua).
+--
 -- KEYS[1]  the lane of the call (see Calls/record.lua), or any key if the number of the call is 0
 -- KEYS[2]  the revision
 -- KEYS[i]  the entries, groups, sequences and locks of each part, which refers to them by their position

@@ -6,6 +6,7 @@ namespace RedisLocking.Optimistic.Tests.Calls;
 public sealed class SharedCallTests : IAsyncLifetime
 {
     private const int InFlight = 2;
+    private const int MaxInFlight = 64;
     private const int Waiting = 60;
 
     private RedisServer _server = null!;
@@ -31,14 +32,14 @@ public sealed class SharedCallTests : IAsyncLifetime
     [Fact]
     public async Task Those_that_are_asked_for_while_others_are_on_their_way_share_a_call()
     {
-        var before = await CallsAsync();
+        var before = _network.ScriptCalls;
         _network.HoldReplies();
         var puts = Enumerable.Range(0, InFlight + Waiting).Select(key => _store.PutAsync($"key:{key}", key).AsTask()).ToList();
         _network.PassReplies();
 
         var entries = await Task.WhenAll(puts).WithPatience();
 
-        (await CallsAsync() - before).ShouldBe(InFlight + 2, "two on their way, and the others in two");
+        (_network.ScriptCalls - before).ShouldBe(InFlight + 2, "two on their way, and the others in two");
         entries.Select(entry => (entry.Key, entry.Value)).ShouldBe(Enumerable.Range(0, InFlight + Waiting).Select(key => ($"key:{key}", key)));
         entries.Select(entry => entry.ModifyRevision).Distinct().Count().ShouldBe(entries.Length);
         (await _store.GetAllAsync<int>(entries.Select(entry => entry.Key))).ShouldBe(entries);
@@ -82,7 +83,7 @@ public sealed class SharedCallTests : IAsyncLifetime
     public async Task Large_ones_go_alone_and_steps_of_sequences_together()
     {
         var text = new string('a', 40_000);
-        var before = await CallsAsync();
+        var before = _network.ScriptCalls;
         _network.HoldReplies();
         var puts = Enumerable.Range(0, 8).Select(key => _store.PutAsync($"key:{key}", text).AsTask()).ToList();
         var numbers = Enumerable.Range(0, InFlight + Waiting).Select(_ => _store.Sequence("invoice").NextAsync(3).AsTask()).ToList();
@@ -90,7 +91,7 @@ public sealed class SharedCallTests : IAsyncLifetime
 
         await Task.WhenAll(puts).WithPatience();
         (await Task.WhenAll(numbers).WithPatience()).SelectMany(range => range.Numbers()).ShouldBe(Enumerable.Range(1, 3 * (InFlight + Waiting)).Select(number => (long)number), ignoreOrder: true);
-        (await CallsAsync() - before).ShouldBe(8 + InFlight + 2);
+        (_network.ScriptCalls - before).ShouldBe(8 + InFlight + 2);
     }
 
     [Fact]
@@ -101,6 +102,9 @@ public sealed class SharedCallTests : IAsyncLifetime
         await hasty.PutAsync("connect", 1);
         _network.HoldReplies();
         var sent = Enumerable.Range(0, InFlight).Select(key => hasty.PutAsync($"sent:{key}", 1).AsTask()).ToList();
+
+        // Each fills a batch, so that no more calls are sent when the first ones turn out to be slow.
+        var large = Enumerable.Range(0, MaxInFlight).Select(key => hasty.PutAsync($"large:{key}", new string('a', 40_000)).AsTask()).ToList();
         using var unwanted = new CancellationTokenSource();
         var cancelled = hasty.PutAsync("cancelled", 1, unwanted.Token).AsTask();
         var late = hasty.PutAsync("late", 1).AsTask();
@@ -109,6 +113,7 @@ public sealed class SharedCallTests : IAsyncLifetime
 
         foreach (var call in sent)
             (await Should.ThrowAsync<StoreUnavailableException>(call).WithPatience()).MayHaveHappened.ShouldBeTrue();
+        await Should.ThrowAsync<StoreUnavailableException>(Task.WhenAll(large)).WithPatience();
         await Should.ThrowAsync<OperationCanceledException>(cancelled).WithPatience();
         (await Should.ThrowAsync<StoreUnavailableException>(late).WithPatience()).MayHaveHappened.ShouldBeFalse();
         _network.PassReplies();
@@ -118,10 +123,4 @@ public sealed class SharedCallTests : IAsyncLifetime
     }
 
     private RedisVersionedStore Store(TimeSpan deadline, TimeProvider? time = null) => new(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = deadline }, time);
-
-    private async Task<long> CallsAsync()
-    {
-        var line = (await _server.CliAsync("INFO", "commandstats")).Text!.Split("\r\n").Single(line => line.StartsWith("cmdstat_evalsha:", StringComparison.Ordinal));
-        return long.Parse(line.Split("calls=")[1].Split(',')[0], System.Globalization.CultureInfo.InvariantCulture);
-    }
 }

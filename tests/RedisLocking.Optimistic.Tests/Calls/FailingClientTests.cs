@@ -1,0 +1,51 @@
+using System.Reflection;
+using RedisLocking.TestSupport;
+using StackExchange.Redis;
+
+namespace RedisLocking.Optimistic.Tests.Calls;
+
+/// <summary>A client that throws what it should not, or that is closed.</summary>
+public sealed class FailingClientTests
+{
+    [Theory]
+    [InlineData(typeof(TaskCanceledException))]
+    [InlineData(typeof(InvalidOperationException))]
+    [InlineData(typeof(ArgumentException))]
+    public async Task Whatever_the_client_throws_a_put_ends_at_its_deadline_and_may_have_happened(Type thrown)
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var real = await ConnectionMultiplexer.ConnectAsync($"{server.ConnectionString},connectTimeout=30000");
+        var database = Replacing.Create(real.GetDatabase(), typeof(Task<RedisResult>), Task.FromException<RedisResult>((Exception)Activator.CreateInstance(thrown)!));
+        await using var store = new RedisVersionedStore(Replacing.Create<IConnectionMultiplexer>(real, typeof(IDatabase), database), new RedisStoreOptions { OperationDeadline = TimeSpan.FromSeconds(5) });
+
+        (await Should.ThrowAsync<StoreUnavailableException>(store.PutAsync("a", 1).AsTask()).WithPatience()).MayHaveHappened.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task A_call_after_the_connection_was_closed_has_not_happened()
+    {
+        await using var server = await RedisServer.StartAsync();
+        var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = server.ConnectionString });
+        var sequence = store.Sequence("invoice");
+        await store.DisposeAsync();
+
+        (await Should.ThrowAsync<StoreUnavailableException>(() => sequence.NextAsync().WithPatience())).MayHaveHappened.ShouldBeFalse();
+    }
+
+    /// <summary>Passes calls on to a real object, except for the methods with one return type.</summary>
+    public class Replacing : DispatchProxy
+    {
+        private (object Real, Type Returns, object Result) _rule;
+
+        internal static T Create<T>(T real, Type returns, object result)
+            where T : class
+        {
+            var proxy = Create<T, Replacing>();
+            ((Replacing)(object)proxy)._rule = (real, returns, result);
+            return proxy;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.ReturnType == _rule.Returns ? _rule.Result : targetMethod.Invoke(_rule.Real, args);
+    }
+}

@@ -1,0 +1,103 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Optimistic.Tests.Calls;
+
+/// <summary>Answers that take most of the default deadline of 2 s, on a clock that the test moves.</summary>
+public sealed class SlowNetworkTests : IAsyncLifetime
+{
+    private readonly ManualTime _time = new();
+    private RedisServer _server = null!;
+    private TcpProxy _network = null!;
+    private RedisVersionedStore _store = null!;
+    private RedisVersionedStore _elsewhere = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await RedisServer.StartAsync();
+        _network = TcpProxy.Start(_server.Port);
+        _store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint }, _time);
+        _elsewhere = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await _store.PutAsync("a", 1).WithPatience();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _network.PassRequests();
+        _network.PassReplies();
+        await _store.DisposeAsync();
+        await _elsewhere.DisposeAsync();
+        await _network.DisposeAsync();
+        await _server.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task The_answer_to_the_first_copy_counts_after_the_call_was_sent_again()
+    {
+        _network.HoldReplies();
+        var putting = _store.PutAsync("b", 2).AsTask();
+        await StoredAsync("b");
+        _network.HoldRequests();
+        var sent = _network.ScriptCalls;
+
+        _time.Advance(TimeSpan.FromSeconds(1.5));
+        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > sent, "the call was sent again");
+        _network.PassReplies();
+
+        (await putting.WithPatience()).ShouldBe(await _elsewhere.GetAsync<int>("b"));
+    }
+
+    [Fact]
+    public async Task The_first_call_of_a_script_needs_one_round_trip()
+    {
+        _network.HoldReplies();
+
+        var taking = _store.Sequence("invoice").NextAsync().AsTask();
+
+        await Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("EXISTS", "store:sequence:{invoice}")).Number == 1, "the script has run");
+        _network.PassReplies();
+        (await taking.WithPatience()).First.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Calls_do_not_wait_for_the_slow_answers_of_others()
+    {
+        _network.HoldReplies();
+        var puts = Enumerable.Range(0, 200).Select(key => _store.PutAsync($"key:{key}", key).AsTask()).ToList();
+
+        _time.Advance(TimeSpan.FromMilliseconds(250));
+
+        await StoredAsync("key:199");
+        _network.PassReplies();
+        (await Task.WhenAll(puts).WithPatience()).ShouldAllBe(entry => entry.Version == entry.CreateRevision);
+    }
+
+    [Fact]
+    public async Task A_call_whose_deadline_has_passed_is_not_sent_again_with_the_others_of_its_batch()
+    {
+        // The long deadline leaves the later call 7 s for the pauses in which it waits for a new connection.
+        await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromMinutes(1) }, _time);
+        await store.PutAsync("a", 2).WithPatience();
+        _network.HoldReplies();
+        Task[] ahead = [store.PutAsync("b", 1).AsTask(), store.PutAsync("c", 1).AsTask()];
+        var early = store.PutAsync("key:early", 1).AsTask();
+        _time.Advance(TimeSpan.FromSeconds(7));
+        var later = store.PutAsync("key:later", 2).AsTask();
+        await StoredAsync("c");
+        await _network.RefuseConnectionsAsync();
+        var first = _network.DetainNextRequestContaining("key:early");
+        _time.Advance(TimeSpan.FromSeconds(0.5));
+        await first.Caught.WithPatience();
+
+        _time.Advance(TimeSpan.FromSeconds(52.5));
+        (await Should.ThrowAsync<StoreUnavailableException>(_time.CreepUntilAsync(early)).WithPatience()).MayHaveHappened.ShouldBeTrue();
+        _network.PassReplies();
+        _network.AcceptConnections();
+        var stored = await _time.CreepUntilAsync(later).WithPatience();
+        await Should.ThrowAsync<StoreUnavailableException>(Task.WhenAll(ahead)).WithPatience();
+        await first.DeliverAsync().WithPatience();
+
+        (await _elsewhere.GetAllAsync<int>(["key:early", "key:later"])).ShouldBe([null, stored]);
+    }
+
+    private Task StoredAsync(string key) => Eventually.BecomesTrueAsync(async () => await _elsewhere.GetAsync<int>(key) is not null, $"'{key}' is stored");
+}
