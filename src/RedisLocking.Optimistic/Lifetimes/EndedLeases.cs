@@ -22,6 +22,8 @@ internal sealed class EndedLeases(Func<StoreKey, Task> removeAsync)
 
     private async Task RemoveAsync(RedisLease lease, bool lost)
     {
+        // A lease can end on the thread that renews all leases. A call to the store reaches the application's metrics and its client.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             // Redis must have released the lock before. A lost lease is not released here, because its holder may still run.
