@@ -67,19 +67,11 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         return ValueTask.CompletedTask;
     }
 
-    public ValueTask<IReadOnlyList<StoredEntry?>> ReadAsync(IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default)
-    {
-        HistoryRules.ThrowIfUnreadable(keys, revision);
-        cancellationToken.ThrowIfCancellationRequested();
-        var time = now();
-        lock (gate)
-        {
-            ThrowIfOff_NeedsGate(time);
-            var states = keys.Select(key => StateAfter(key, ChangePosition.EndOf(revision))).ToList();
-            var oldest = states.Select(state => state.Since).Append(_floor).Max();
-            return revision < oldest ? throw new HistoryCompactedException(oldest) : new([.. states.Select(state => state.Entry)]);
-        }
-    }
+    public ValueTask<IReadOnlyList<StoredEntry?>> ReadAsync(IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default) =>
+        ReadStatesAsync(keys, revision, isTime: false, cancellationToken);
+
+    public ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
+        ReadStatesAsync(keys, unixMicroseconds, isTime: true, cancellationToken);
 
     public ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
     {
@@ -138,7 +130,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         foreach (var key in changed)
         {
             var before = committed.Entries.GetValueOrDefault(key);
-            _states.Add(new KeptState(key, new ChangePosition(revision, ++number), before?.ModifyRevision ?? LastChangeOf(key), before));
+            _states.Add(new KeptState(key, new ChangePosition(revision, ++number), before?.ModifyRevision ?? LastChangeOf(key), before, lifetimes.EndTime_NeedsGate(key)));
             DropVersions(key, revision - MicrosecondsForWatches);
         }
 
@@ -147,6 +139,20 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         TellWatchers();
         if (_limits.MaxAge is { } age)
             DropUntil(revision - (age.Ticks / TimeSpan.TicksPerMicrosecond));
+    }
+
+    private ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
+    {
+        HistoryRules.ThrowIfUnreadable(keys, revision);
+        cancellationToken.ThrowIfCancellationRequested();
+        var time = now();
+        lock (gate)
+        {
+            ThrowIfOff_NeedsGate(time);
+            var states = keys.Select(key => StateAfter(key, ChangePosition.EndOf(revision))).ToList();
+            var oldest = states.Select(state => state.Since).Append(_floor).Max();
+            return revision < oldest ? throw new HistoryCompactedException(oldest) : new([.. states.Select(state => isTime && state.End <= revision ? null : state.Entry)]);
+        }
     }
 
     // Waits for the next change, or until an entry ends at a time.
@@ -170,12 +176,12 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
 
     private static bool IsAfter(ChangePosition one, ChangePosition other) => (one.Revision, one.Number).CompareTo((other.Revision, other.Number)) > 0;
 
-    private (long Since, StoredEntry? Entry) StateAfter(string key, ChangePosition position)
+    private (long Since, StoredEntry? Entry, long? End) StateAfter(string key, ChangePosition position)
     {
         if (_states.Find(state => state.Key == key && IsAfter(state.Position, position)) is { } kept)
-            return (kept.Since, kept.Before);
+            return (kept.Since, kept.Before, kept.End);
         var entry = committed.Entries.GetValueOrDefault(key);
-        return (entry?.ModifyRevision ?? LastChangeOf(key), entry);
+        return (entry?.ModifyRevision ?? LastChangeOf(key), entry, lifetimes.EndTime_NeedsGate(key));
     }
 
     private long LastChangeOf(string key) => _states.FindLast(state => state.Key == key)?.Position.Revision ?? 0;
@@ -227,5 +233,6 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
     /// <param name="Position">The position of the change.</param>
     /// <param name="Since">The revision of the change before.</param>
     /// <param name="Before">The entry before the change, or null.</param>
-    private sealed record KeptState(string Key, ChangePosition Position, long Since, StoredEntry? Before);
+    /// <param name="End">The time at which that entry was to end, or null.</param>
+    private sealed record KeptState(string Key, ChangePosition Position, long Since, StoredEntry? Before, long? End);
 }

@@ -15,6 +15,9 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     public TimeSpan? NextEnd_NeedsGate(long time) =>
         _ends.Values.Min(end => end.Time) is { } next ? TimeSpan.FromMicroseconds(Math.Max(next - time, 1)) : null;
 
+    /// <summary>When an entry ends. Null if it does not end at a time. Call with the gate held.</summary>
+    public long? EndTime_NeedsGate(string key) => _ends.GetValueOrDefault(key)?.Time;
+
     /// <summary>Sets when an entry ends. Null if it does not. Call with the gate held.</summary>
     public void Set_NeedsGate(string key, MemoryEnd? end)
     {

@@ -37,19 +37,11 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
             throw HistoryRules.NoHistory();
     }
 
-    public async ValueTask<IReadOnlyList<StoredEntry?>> ReadAsync(IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default)
-    {
-        HistoryRules.ThrowIfUnreadable(keys, revision);
-        var part = new PartWriter();
-        part.Add(keys.Count);
-        part.Add(revision);
-        part.Add(keys.Count);
-        foreach (var key in keys)
-            part.Add(key);
-        var answer = await calls.RunAsync(new HistoryCall(HistoryCall.ReadsStates, [.. keys.Select(storeKeys.Entry)], part), cancellationToken).ConfigureAwait(false);
-        ThrowIfNotKept(answer.NextNumber(), answer);
-        return [.. keys.Select(key => answer.NextEntry(key))];
-    }
+    public ValueTask<IReadOnlyList<StoredEntry?>> ReadAsync(IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default) =>
+        ReadStatesAsync(keys, revision, isTime: false, cancellationToken);
+
+    public ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
+        ReadStatesAsync(keys, unixMicroseconds, isTime: true, cancellationToken);
 
     public async ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
     {
@@ -165,6 +157,21 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
     {
         var dash = id.IndexOf('-', StringComparison.Ordinal);
         return new(long.Parse(id.AsSpan(0, dash), CultureInfo.InvariantCulture), int.Parse(id.AsSpan(dash + 1), CultureInfo.InvariantCulture));
+    }
+
+    private async ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
+    {
+        HistoryRules.ThrowIfUnreadable(keys, revision);
+        var part = new PartWriter();
+        part.Add(keys.Count);
+        part.Add(revision);
+        part.Add(isTime ? 1 : 0);
+        part.Add(keys.Count);
+        foreach (var key in keys)
+            part.Add(key);
+        var answer = await calls.RunAsync(new HistoryCall(HistoryCall.ReadsStates, [.. keys.Select(storeKeys.Entry)], part), cancellationToken).ConfigureAwait(false);
+        ThrowIfNotKept(answer.NextNumber(), answer);
+        return [.. keys.Select(key => answer.NextEntry(key))];
     }
 
     // Each call removes only some of many states, so that Redis serves others in between.

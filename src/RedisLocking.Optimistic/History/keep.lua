@@ -5,7 +5,7 @@
 -- A change has an id: the revision, '-', and its number in the transaction. The history is in these keys beside the revision:
 --   changes  a stream with the ids. The field is the application's key, and its value the state before the change:
 --            'version create-revision modify-revision' and, after a line feed, the value. Without an entry, the revision of the
---            change before.
+--            change before. If the change removes an entry whose time is over, a second field, 'ended', has that time.
 --   of key   for each entry, a list of the ids of its changes
 --   history  a hash with these fields:
 --            versions  how many earlier states of each entry are kept, or 0
@@ -27,8 +27,8 @@
 --                                                                least so many. Returns how many, and the last revision.
 --          last_change(revision_key, name)                       the revision of the last change that is kept, or '0'
 --          keep_states(revision_key, changes, revision)          keeps the states before a transaction. A change is a table of
---                                                                the entry's key, is_new, and if they are known, its field v1
---                                                                and its value. If this fails, nothing was changed.
+--                                                                the entry's key, is_new, and if they are known, its field v1,
+--                                                                its value and when it ended. If this fails, nothing was changed.
 --          drop_old_states(revision_key, changes, revision)      removes states beyond the limits, after these changes
 --          tell_watchers(revision_key)                           publishes that there are changes
 -- Needs    Transactions/index.lua
@@ -152,7 +152,11 @@ local function load_history()
         end
         state = numbers .. '\n' .. value
       end
-      redis.call('XADD', changes_of(revision_key), id, change.name, state)
+      if change.ended then
+        redis.call('XADD', changes_of(revision_key), id, change.name, state, 'ended', string.format('%.0f', change.ended))
+      else
+        redis.call('XADD', changes_of(revision_key), id, change.name, state)
+      end
       redis.call('RPUSH', ids_of(revision_key, change.name), id)
     end
   end

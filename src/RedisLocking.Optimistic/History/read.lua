@@ -1,10 +1,12 @@
--- Reads entries as of a revision.
+-- Reads entries as of a revision or a time. As of a time, an entry is absent from its end on, even if it was removed later.
+--
+-- A repeated or late copy is harmless: it removes only entries that have ended when it runs, as every call does.
 --
 -- KEYS[1]  any key of the hash slot
 -- KEYS[2]  the revision
 -- KEYS[i]  the entries of each part
--- ARGV     the call and its parts (see Calls/parts.lua). The arguments of a part are the revision, the number of entries, and
---          the application's key of each
+-- ARGV     the call and its parts (see Calls/parts.lua). The arguments of a part are the revision, 1 if it is a time, the
+--          number of entries, and the application's key of each
 -- Returns  for each part
 --          0            the store has no history
 --          1, revision  the state at that time is no longer kept. This is the oldest revision at which all of the entries can
@@ -18,7 +20,7 @@ local function run()
   if has_lifetimes then
     remove_ended(KEYS[2], last, 3, false, false)
   end
-  local revision, count = take(), take()
+  local revision, is_time, count = take(), take() == 1, take()
   local oldest, states = has_history and floor_of(KEYS[2]), {}
   if not oldest then
     tell(0)
@@ -26,8 +28,9 @@ local function run()
   end
 
   for i = 1, count do
-    local since, entry = state_at(KEYS[2], KEYS[own_place(i)], take(), id_after(revision))
-    oldest, states[i] = math.max(oldest, since), entry
+    local since, entry, ends = state_at(KEYS[2], KEYS[own_place(i)], take(), id_after(revision))
+    local has_ended = is_time and ends and ends <= revision
+    oldest, states[i] = math.max(oldest, since), not has_ended and entry
   end
   if revision < oldest then
     tell(1)

@@ -5,10 +5,10 @@
 -- Returns  state_at(revision_key, entry_key, name, after)
 --              the state before the first change whose id sorts after this one: since, and an entry as a table of version,
 --              value, create revision and modify revision, or false if there was none. The state did not change between since
---              and that change.
+--              and that change. The third value is the time of its end, if it is known.
 --          tell_state(entry)         adds an entry to the answer: 0, or version, value, create revision, modify revision
 -- Errors   LAYOUT: a key contains data that this version did not write.
--- Needs    Calls/record.lua, History/keep.lua
+-- Needs    Calls/record.lua, History/keep.lua, Lifetimes/ends.lua
 local function present_state(revision_key, entry_key, name)
   local found = redis.pcall('HMGET', entry_key, 'v1', 'value')
   if found.err and not string.find(found.err, 'WRONGTYPE', 1, true) then
@@ -16,7 +16,7 @@ local function present_state(revision_key, entry_key, name)
   end
   local version, create, modify = string.match(found[1] or '', '^(%d+) (%d+) (%d+)$')
   if version then
-    return tonumber(modify), { tonumber(version), found[2], tonumber(create), tonumber(modify) }
+    return tonumber(modify), { tonumber(version), found[2], tonumber(create), tonumber(modify) }, end_time(revision_key, entry_key)
   elseif found.err or redis.call('EXISTS', entry_key) == 1 then
     error({ err = 'LAYOUT ' .. entry_key .. ' holds what this version did not write' })
   end
@@ -44,12 +44,13 @@ local function state_at(revision_key, entry_key, name, after)
   if not next_change then
     return present_state(revision_key, entry_key, name)
   end
-  local state = redis.call('XRANGE', changes_of(revision_key), next_change, next_change)[1][2][2]
+  local fields = redis.call('XRANGE', changes_of(revision_key), next_change, next_change)[1][2]
+  local state, ended = fields[2], tonumber(fields[4])
   local version, create, modify, value = string.match(state, '^(%d+) (%d+) (%d+)\n(.*)$')
   if not version then
     return tonumber(state), false
   end
-  return tonumber(modify), { tonumber(version), value, tonumber(create), tonumber(modify) }
+  return tonumber(modify), { tonumber(version), value, tonumber(create), tonumber(modify) }, ended
 end
 
 local function tell_state(entry)

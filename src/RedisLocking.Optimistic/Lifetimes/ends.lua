@@ -14,6 +14,7 @@
 -- Returns  ends_of(revision_key), leases_of(revision_key)   the two keys
 --          require_permission(revision_key)                 fails if the user could write such an entry, but not remove it
 --          is_held(lease)                                   whether a lease, 'id lock', still has its lock
+--          end_time(revision_key, entry_key)                when an entry ends, or nil if it does not end at a time
 --          set_end(revision_key, entry_key, time, lease)    sets when an entry ends: at a time, or with a lease. Without both,
 --                                                           it does not end.
 -- Needs    Transactions/revision.lua
@@ -69,6 +70,11 @@ local function number_of(revision_key, lease)
     redis.call('ZADD', leases, number, lease)
   end
   return tonumber(number)
+end
+
+local function end_time(revision_key, entry_key)
+  local score = has_lifetimes and tonumber(redis.call('ZSCORE', ends_of(revision_key), entry_key))
+  return score and score >= 0 and score or nil
 end
 
 local function set_end(revision_key, entry_key, time, lease)

@@ -1,6 +1,6 @@
 -- Removes entries that have ended, in a transaction of its own that deletes them. So their end is in the history, and watches
 -- see it once. The revision is that of this moment and not of the end. After a failover, watches may already have later changes,
--- and would miss an earlier one.
+-- and would miss an earlier one. The history keeps the time of the end beside it, for reads as of a time.
 --
 -- One call removes only some of many entries, so that Redis serves others in between. But it always removes those that the
 -- calling script names.
@@ -54,12 +54,13 @@ local function read_ours(read_one, place)
 end
 
 -- Deletes an entry as a part of the transaction. Returns false if another client has deleted or replaced it.
-local function delete_ended(key, revision)
+local function delete_ended(revision_key, key, revision)
   local place, group = add_place(key), group_place(key)
   local entry = read_ours(read, place)
   if not entry or entry.version == 0 then
     return false
   end
+  entry.ended = has_history and end_time(revision_key, key)
   -- An entry of a damaged group ends without it.
   delete(place, group > 0 and read_ours(read_group, group) and group or 0, revision)
   return true
@@ -69,7 +70,7 @@ local function remove_entries(revision_key, keys, from, last, sees_all)
   forget()
   local revision, gone = next_revision(last), { '' }
   for i = from, math.min(#keys, from + MAX_CHANGES - 1) do
-    local done, deleted = pcall(delete_ended, keys[i], revision)
+    local done, deleted = pcall(delete_ended, revision_key, keys[i], revision)
     if not done and (sees_all or is_named(keys[i])) then
       error(deleted, 0)
     elseif not done then

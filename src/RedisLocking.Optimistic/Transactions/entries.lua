@@ -172,7 +172,7 @@ local function keep_history(revision)
   local changes = {}
   for place, entry in pairs(entries) do
     if entry.changed and (entry.version > 0 or entry.before > 0) then
-      changes[#changes + 1] = { key = KEYS[place], is_new = entry.before == 0, numbers = entry.numbers, value = entry.former }
+      changes[#changes + 1] = { key = KEYS[place], is_new = entry.before == 0, numbers = entry.numbers, value = entry.former, ended = entry.ended }
     end
   end
   if #changes == 0 then

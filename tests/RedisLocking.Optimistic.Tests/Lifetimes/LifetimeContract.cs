@@ -68,6 +68,22 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
+    public async Task As_of_a_time_an_entry_is_absent_from_its_end_on_although_it_was_removed_later()
+    {
+        await Store.History.EnableAsync(new HistoryLimits());
+        var lasting = await Store.PutAsync("b", 1, Long);
+        var entry = await Store.PutAsync("ended", 1, Short);
+        var written = DateTimeOffset.UnixEpoch.AddTicks(entry.ModifyRevision * TimeSpan.TicksPerMicrosecond);
+        await Task.Delay(60);
+
+        (await OtherStore.GetAsOfAsync<int>("ended", written.AddMilliseconds(20))).ShouldBeNull();
+        await Store.PutAsync("ended", 2);
+        (await OtherStore.GetAllAsOfAsync<int>(["ended", "b"], written.AddMilliseconds(20))).ShouldBe([null, lasting]);
+        (await OtherStore.GetAsOfAsync<int>("ended", written.AddMilliseconds(19))).ShouldBe(entry);
+        (await OtherStore.GetAsOfAsync<int>("b", written.AddHours(1))).ShouldBeNull();
+    }
+
+    [Fact]
     public async Task A_later_put_replaces_the_lifetime()
     {
         await Store.ChangeAllAsync([EntryChange.Put("a", 0), EntryChange.Put("b", 0)]);

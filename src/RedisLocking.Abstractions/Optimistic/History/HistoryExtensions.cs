@@ -20,32 +20,20 @@ public static class HistoryExtensions
 
     /// <summary>Gets an entry as it was at a time, by the clock of the server. Returns null if it did not exist.</summary>
     /// <inheritdoc cref="GetAsOfAsync{T}(IVersionedStore, string, long, CancellationToken)"/>
-    public static ValueTask<Entry<T>?> GetAsOfAsync<T>(this IVersionedStore store, string key, DateTimeOffset time, CancellationToken cancellationToken = default) =>
-        store.GetAsOfAsync<T>(key, RevisionAt(time), cancellationToken);
+    public static async ValueTask<Entry<T>?> GetAsOfAsync<T>(this IVersionedStore store, string key, DateTimeOffset time, CancellationToken cancellationToken = default) =>
+        (await store.GetAllAsOfAsync<T>([key], time, cancellationToken).ConfigureAwait(false))[0];
 
     /// <summary>Gets several entries as they were at a revision, in the order of the keys. Entries that did not exist are null.</summary>
     /// <exception cref="HistoryCompactedException">The history does not go back so far.</exception>
     /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
     /// <exception cref="InvalidOperationException">The store has no history.</exception>
-    public static async ValueTask<IReadOnlyList<Entry<T>?>> GetAllAsOfAsync<T>(this IVersionedStore store, IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(store);
-        ArgumentNullException.ThrowIfNull(keys);
-        ArgumentOutOfRangeException.ThrowIfNegative(revision);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(revision, StoreLimits.MaxNumber);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(keys.Count, StoreLimits.MaxOperations, nameof(keys));
-        foreach (var key in keys)
-            EntryKey.Checked(key, parameter: nameof(keys));
-        if (keys.Count == 0)
-            return [];
-        var entries = await store.History.ReadAsync(keys, revision, cancellationToken).ConfigureAwait(false);
-        return [.. entries.Select(entry => entry is null ? null : JsonValues.Read<T>(entry, store.SerializerOptions))];
-    }
+    public static ValueTask<IReadOnlyList<Entry<T>?>> GetAllAsOfAsync<T>(this IVersionedStore store, IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default) =>
+        ReadAsOfAsync<T>(store, keys, revision, isTime: false, cancellationToken);
 
     /// <summary>Gets several entries as they were at a time, by the clock of the server. Entries that did not exist are null.</summary>
     /// <inheritdoc cref="GetAllAsOfAsync{T}(IVersionedStore, IReadOnlyList{string}, long, CancellationToken)"/>
     public static ValueTask<IReadOnlyList<Entry<T>?>> GetAllAsOfAsync<T>(this IVersionedStore store, IReadOnlyList<string> keys, DateTimeOffset time, CancellationToken cancellationToken = default) =>
-        store.GetAllAsOfAsync<T>(keys, RevisionAt(time), cancellationToken);
+        ReadAsOfAsync<T>(store, keys, RevisionAt(time), isTime: true, cancellationToken);
 
     /// <summary>Lists the changes between two revisions, in the order in which they were made.</summary>
     /// <param name="store">The store.</param>
@@ -131,4 +119,20 @@ public static class HistoryExtensions
 
     private static long RevisionAt(DateTimeOffset time) =>
         Math.Clamp((time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond, 0, StoreLimits.MaxNumber);
+
+    private static async ValueTask<IReadOnlyList<Entry<T>?>> ReadAsOfAsync<T>(IVersionedStore store, IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        ArgumentNullException.ThrowIfNull(keys);
+        ArgumentOutOfRangeException.ThrowIfNegative(revision);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(revision, StoreLimits.MaxNumber);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(keys.Count, StoreLimits.MaxOperations, nameof(keys));
+        foreach (var key in keys)
+            EntryKey.Checked(key, parameter: nameof(keys));
+        if (keys.Count == 0)
+            return [];
+        var reading = isTime ? store.History.ReadAtTimeAsync(keys, revision, cancellationToken) : store.History.ReadAsync(keys, revision, cancellationToken);
+        var entries = await reading.ConfigureAwait(false);
+        return [.. entries.Select(entry => entry is null ? null : JsonValues.Read<T>(entry, store.SerializerOptions))];
+    }
 }

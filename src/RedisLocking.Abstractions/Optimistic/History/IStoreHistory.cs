@@ -35,6 +35,14 @@ public interface IStoreHistory
     /// <exception cref="InvalidOperationException">The store has no history.</exception>
     ValueTask<IReadOnlyList<StoredEntry?>> ReadAsync(IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default);
 
+    /// <summary>Reads entries as they were at a time. An entry whose time was over then is absent, even if a later revision removed it.</summary>
+    /// <param name="keys">1 to 1,000 keys. In a Redis Cluster, they must be in one hash slot.</param>
+    /// <param name="unixMicroseconds">The time by the clock of the server, in microseconds since 1970.</param>
+    /// <param name="cancellationToken">Checked before the request is sent.</param>
+    /// <inheritdoc cref="ReadAsync"/>
+    ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
+        ReadAsync(keys, unixMicroseconds, cancellationToken);
+
     /// <summary>Reads a page of changes, in the order in which they were made.</summary>
     /// <param name="after">The last change that the caller has. The page begins after it.</param>
     /// <param name="last">The last revision to read.</param>
