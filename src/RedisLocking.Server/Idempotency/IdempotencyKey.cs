@@ -49,6 +49,9 @@ internal sealed class IdempotencyKey
         return values.Count == 1 && key.Length is > 0 and <= MaxLength && key.All(character => character is > ' ' and <= '~') ? key : null;
     }
 
+    /// <summary>Creates the note of a request that begins.</summary>
+    public RequestNote CreateNote(ReadOnlySpan<byte> plain) => new(Place, Encrypt(plain));
+
     public byte[] Encrypt(ReadOnlySpan<byte> plain) => _record.Encrypt(plain);
 
     /// <exception cref="CryptographicException">The record is not one of this key.</exception>

@@ -7,14 +7,14 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
     private readonly Dictionary<string, (byte[] Noted, DateTimeOffset Ends)> _records = new(StringComparer.Ordinal);
     private int _tidyAt = 1_000;
 
-    public Task<byte[]?> BeginAsync(string key, byte[] begun, TimeSpan lasts, CancellationToken cancellationToken)
+    public Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
             var now = time.GetUtcNow();
-            if (_records.TryGetValue(key, out var there) && there.Ends > now)
+            if (_records.TryGetValue(note.Key, out var there) && there.Ends > now)
                 return Task.FromResult<byte[]?>(there.Noted);
-            _records[key] = (begun, now + lasts);
+            _records[note.Key] = (note.Begun, now + lasts);
             Tidy(now);
             return Task.FromResult<byte[]?>(null);
         }
@@ -26,19 +26,31 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
             return Task.FromResult(_records.TryGetValue(key, out var there) && there.Ends > time.GetUtcNow() ? there.Noted : null);
     }
 
-    public Task FinishAsync(string key, byte[] outcome, TimeSpan lasts)
+    public Task FinishAsync(RequestNote note, byte[] outcome, TimeSpan lasts)
     {
         lock (_gate)
-            _records[key] = (outcome, time.GetUtcNow() + lasts);
+        {
+            note.Outcome = outcome;
+            if (!IsOfAnother_NeedsGate(note))
+                _records[note.Key] = (outcome, time.GetUtcNow() + lasts);
+        }
+
         return Task.CompletedTask;
     }
 
-    public Task ForgetAsync(string key)
+    public Task ForgetAsync(RequestNote note)
     {
         lock (_gate)
-            _records.Remove(key);
+        {
+            if (!IsOfAnother_NeedsGate(note))
+                _records.Remove(note.Key);
+        }
+
         return Task.CompletedTask;
     }
+
+    private bool IsOfAnother_NeedsGate(RequestNote note) =>
+        _records.TryGetValue(note.Key, out var there) && there.Ends > time.GetUtcNow() && there.Noted != note.Begun && there.Noted != note.Outcome;
 
     /// <summary>Removes old records whenever the number has doubled since the last time.</summary>
     private void Tidy(DateTimeOffset now)

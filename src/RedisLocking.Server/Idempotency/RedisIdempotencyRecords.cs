@@ -7,46 +7,72 @@ namespace RedisLocking.Server.Idempotency;
 /// <summary>Keeps the records in the Redis of the locks, so that a repeated request may go to any replica.</summary>
 internal sealed class RedisIdempotencyRecords(StoreConnection connection) : IIdempotencyRecords
 {
-    private static readonly RedisScript Withdraw = RedisScript.LoadFrom(typeof(RedisIdempotencyRecords).Assembly, "Idempotency/withdraw.lua");
+    private static readonly RedisScript Write = Load("Idempotency/write.lua");
+    private static readonly RedisScript Read = Load("Idempotency/read.lua");
+    private static readonly RedisScript Withdraw = Load("Idempotency/withdraw.lua");
 
-    public async Task<byte[]?> BeginAsync(string key, byte[] begun, TimeSpan lasts, CancellationToken cancellationToken)
+    // Longer than a packet of an abandoned call can stay in the network.
+    private static readonly TimeSpan MarkTtl = TimeSpan.FromMinutes(10);
+
+    public async Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken)
     {
-        var place = PlaceOf(key);
-        while (true)
+        var hasBegun = false;
+        try
         {
-            if (await NoteAsync(place, begun, lasts, cancellationToken))
-                return null;
-            var noted = await connection.AskAsync(redis => redis.GetDatabase().StringGetAsync(place), cancellationToken);
-            if (!noted.IsNull)
-                return noted;
-
-            // The record expired between the two calls, so this request may begin.
+            var other = (byte[]?)await RunAsync(Write, note, [note.Begun, note.Begun, Milliseconds(lasts)], cancellationToken);
+            hasBegun = other is null;
+            return other;
+        }
+        finally
+        {
+            // A late copy would tell a repeated request that this one is in progress. The answer does not depend on the withdrawal.
+            if (!hasBegun && note.MayArriveLate)
+                _ = TryForgetAsync(note);
         }
     }
 
     public async Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken) =>
-        await connection.AskAsync(redis => redis.GetDatabase().StringGetAsync(PlaceOf(key)), cancellationToken);
+        (byte[]?)await connection.Scripts.CreateCall(Read, PlaceOf(key)).RunAsync([], cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-    public Task FinishAsync(string key, byte[] outcome, TimeSpan lasts) =>
-        connection.AskAsync(redis => redis.GetDatabase().StringSetAsync(PlaceOf(key), outcome, lasts), CancellationToken.None);
-
-    public Task ForgetAsync(string key) => connection.AskAsync(redis => redis.GetDatabase().KeyDeleteAsync(PlaceOf(key)), CancellationToken.None);
-
-    private async Task<bool> NoteAsync(RedisKey place, byte[] begun, TimeSpan lasts, CancellationToken cancellationToken)
+    public Task FinishAsync(RequestNote note, byte[] outcome, TimeSpan lasts)
     {
-        var redis = (await connection.OpenAsync(cancellationToken)).GetDatabase();
+        note.Outcome = outcome;
+        return RunAsync(Write, note, [note.Begun, outcome, Milliseconds(lasts)], CancellationToken.None);
+    }
+
+    public Task ForgetAsync(RequestNote note) =>
+        RunAsync(Withdraw, note, [note.Begun, note.Outcome ?? note.Begun, note.MayArriveLate ? Milliseconds(MarkTtl) : 0], CancellationToken.None);
+
+    private async Task TryForgetAsync(RequestNote note)
+    {
         try
         {
-            return await connection.AskAsync(_ => redis.StringSetAsync(place, begun, lasts, When.NotExists), cancellationToken);
+            await ForgetAsync(note);
         }
-        catch
+        catch (StoreFailure)
         {
-            // Redis may still receive the record after the caller has given up. A repeated request would then be told that this one is in
-            // progress. The same connection keeps the order, so there is no need to wait for the answer.
-            await redis.ScriptEvaluateAsync(Withdraw.Text, [place], [begun], CommandFlags.FireAndForget);
-            throw;
+            // The record expires by itself.
         }
     }
 
-    private RedisKey PlaceOf(string key) => $"{connection.KeyPrefix}:service:idempotency:{key}";
+    private async Task<RedisResult> RunAsync(RedisScript script, RequestNote note, RedisValue[] arguments, CancellationToken cancellationToken)
+    {
+        // The key of the record has no hash tag. As the tag of the mark, it gives both the same hash slot.
+        var place = PlaceOf(note.Key);
+        var call = connection.Scripts.CreateCall(script, place, $"{connection.KeyPrefix}:service:withdrawn:{{{place}}}:{note.Id:N}");
+        try
+        {
+            return await call.RunAsync(arguments, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+        finally
+        {
+            note.MayArriveLate |= call.MayHaveRun;
+        }
+    }
+
+    private string PlaceOf(string key) => $"{connection.KeyPrefix}:service:idempotency:{key}";
+
+    private static long Milliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
+
+    private static RedisScript Load(string file) => RedisScript.LoadFrom(typeof(RedisIdempotencyRecords).Assembly, file);
 }

@@ -39,7 +39,7 @@ internal sealed class RepeatableRelease(IIdempotencyRecords records)
     {
         try
         {
-            await records.BeginAsync(key.Place, key.Encrypt([]), Remembered, cancellationToken);
+            await records.BeginAsync(key.CreateNote([]), Remembered, cancellationToken);
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
         {

@@ -27,7 +27,8 @@ internal sealed class ForcedReleases(ILockAdministration administration, IIdempo
     public async Task<ForcedAnswer?> ForceAsync(HttpContext context, LockName name, string? leaseId)
     {
         var key = IdempotencyKey.OfSame(context, $"force {name.Value.Length}:{name.Value}{leaseId}");
-        if (await BeginAsync(key, name, context.RequestAborted) is { } noted)
+        var note = key.CreateNote([]);
+        if (await BeginAsync(note, name, context.RequestAborted) is { } noted)
             return Read(key, noted) ?? throw new ProblemException(StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The same request is in progress. Check who holds the lock before you try again.");
 
         ForcedAnswer? answer = null;
@@ -47,15 +48,15 @@ internal sealed class ForcedReleases(ILockAdministration administration, IIdempo
         }
         finally
         {
-            await EndAsync(key, answer);
+            await EndAsync(key, note, answer);
         }
     }
 
-    private async Task<byte[]?> BeginAsync(IdempotencyKey key, LockName name, CancellationToken cancellationToken)
+    private async Task<byte[]?> BeginAsync(RequestNote note, LockName name, CancellationToken cancellationToken)
     {
         try
         {
-            return await records.BeginAsync(key.Place, key.Encrypt([]), Remembered, cancellationToken);
+            return await records.BeginAsync(note, Remembered, cancellationToken);
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
         {
@@ -63,13 +64,13 @@ internal sealed class ForcedReleases(ILockAdministration administration, IIdempo
         }
     }
 
-    private async Task EndAsync(IdempotencyKey key, ForcedAnswer? answer)
+    private async Task EndAsync(IdempotencyKey key, RequestNote note, ForcedAnswer? answer)
     {
         try
         {
             await (answer is null
-                ? records.ForgetAsync(key.Place)
-                : records.FinishAsync(key.Place, key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(answer, LocksJson.Default.ForcedAnswer)), Remembered));
+                ? records.ForgetAsync(note)
+                : records.FinishAsync(note, key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(answer, LocksJson.Default.ForcedAnswer)), Remembered));
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
         {

@@ -36,9 +36,10 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
         IdempotencyKey key, LockName name, string terms, TimeSpan wait, HttpContext context, Func<Task<(LeaseAnswer? Granted, IResult Answer)>> acquire)
     {
         var asked = Fingerprint(name, terms);
+        var note = key.CreateNote(Write(new Record(asked, Granted: null)));
         try
         {
-            var noted = await records.BeginAsync(key.Place, key.Encrypt(Write(new Record(asked, Granted: null))), wait + Allowance, context.RequestAborted);
+            var noted = await records.BeginAsync(note, wait + Allowance, context.RequestAborted);
             if (noted is not null)
                 return await RepeatAsync(Read(key, noted), asked, context);
         }
@@ -53,7 +54,7 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
             (granted, var answer) = await acquire();
             if (granted is null)
                 return answer;
-            await records.FinishAsync(key.Place, key.Encrypt(Write(new Record(asked, granted))), Longest(Remembered, TimeSpan.FromSeconds(granted.ExpiresIn)));
+            await records.FinishAsync(note, key.Encrypt(Write(new Record(asked, granted))), Longest(Remembered, TimeSpan.FromSeconds(granted.ExpiresIn)));
             return answer;
         }
         catch (Exception failure) when (granted is not null && StoreConnection.IsUnavailable(failure))
@@ -65,7 +66,7 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
         finally
         {
             if (granted is null)
-                await ForgetAsync(key);
+                await ForgetAsync(note);
         }
     }
 
@@ -96,11 +97,11 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
         }
     }
 
-    private async Task ForgetAsync(IdempotencyKey key)
+    private async Task ForgetAsync(RequestNote note)
     {
         try
         {
-            await records.ForgetAsync(key.Place);
+            await records.ForgetAsync(note);
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
         {

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Options;
 using RedisLocking.Connections;
 using RedisLocking.Diagnostics;
+using RedisLocking.Scripting;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 
@@ -19,8 +20,13 @@ internal sealed class StoreConnection : IAsyncDisposable
         _deadline = options.Value.OperationDeadline;
         KeyPrefix = options.Value.KeyPrefix;
         ChannelPrefix = ConnectionText.ChannelPrefixOf(options.Value.ConnectionString!);
-        _connection = RedisConnection.To(options.Value.ConnectionString!, new MonotonicClock(time), loggers.CreateLogger(LockLog.Category));
+        var clock = new MonotonicClock(time);
+        _connection = RedisConnection.To(options.Value.ConnectionString!, clock, loggers.CreateLogger(LockLog.Category));
+        Scripts = new ScriptResender(new ScriptRunner(_connection, new KeySpace(KeyPrefix), clock), _deadline);
     }
+
+    /// <summary>Runs scripts that may be sent again.</summary>
+    public ScriptResender Scripts { get; }
 
     /// <summary>The beginning of the service's keys and channels, which is that of the locks.</summary>
     public string KeyPrefix { get; }
@@ -41,7 +47,7 @@ internal sealed class StoreConnection : IAsyncDisposable
     public Task<IConnectionMultiplexer> OpenAsync(CancellationToken cancellationToken) => _connection.OpenAsync().WaitAsync(_deadline, _time, cancellationToken);
 
     /// <summary>Whether the exception means that Redis did not answer, or that there is no server.</summary>
-    public static bool IsUnavailable(Exception failure) => failure is RedisException or TimeoutException or NoPrimaryException;
+    public static bool IsUnavailable(Exception failure) => failure is StoreFailure or RedisException or TimeoutException or NoPrimaryException;
 
     /// <summary>Runs a call to Redis.</summary>
     /// <inheritdoc cref="OpenAsync"/>

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
 
@@ -8,7 +9,11 @@ internal sealed class RedisAnswerStore(ScriptRunner runner, TimeSpan operationDe
 {
     private static readonly RedisScript Begin = RedisScript.Load("Idempotency/begin.lua");
     private static readonly RedisScript Keep = RedisScript.Load("Idempotency/keep.lua");
-    private static readonly RedisValue[] Fields = ["token", "request", "answer"];
+    private static readonly RedisScript Find = RedisScript.Load("Idempotency/find.lua");
+
+    private readonly ScriptResender _resender = new(runner, operationDeadline);
+    private readonly byte[] _writer = RandomNumberGenerator.GetBytes(8);
+    private long _calls;
 
     public async ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
@@ -18,18 +23,14 @@ internal sealed class RedisAnswerStore(ScriptRunner runner, TimeSpan operationDe
 
     public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
-        var deadline = runner.Clock.Now + operationDeadline;
-        var reading = runner.RunAsync(
-            (Runner: runner, Key: KeyOf(name), Deadline: deadline),
-            static (redis, call) => call.Runner.AnswerAsync(redis.GetDatabase().HashGetAsync(call.Key, Fields, ScriptRunner.OnPrimary), call.Deadline),
-            deadline);
-        return Read(name, await OrUnavailableAsync(name, reading, cancellationToken).ConfigureAwait(false));
+        var record = await RunAsync(Find, name, [], cancellationToken).ConfigureAwait(false);
+        return Read(name, (RedisValue[])record!);
     }
 
     public async ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(answer);
-        RedisValue[] arguments = [answer.Token.Value, answer.Request, Milliseconds(answer.KeepFor), answer.Answer];
+        RedisValue[] arguments = [answer.Token.Value, answer.Request, Milliseconds(answer.KeepFor), answer.Answer, _writer, Interlocked.Increment(ref _calls)];
         return (long)await RunAsync(Keep, answer.Name, arguments, cancellationToken).ConfigureAwait(false) == 1;
     }
 
@@ -37,14 +38,11 @@ internal sealed class RedisAnswerStore(ScriptRunner runner, TimeSpan operationDe
 
     private static long Milliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
 
-    private Task<RedisResult> RunAsync(RedisScript script, LockName name, RedisValue[] arguments, CancellationToken cancellationToken) =>
-        OrUnavailableAsync(name, runner.RunAsync(script, _ => [KeyOf(name)], arguments, runner.Clock.Now + operationDeadline), cancellationToken);
-
-    private static async Task<TAnswer> OrUnavailableAsync<TAnswer>(LockName name, Task<TAnswer> call, CancellationToken cancellationToken)
+    private async Task<RedisResult> RunAsync(RedisScript script, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {
         try
         {
-            return await call.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return await _resender.CreateCall(script, KeyOf(name)).RunAsync(arguments, cancellationToken).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {

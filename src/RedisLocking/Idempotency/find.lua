@@ -1,0 +1,8 @@
+-- Reads the record of a request that has an idempotency key.
+--
+-- A repeated or late copy is harmless, because the script only reads.
+--
+-- KEYS[1]  the record, as in Idempotency/begin.lua
+-- ARGV     none
+-- Returns  the record's token, request and answer; each is nil if there is none
+return redis.call('HMGET', KEYS[1], 'token', 'request', 'answer')
