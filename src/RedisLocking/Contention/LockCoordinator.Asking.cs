@@ -24,7 +24,7 @@ internal sealed partial class LockCoordinator : IWakeable
                 return true;
             if (!IsAsking_NeedsGate(grant.LeaseId))
                 return false;
-            _place!.HasClaim = true;
+            _place!.ClaimToken = grant.Token.Value;
         }
 
         // The ask sets the full TTL. A holder that began on the claim would lose the lock in a pause of a second.
@@ -157,7 +157,8 @@ internal sealed partial class LockCoordinator : IWakeable
         switch (reply.Result)
         {
             case AskResult.Granted:
-                return StartHold_NeedsGate(id, LeaseClock.Deadline(sent, _terms.Ttl), reply.Number, tokens, joins ? null : _place.HasClaim ? LockResults.Remote : LockResults.Promoted);
+                var token = _kind.HasSeveralHolders ? _place.TokenInQueueOrder(reply.Number) : reply.Number;
+                return StartHold_NeedsGate(id, LeaseClock.Deadline(sent, _terms.Ttl), token, tokens, joins ? null : _place.HasClaim ? LockResults.Remote : LockResults.Promoted);
             case AskResult.Queued or AskResult.QueuedNotSubscribed:
                 return StayQueued_NeedsGate(sent, reply.Number);
             case AskResult.Refused:

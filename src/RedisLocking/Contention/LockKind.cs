@@ -40,6 +40,9 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <summary>Whether two leases of one lock can exclude each other. If so, a holder must not wait for the same lock.</summary>
     public virtual bool ExcludesItself => true;
 
+    /// <summary>Whether a holder may have the lock beside others: a reader, or one of a semaphore.</summary>
+    public virtual bool HasSeveralHolders => !ExcludesItself;
+
     /// <summary>The number of permits of a semaphore. 1 for other kinds.</summary>
     public virtual int Permits => 1;
 

@@ -21,8 +21,10 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
     /// <summary>The ask that joins the queue got no answer. It may still arrive after all later calls, and join the queue or even get the lock.</summary>
     public bool JoinMayBeLate { get; set; }
 
-    /// <summary>Whether a message has said that the lock was handed to this place.</summary>
-    public bool HasClaim { get; set; }
+    /// <summary>The token with which the lock was handed to this place, if a message has said so.</summary>
+    public long? ClaimToken { get; set; }
+
+    public bool HasClaim => ClaimToken is not null;
 
     /// <summary>Whether the place joins the queue in front, because the previous one missed its turn.</summary>
     public bool IsInFront { get; init; }
@@ -34,6 +36,12 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
     public bool KeepsTurn => (IsQueued || HasClaim) && !IsInFront;
 
     ref WheelLinks IScheduled.Links => ref _links;
+
+    /// <summary>
+    /// The token for a lock with several holders, after an ask has returned this one. The token of the hand-off keeps the order of the
+    /// queue among them. Tokens follow the clock, so one that is more than a claim older may be that of a former primary.
+    /// </summary>
+    public long TokenInQueueOrder(long ofAsk) => ClaimToken is { } first && ofAsk - first < WaitTimes.Claim.TotalMicroseconds ? first : ofAsk;
 
     public void OnSent(TimeSpan now) => _askSent = now;
 

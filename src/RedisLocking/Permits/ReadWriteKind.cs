@@ -12,5 +12,7 @@ internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks lock
     /// <summary>Pinning turns a single holder into a set, which stays one while the lock is held. The set of a writer has no other holder.</summary>
     public override Condition? PinnedBy(LockKeys keys, string leaseId) => mode == LockMode.Write ? Condition.SortedSetContains(keys.LockBytes, leaseId) : null;
 
+    public override bool HasSeveralHolders => mode == LockMode.Read;
+
     public override RedisLease NewLease(Hold hold, FencingToken token, int pass) => new ReadWriteLease(mode, locks, hold, token, pass);
 }

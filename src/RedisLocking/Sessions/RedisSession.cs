@@ -174,7 +174,7 @@ internal sealed class RedisSession : ILockSession
         if (_lease is null)
             return; // The session is still being opened.
         Hold.RenewSoon();
-        foreach (var hold in _table.Holds())
+        foreach (var hold in HoldsOfLocks())
             hold.RenewSoon();
     }
 
@@ -183,6 +183,9 @@ internal sealed class RedisSession : ILockSession
 
     /// <summary>Completes when no call of this session is in progress. Call it after <see cref="CloseTable"/>.</summary>
     public Task EmptiedAsync() => _table.EmptiedAsync();
+
+    // The table also has the hold of the session itself.
+    private IEnumerable<Hold> HoldsOfLocks() => _table.Holds().Where(hold => hold != Hold);
 
     private void ThrowIfClosed()
     {
@@ -196,7 +199,7 @@ internal sealed class RedisSession : ILockSession
         _lease = lease; // The lease may be lost before OpenAsync has stored it.
         var reported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _lossReported = reported.Task;
-        var lost = LostHolds.Signal(_table.Holds(), cause: null);
+        var lost = LostHolds.Signal(HoldsOfLocks(), cause: null);
 
         // Not on the current thread, because reporting 100,000 leases would delay other timers or answers.
         _ = Task.Run(
@@ -230,7 +233,7 @@ internal sealed class RedisSession : ILockSession
 
     private void CloseLeases()
     {
-        foreach (var lease in LockLease.SignalAll(_table.Holds().Select(hold => hold.Lease!), lost: false))
+        foreach (var lease in LockLease.SignalAll(HoldsOfLocks().Select(hold => hold.Lease!), lost: false))
         {
             lease.ReportEnd();
             _ended.Enqueue(lease);
