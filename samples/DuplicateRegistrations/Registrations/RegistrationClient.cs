@@ -62,6 +62,9 @@ internal sealed class RegistrationClient : IDisposable
         }
     }
 
+    /// <summary>Lets the server take and release a lock, which opens its connection for locks.</summary>
+    public Task CheckHealthAsync(Uri api, CancellationToken cancellationToken) => _http.GetStringAsync(new Uri(api, "health"), cancellationToken);
+
     /// <summary>The rows that are stored for the name.</summary>
     public async Task<IReadOnlyList<UserRow>> RowsAsync(Uri api, string userName, CancellationToken cancellationToken) =>
         await _http.GetFromJsonAsync<UserRow[]>(new Uri(api, $"users?userName={Uri.EscapeDataString(userName)}"), cancellationToken) ?? [];

@@ -41,6 +41,7 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
             {
                 try
                 {
+                    await client.CheckHealthAsync(api, cancellationToken);
                     await client.RowsAsync(api, "nobody", cancellationToken);
                     await client.PointsAsync(api, Guid.Empty, cancellationToken);
                     break;
