@@ -90,6 +90,8 @@ internal sealed class Hold : BatchedCall, IScheduled
 
     private TimeSpan OwnUntil => TimeSpan.FromTicks(Volatile.Read(ref _deadline));
 
+    private TimeSpan GiveUpAt => OwnUntil - (Lease?.TimeToSignal ?? TimeSpan.Zero);
+
     /// <summary>When the longest hold of the current lease ends.</summary>
     private TimeSpan HoldUntil => _terms.MaxHold is { } longest && Volatile.Read(ref _lease) is { } lease ? lease.GrantedAt + longest : TimeSpan.MaxValue;
 
@@ -210,7 +212,7 @@ internal sealed class Hold : BatchedCall, IScheduled
         var now = Host.Clock.Now;
         if (HasEnded)
             return;
-        if (now >= Until)
+        if (now >= Until || now >= GiveUpAt)
         {
             Expire();
             return;
@@ -320,7 +322,8 @@ internal sealed class Hold : BatchedCall, IScheduled
 
     private void ScheduleNext(TimeSpan due)
     {
-        if (!Host.Wheel.Schedule(this, due < OwnUntil ? due : OwnUntil) || Host.IsClosing)
+        var latest = GiveUpAt;
+        if (!Host.Wheel.Schedule(this, due < latest ? due : latest) || Host.IsClosing)
             Lose(LossCause.Shutdown);
         else if (Session is { HasEnded: true })
             Expire();

@@ -35,6 +35,9 @@ internal class RedisLease : LockLease
 
     protected override string WhyLost => _hold.Loss.Why;
 
+    /// <summary>How long it may take to tell all holders that depend on this lease. Its timer gives up that much earlier.</summary>
+    public virtual TimeSpan TimeToSignal => TimeSpan.Zero;
+
     public Hold Hold => _hold;
 
     private LeaseHost Host => _hold.Owner.Host;

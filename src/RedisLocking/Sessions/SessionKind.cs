@@ -16,6 +16,11 @@ internal sealed class SessionKind(LockStore store, ContentionServices services, 
 
     private sealed class SessionLease(Hold hold, FencingToken token, Action<RedisLease> onLost) : RedisLease(hold, token, pass: 0)
     {
+        // About twice the time that one token of 100,000 takes. Other sessions of the provider may be lost at the same moment.
+        private const long TicksForEachLease = 5 * TimeSpan.TicksPerMicrosecond;
+
+        public override TimeSpan TimeToSignal => TimeSpan.FromTicks(Math.Min(Hold.Host.Unreleased * TicksForEachLease, Hold.Ttl.Ticks / 4));
+
         protected override void OnEnded(bool lost)
         {
             // The holders of its locks must not wait for the log.

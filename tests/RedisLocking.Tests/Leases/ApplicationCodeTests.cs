@@ -57,7 +57,8 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
         _network.HoldRequests();
         _application.Block();
 
-        await AdvanceAsync(Ttl);
+        // A large session gives up earlier, because cancelling its tokens takes time.
+        await AdvanceAsync(Ttl - LeaseClock.Margin(Ttl) - TimeSpan.FromMilliseconds(inSession ? 100 : 0));
 
         lost.Count(token => token.IsCancellationRequested).ShouldBe(count);
         _application.Unblock();
