@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking;
 using RedisLocking.AspNetCore.Idempotency;
@@ -24,7 +23,6 @@ public static class IdempotencyServiceCollectionExtensions
         services.TryAddSingleton<Callers>();
         services.TryAddSingleton<IdempotentEndpoints>();
         services.TryAddSingleton<IdempotentRun>();
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, RepeatableEndpointGuard>());
         return services;
     }
 }

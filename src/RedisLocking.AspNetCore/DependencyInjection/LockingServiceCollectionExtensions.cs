@@ -1,6 +1,5 @@
+using System.ComponentModel;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
-using Microsoft.AspNetCore.Mvc.RazorPages.Infrastructure;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using RedisLocking;
@@ -11,6 +10,7 @@ using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Requests;
+using RedisLocking.AspNetCore.SetUp;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -18,11 +18,26 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class LockingServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds the services for <c>app.UseLocking()</c>. The locks come from the registered <see cref="ILockProvider"/>, so also
-    /// call <c>AddRedisLocking</c> or <c>AddInMemoryLocking</c>.
+    /// Gives <c>[Locked]</c> and <c>[Idempotent]</c> their effect on endpoints. Also call <c>AddRedisLocking</c> or
+    /// <c>AddInMemoryLocking</c>, before or after. The method may be called several times.
+    /// </summary>
+    /// <param name="services">The services.</param>
+    /// <param name="locking">Sets the options of locks, which are checked when the host starts.</param>
+    /// <param name="idempotency">Sets the options of idempotent endpoints.</param>
+    /// <remarks>
+    /// The lock is held around the endpoint and its filters. If a middleware must run under it too, such as one that commits a transaction,
+    /// call <c>app.UseIdempotency()</c> and <c>app.UseLocking()</c> before that middleware.
+    /// </remarks>
+    public static IServiceCollection AddEndpointLocking(this IServiceCollection services, Action<LockingOptions>? locking = null, Action<IdempotencyOptions>? idempotency = null) =>
+        services.AddLocking(locking).AddIdempotency(idempotency).Replace(ServiceDescriptor.Singleton(static provider => new MissingMiddleware(provider, supplies: true)));
+
+    /// <summary>
+    /// Adds only the services for <c>app.UseLocking()</c>, and nothing for MediatR. Prefer <see cref="AddEndpointLocking"/>, which needs
+    /// no second call.
     /// </summary>
     /// <param name="services">The services.</param>
     /// <param name="configure">Sets options, which are checked when the host starts. The method may be called several times.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)] // It is easily taken for the AddLocking inside of AddMediatR.
     public static IServiceCollection AddLocking(this IServiceCollection services, Action<LockingOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -40,11 +55,10 @@ public static class LockingServiceCollectionExtensions
         services.AddSingleton<RequestMetrics>();
         services.AddSingleton<LockRejections>();
         services.AddSingleton<EndpointLocks>();
-        services.AddSingleton(provider => new RazorPages(provider.GetService<PageLoader>()));
         services.AddSingleton<EndpointCheck>();
         services.AddSingleton<LockedRun>();
         services.AddExceptionHandler<LockExceptionHandler>();
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, UnlockedEndpointGuard>());
+        EndpointGuards.Add(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockedApiDescriptions>());
         return services;
     }

@@ -6,10 +6,12 @@ using RedisLocking.Policies;
 namespace RedisLocking.AspNetCore.Endpoints;
 
 /// <summary>The locks of an endpoint, and how to take them. Created once per endpoint.</summary>
-internal sealed class EndpointLock(IReadOnlyList<NamePattern> patterns, LockedMethods methods, LockSet locks, RequestTags tags)
+internal sealed class EndpointLock(LockedAttribute locked, IReadOnlyList<NamePattern> patterns, LockedMethods methods, LockSet locks, RequestTags tags)
 {
     private readonly bool _readsForm = patterns.Any(pattern => pattern.Reads("form"));
     private readonly bool _readsBody = patterns.Any(pattern => pattern.Reads("body"));
+
+    public LockedAttribute Locked => locked;
 
     public LockPolicy Policy => locks.Policy;
 

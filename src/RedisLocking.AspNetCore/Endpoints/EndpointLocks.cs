@@ -47,7 +47,7 @@ internal sealed class EndpointLocks
             var patterns = Patterns(endpoint, locked);
             var (policy, policyName) = Policy(endpoint, locked);
             var methods = LockedMethods.Of(endpoint, locked, readsForm: patterns.Any(pattern => pattern.Reads("form")));
-            return new EndpointLock(patterns, methods, new LockSet(_locks, policy), new RequestTags(Route(endpoint), policyName));
+            return new EndpointLock(locked, patterns, methods, new LockSet(_locks, policy), new RequestTags(Route(endpoint), policyName));
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)
         {

@@ -1,5 +1,6 @@
 using RedisLocking;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -34,6 +35,7 @@ public static class LockingEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(locked);
         builder.Add(endpoint => endpoint.Metadata.Add(locked));
+        UnregisteredConvention.Guard(builder, AttributeWithoutReader.Locked, EffectiveLock.Of);
         return builder;
     }
 

@@ -1,5 +1,7 @@
 using RedisLocking;
+using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -33,6 +35,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(idempotent);
         builder.Add(endpoint => endpoint.Metadata.Add(idempotent));
+        UnregisteredConvention.Guard(builder, AttributeWithoutReader.Idempotent, IdempotentEndpoints.Effective);
         return builder;
     }
 

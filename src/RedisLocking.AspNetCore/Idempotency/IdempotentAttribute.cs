@@ -2,7 +2,7 @@ namespace RedisLocking;
 
 /// <summary>
 /// Runs a request once for each <c>Idempotency-Key</c>. A client that got no answer sends the request again with the same
-/// key, and gets the first answer. Needs <c>app.UseIdempotency()</c>.
+/// key, and gets the first answer. Needs <c>services.AddEndpointLocking()</c>.
 /// </summary>
 /// <remarks>
 /// The attribute applies to requests that change something: every method except GET, HEAD, OPTIONS, TRACE, CONNECT and

@@ -17,7 +17,7 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
     {
         var grantedAt = metrics.Now();
         var response = HeldResponse.HoldEndOf(context, _time);
-        context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(lease));
+        context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked, lease));
         var abort = endpointLock.Policy.WhenLost == WhenLost.Abort ? new AbortOnLoss(context, lease) : null;
         try
         {

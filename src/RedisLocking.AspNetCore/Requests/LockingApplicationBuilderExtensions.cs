@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using RedisLocking;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Requests;
+using RedisLocking.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -15,18 +16,17 @@ public static class LockingApplicationBuilderExtensions
     /// </summary>
     /// <param name="app">The pipeline.</param>
     /// <remarks>
-    /// If a template is wrong, the application does not start. A locked endpoint refuses to run if this middleware did not run
-    /// before it.
+    /// After <c>AddEndpointLocking</c>, it is needed only if later middleware must run under the lock. After <c>AddLocking</c>, a locked
+    /// endpoint refuses to run without it.
     /// </remarks>
-    /// <exception cref="InvalidOperationException"><c>AddLocking</c> was not called, or no <see cref="ILockProvider"/> is registered.</exception>
+    /// <exception cref="InvalidOperationException"><c>AddEndpointLocking</c> was not called, or no <see cref="ILockProvider"/> is registered.</exception>
     public static IApplicationBuilder UseLocking(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);
         var services = app.ApplicationServices;
         if (services.GetService<LockedRun>() is null)
-            throw new InvalidOperationException("UseLocking needs the services that builder.Services.AddLocking() adds.");
-        if (services.GetService<ILockProvider>() is null)
-            throw new InvalidOperationException("No lock provider is registered: call builder.Services.AddRedisLocking(…), or AddInMemoryLocking() for one process.");
+            throw new InvalidOperationException("UseLocking needs the services that builder.Services.AddEndpointLocking() adds.");
+        MissingProvider.Require(services);
 
         return app.Use(next =>
         {

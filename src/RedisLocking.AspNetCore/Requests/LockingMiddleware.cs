@@ -29,7 +29,7 @@ internal sealed class LockingMiddleware(
         if (endpointLock.IsTakenBy(context.Request.Method))
             return InvokeLockedAsync(context, endpointLock);
 
-        context.Features.Set<ILockLeaseFeature>(LockLeaseFeature.WithoutLease);
+        context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked, Lease: null));
         return next(context);
     }
 
@@ -49,7 +49,7 @@ internal sealed class LockingMiddleware(
         {
             metrics.Asked(tags, RequestResults.Proceeded, askedAt);
             logger.Proceeds(tags.Route, tags.Policy, failure);
-            context.Features.Set<ILockLeaseFeature>(LockLeaseFeature.WithoutLease);
+            context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked, Lease: null));
             await next(context).ConfigureAwait(false);
             return;
         }

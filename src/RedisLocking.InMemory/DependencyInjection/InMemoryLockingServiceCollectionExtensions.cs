@@ -5,6 +5,7 @@ using RedisLocking;
 using RedisLocking.Configuration;
 using RedisLocking.DependencyInjection;
 using RedisLocking.Development;
+using RedisLocking.Providers;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -23,10 +24,11 @@ public static class InMemoryLockingServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         AddValidatedOptions(services, Options.Options.DefaultName, configure);
         services.TryAddSingleton(provider => Create(provider, Options.Options.DefaultName));
+        AttributeGuards.Add(services);
+        ProviderServices.Add(services, provider => provider.GetRequiredService<InMemoryLockProvider>().Answers);
         return services
             .AddSingleton<ILockProvider>(provider => provider.GetRequiredService<InMemoryLockProvider>())
-            .AddSingleton(provider => provider.GetRequiredService<InMemoryLockProvider>().Administration)
-            .AddSingleton(provider => provider.GetRequiredService<InMemoryLockProvider>().Answers);
+            .AddSingleton(provider => provider.GetRequiredService<InMemoryLockProvider>().Administration);
     }
 
     /// <summary>Same as <see cref="AddInMemoryLocking"/>, but for a service key. Each key has its own provider with its own locks.</summary>
@@ -40,6 +42,7 @@ public static class InMemoryLockingServiceCollectionExtensions
         var name = OptionsName.Of(key);
         AddValidatedOptions(services, name, configure);
         services.TryAddKeyedSingleton(key, (provider, _) => Create(provider, name));
+        AttributeGuards.Add(services);
         return services
             .AddKeyedSingleton<ILockProvider>(key, (provider, _) => provider.GetRequiredKeyedService<InMemoryLockProvider>(key))
             .AddKeyedSingleton(key, (provider, _) => provider.GetRequiredKeyedService<InMemoryLockProvider>(key).Administration);

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.Diagnostics;
 using RedisLocking.Requests;
+using RedisLocking.SetUp;
 
 namespace RedisLocking.DependencyInjection;
 
@@ -14,20 +15,18 @@ namespace RedisLocking.DependencyInjection;
 /// Without a host, the mistake is found when the first such request is sent. Requests whose post-processors run without the
 /// lock are logged, because it depends on the post-processors whether that is a mistake.
 /// </summary>
-internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServiceConfiguration configuration) : IHostedService
+internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServiceConfiguration? configuration) : IHostedService
 {
-    private static readonly string Words = typeof(LockedAttribute).Assembly.GetName().Name!;
-
     public Task StartAsync(CancellationToken cancellationToken)
     {
         var registered = services.GetService<IServiceProviderIsService>();
         var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
         var types = AppDomain.CurrentDomain.GetAssemblies().Where(MayLock).SelectMany(Types).ToList();
         var mistakes = types
-            .Select(type => RegisteredRequest.FindMistake(type, policies, handler => registered?.IsService(handler) ?? true))
+            .Select(type => RegisteredRequest.FindMistake(type, policies, IsRegistered) ?? Refusal(RegisteredRequest.FindUnread(type, IsRegistered)))
             .OfType<InvalidOperationException>()
             .ToList();
-        if (registered is not null && PostProcessorsRunWithoutLock())
+        if (registered is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))
             Warn([.. types.Where(type => RegisteredRequest.HasPostProcessor(type, registered.IsService)).Select(type => type.Name)]);
         return mistakes.Count switch
         {
@@ -35,12 +34,16 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
             1 => Task.FromException(mistakes[0]),
             _ => Task.FromException(new InvalidOperationException(string.Join(Environment.NewLine, mistakes.Select(mistake => mistake.Message)), new AggregateException(mistakes))),
         };
+
+        bool IsRegistered(Type handler) => registered?.IsService(handler) ?? true;
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+    private InvalidOperationException? Refusal(AttributeWithoutReader? unread) => unread?.FindRefusal(services) is { } refusal ? new(refusal) : null;
+
     // The behavior that was registered first is the outermost.
-    private bool PostProcessorsRunWithoutLock() =>
+    private static bool PostProcessorsRunWithoutLock(MediatRServiceConfiguration configuration) =>
         configuration.RequestPostProcessorsToRegister.Count > 0
         || configuration.BehaviorsToRegister
             .Select(behavior => behavior.ImplementationType)
@@ -54,7 +57,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
     }
 
     private static bool MayLock(Assembly assembly) =>
-        !assembly.IsDynamic && assembly.GetReferencedAssemblies().Any(reference => reference.Name == Words);
+        !assembly.IsDynamic && assembly.GetReferencedAssemblies().Any(reference => reference.Name is "RedisLocking.Abstractions" or "RedisLocking.AspNetCore");
 
     private static IEnumerable<Type> Types(Assembly assembly)
     {

@@ -1,4 +1,5 @@
 using MediatR;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using RedisLocking;
 using RedisLocking.DependencyInjection;
@@ -13,6 +14,21 @@ public static class MediatRLockingExtensions
     /// Runs requests and streams with <see cref="LockedAttribute"/> or <see cref="ILockedRequest"/> under their locks. When the
     /// host starts, all of them that have a handler are checked, and a mistake stops the start.
     /// </summary>
+    /// <param name="services">The services. The call may come before or after <c>AddMediatR</c> and <c>AddRedisLocking</c>.</param>
+    /// <remarks>
+    /// The lock is held around all behaviors and processors, so also while one of them reads or commits. <see cref="AddLocking"/>
+    /// chooses another place.
+    /// </remarks>
+    public static IServiceCollection AddMediatRLocking(this IServiceCollection services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        RequestGuards.Add(services);
+        services.Replace(ServiceDescriptor.Singleton(static provider => new MissingBehaviors(provider, supplies: true)));
+        services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();
+        return services.AddSingleton<IHostedService>(static provider => new LockedRequestsCheck(provider, configuration: null));
+    }
+
+    /// <summary>Same as <see cref="AddMediatRLocking"/>, but takes the locks at this place among the behaviors.</summary>
     /// <param name="configuration">
     /// The configuration of MediatR. Behaviors run in the order in which they are added. Add this one after the behaviors that
     /// validate, and before one that opens a transaction, so that the lock is held until after the commit. Post-processors that are

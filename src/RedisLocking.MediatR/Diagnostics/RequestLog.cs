@@ -2,13 +2,10 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Diagnostics;
 
-/// <summary>All log messages of the behaviors, with the category <c>RedisLocking.MediatR</c>. The ids are stable, because alerts may use them.</summary>
+/// <summary>The log messages of the behaviors, beside <see cref="Messages.MessageLog"/>, with the category <c>RedisLocking.MediatR</c>. The ids are stable, because alerts may use them.</summary>
 internal static partial class RequestLog
 {
     public const string Category = "RedisLocking.MediatR";
-
-    [LoggerMessage(1, LogLevel.Warning, "Request {Request} runs without its lock, as its policy says, because it is unknown whether it is free")]
-    public static partial void ProceedsWithoutLock(this ILogger logger, Exception unavailable, string request);
 
     [LoggerMessage(2, LogLevel.Warning, "The locks of {Requests} are released before their post-processors run, because AddRequestPostProcessor puts those before all behaviors. If one of them saves or commits, register the post-processors as services and add RequestPostProcessorBehavior<,> after AddLocking()")]
     public static partial void PostProcessorsRunWithoutLock(this ILogger logger, string requests);

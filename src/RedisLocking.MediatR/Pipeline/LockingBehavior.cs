@@ -1,8 +1,9 @@
 using MediatR;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RedisLocking.Diagnostics;
+using RedisLocking.Messages;
 using RedisLocking.Pipeline;
-using RedisLocking.Requests;
 
 namespace RedisLocking;
 
@@ -13,14 +14,14 @@ namespace RedisLocking;
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">The response.</typeparam>
 /// <remarks>
-/// <c>cfg.AddLocking()</c> adds it to the pipeline. It is a singleton. It reads the attributes of a request type once, when
-/// the first request is sent.
+/// <c>AddMediatRLocking()</c> or <c>cfg.AddLocking()</c> adds it to the pipeline. It reads the attributes of a request type once,
+/// when the first request is sent.
 /// </remarks>
 public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {
-    private readonly RequestLocks<TRequest>? _locks;
-    private readonly ILockConflictFactory<TResponse>? _onConflict;
+    private readonly MessageTypeLocks? _locks;
+    private readonly Func<LockConflictException, TResponse>? _onConflict;
 
     /// <summary>Creates the behavior for one type of request.</summary>
     /// <param name="locks">The provider of the locks.</param>
@@ -36,8 +37,8 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
     {
         ArgumentNullException.ThrowIfNull(locks);
         ArgumentNullException.ThrowIfNull(conflictFactories);
-        _locks = RequestLocks<TRequest>.Find(locks, policies?.Value ?? new LockPolicies(), loggerFactory);
-        _onConflict = conflictFactories.LastOrDefault();
+        _locks = MessageTypeLocks.Find(typeof(TRequest), locks, policies?.Value, loggerFactory?.CreateLogger(RequestLog.Category));
+        _onConflict = conflictFactories.LastOrDefault() is { } factory ? factory.CreateResponse : null;
     }
 
     /// <summary>Acquires the locks, calls the rest of the pipeline, and releases the locks.</summary>
@@ -50,35 +51,13 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
     /// <exception cref="LockTemplateValueException">A value of the request cannot be part of a lock's name.</exception>
     /// <exception cref="LockHeldByFlowException">The flow that sends the request already holds the lock.</exception>
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        _locks is null ? next(cancellationToken) : HandleLockedAsync(_locks, request, next, cancellationToken);
+        _locks is null ? next(cancellationToken) : _locks.RunAsync(request, WithLeaseToken(next, cancellationToken), _onConflict, cancellationToken);
 
-    private async Task<TResponse> HandleLockedAsync(RequestLocks<TRequest> locks, TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+    private static Func<CancellationToken, Task<TResponse>> WithLeaseToken(RequestHandlerDelegate<TResponse> next, CancellationToken sender) => token =>
     {
-        var (lease, conflict) = await locks.TryAcquireAsync(request, cancellationToken).ConfigureAwait(false);
-        if (conflict is not null)
-            return _onConflict is null ? throw conflict : _onConflict.CreateResponse(conflict);
-        if (lease is null)
-            return await next(cancellationToken).ConfigureAwait(false);
-
-        await using (lease.ConfigureAwait(false))
-        {
-            using var held = new LeaseWatch(lease, locks.Policy.WhenLost, cancellationToken);
-            TResponse response;
-            try
-            {
-                using (locks.Enter(lease))
-                {
-                    LeaseTokenBehavior<TRequest, TResponse>.Use(held.Token);
-                    response = await next(held.Token).ConfigureAwait(false);
-                }
-            }
-            catch (OperationCanceledException stopped) when (held.StoppedByLoss)
-            {
-                throw held.ToException(stopped);
-            }
-
-            await held.EnsureKeptAsync().ConfigureAwait(false);
-            return response;
-        }
-    }
+        // A request that proceeds without its lock has only the sender's token.
+        if (token != sender)
+            LeaseTokenBehavior<TRequest, TResponse>.Use(token);
+        return next(token);
+    };
 }

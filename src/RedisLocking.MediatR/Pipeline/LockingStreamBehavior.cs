@@ -2,8 +2,8 @@ using System.Runtime.CompilerServices;
 using MediatR;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using RedisLocking.Pipeline;
-using RedisLocking.Requests;
+using RedisLocking.Diagnostics;
+using RedisLocking.Messages;
 
 namespace RedisLocking;
 
@@ -16,14 +16,14 @@ namespace RedisLocking;
 public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {
-    private readonly RequestLocks<TRequest>? _locks;
+    private readonly MessageTypeLocks? _locks;
 
     /// <summary>Creates the behavior for one type of request.</summary>
     /// <inheritdoc cref="LockingBehavior{TRequest, TResponse}(ILockProvider, IEnumerable{ILockConflictFactory{TResponse}}, IOptions{LockPolicies}, ILoggerFactory)"/>
     public LockingStreamBehavior(ILockProvider locks, IOptions<LockPolicies>? policies = null, ILoggerFactory? loggerFactory = null)
     {
         ArgumentNullException.ThrowIfNull(locks);
-        _locks = RequestLocks<TRequest>.Find(locks, policies?.Value ?? new LockPolicies(), loggerFactory);
+        _locks = MessageTypeLocks.Find(typeof(TRequest), locks, policies?.Value, loggerFactory?.CreateLogger(RequestLog.Category));
     }
 
     /// <summary>Returns the stream. The reader of the stream gets the exceptions of the lock.</summary>
@@ -39,7 +39,7 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
         _locks is null ? next() : StreamLockedAsync(_locks, request, next, cancellationToken);
 
     private static async IAsyncEnumerable<TResponse> StreamLockedAsync(
-        RequestLocks<TRequest> locks, TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
+        MessageTypeLocks locks, TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (lease, conflict) = await locks.TryAcquireAsync(request, cancellationToken).ConfigureAwait(false);
         if (conflict is not null)
@@ -71,14 +71,14 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
         }
     }
 
-    private static IAsyncEnumerator<TResponse> Open(RequestLocks<TRequest> locks, ILockLease lease, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+    private static IAsyncEnumerator<TResponse> Open(MessageTypeLocks locks, ILockLease lease, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
         using (locks.Enter(lease))
             return next().GetAsyncEnumerator(cancellationToken);
     }
 
     // Entered for each item, because the reader's own code runs between two items, and it holds no lock.
-    private static async ValueTask<bool> MoveNextAsync(RequestLocks<TRequest> locks, ILockLease lease, IAsyncEnumerator<TResponse> items, LeaseWatch held)
+    private static async ValueTask<bool> MoveNextAsync(MessageTypeLocks locks, ILockLease lease, IAsyncEnumerator<TResponse> items, LeaseWatch held)
     {
         try
         {

@@ -10,7 +10,8 @@ public static class TestLockingServiceCollectionExtensions
     /// <summary>
     /// Registers a <see cref="TestLocks"/> as <see cref="ILockProvider"/>, and its administration as
     /// <see cref="ILockAdministration"/>. They replace all registrations without a service key. The application under
-    /// test can call <c>AddRedisLocking</c> as usual, and does not use Redis for its locks.
+    /// test can call <c>AddRedisLocking</c> as usual, and does not use Redis for its locks. An <see cref="IAnswerStore"/> that
+    /// the application registers itself stays.
     /// </summary>
     /// <param name="services">
     /// The services, after the application has added its own: use <c>ConfigureTestServices</c> of a
@@ -23,18 +24,20 @@ public static class TestLockingServiceCollectionExtensions
     public static IServiceCollection AddTestLocking(this IServiceCollection services, TestLocks? locks = null)
     {
         ArgumentNullException.ThrowIfNull(services);
+
+        // Adds what comes with every provider, for a test that registers no other. Its locks and its answers are replaced.
+        services.AddInMemoryLocking();
         services.RemoveAll<ILockProvider>();
         services.RemoveAll<ILockAdministration>();
-        services.RemoveAll<IAnswerStore>();
+        services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(static provider => provider.GetRequiredService<TestLocks>().Answers);
 
         // A container disposes objects that its factories created, but not objects that were passed to it.
         return locks is not null
-            ? services.AddSingleton(locks).AddSingleton<ILockProvider>(locks).AddSingleton(locks.Administration).AddSingleton(locks.Answers)
+            ? services.AddSingleton(locks).AddSingleton<ILockProvider>(locks).AddSingleton(locks.Administration)
             : services
                 .AddSingleton(provider => new TestLocks(provider.GetService<TimeProvider>()))
                 .AddSingleton<ILockProvider>(provider => provider.GetRequiredService<TestLocks>())
-                .AddSingleton(provider => provider.GetRequiredService<TestLocks>().Administration)
-                .AddSingleton(provider => provider.GetRequiredService<TestLocks>().Answers);
+                .AddSingleton(provider => provider.GetRequiredService<TestLocks>().Administration);
     }
 
     /// <summary>Same as <see cref="AddTestLocking"/>, but for a service key. Each key has its own locks.</summary>

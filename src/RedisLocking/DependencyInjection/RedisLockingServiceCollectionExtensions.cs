@@ -5,6 +5,7 @@ using Microsoft.Extensions.Options;
 using RedisLocking;
 using RedisLocking.Configuration;
 using RedisLocking.Development;
+using RedisLocking.Providers;
 using StackExchange.Redis;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -89,11 +90,12 @@ public static class RedisLockingServiceCollectionExtensions
             .PostConfigure<IServiceProvider>(static (options, services) => options.DevelopmentHelp ??= DevelopmentHost.Runs(services))
             .ValidateOnStart());
         services.AddSingleton<IValidateOptions<RedisLockOptions>>(new RedisLockOptionsValidator(name));
+        AttributeGuards.Add(services);
         if (key is null)
         {
             services.AddSingleton<ILockProvider>(provider => Make(provider, name, connection));
             services.AddSingleton(provider => AdministrationOf(provider.GetRequiredService<ILockProvider>()));
-            services.AddSingleton(provider => AnswersOf(provider.GetRequiredService<ILockProvider>()));
+            ProviderServices.Add(services, provider => AnswersOf(provider.GetRequiredService<ILockProvider>()));
         }
         else
         {
@@ -110,7 +112,7 @@ public static class RedisLockingServiceCollectionExtensions
 
     private static IAnswerStore AnswersOf(ILockProvider locks) => locks is RedisLockProvider redis
         ? redis.Answers
-        : throw new InvalidOperationException($"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}, which stores no answers. Register an {nameof(IAnswerStore)} after it.");
+        : throw new InvalidOperationException($"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}, which stores no answers. Register an {nameof(IAnswerStore)} too.");
 
     private static ILockProvider Make(IServiceProvider services, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection)
     {

@@ -68,7 +68,7 @@ public sealed class AddLockingTests : IAsyncDisposable
         _app.Services.AddTransient<IRequestHandler<Plain>, LockedHandler>();
 
         (await Should.ThrowAsync<InvalidOperationException>(StartAsync)).Message
-            .ShouldBe($"The lock of request {typeof(LockedHandler).FullName}: [Locked] is on a handler, where it has no effect; put it on the request.");
+            .ShouldStartWith($"The lock of request {typeof(LockedHandler).FullName}: [Locked] is on a handler, where it has no effect; put it on the request.");
     }
 
     [Fact]

@@ -1,5 +1,5 @@
 using MediatR;
-using RedisLocking.Requests;
+using RedisLocking.Messages;
 
 namespace RedisLocking.MediatR.Tests.Requests;
 
@@ -47,16 +47,16 @@ public sealed class LockedRequestTests
     [InlineData(typeof(BothKinds), "Mode (Read) and Permits (5) exclude each other: a semaphore has neither readers nor writers")]
     [InlineData(typeof(NoTemplate), "[Locked] has no template, as in [Locked(\"order:{Id}\")]")]
     [InlineData(typeof(WithMethods), "Methods of [Locked] are HTTP methods, which only an endpoint has; remove them")]
-    [InlineData(typeof(SaidTwice), "it has two names, in the templates of [Locked] and in ILockedRequest")]
+    [InlineData(typeof(SaidTwice), "it has two names, in the templates of [Locked] and in its LockName")]
     public void Find_Mistake_NamesTheRequestAndSaysWhatIsWrong(Type request, string message)
     {
-        var refused = Should.Throw<InvalidOperationException>(() => LockedRequest.Find(request, _policies));
+        var refused = Should.Throw<InvalidOperationException>(() => LockedMessage.Find(request, _policies));
 
         refused.Message.ShouldStartWith($"The lock of request {request.FullName}: ");
         refused.Message.ShouldContain(message);
     }
 
-    private LockedRequest? Find<TRequest>() => LockedRequest.Find(typeof(TRequest), _policies);
+    private LockedMessage? Find<TRequest>() => LockedMessage.Find(typeof(TRequest), _policies);
 
     private sealed record Plain(int Id) : IRequest;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using MediatR;
-using RedisLocking.Requests;
+using RedisLocking.Messages;
 
 namespace RedisLocking.MediatR.Tests.Requests;
 
@@ -76,7 +76,7 @@ public sealed class RequestNamesTests
 
     private static string[] Names<TRequest>(TRequest request)
         where TRequest : notnull =>
-        [.. new RequestNames<TRequest>(LockedRequest.Find(typeof(TRequest), new LockPolicies())!).Of(request).Select(name => name.Value)];
+        [.. LockedMessage.Find(typeof(TRequest), new LockPolicies())!.NamesOf(request).Select(name => name.Value)];
 
     [Locked("register:{UserName|trim|lower}/{User.Email}/{User.Address.Town}")]
     public sealed record Register(string? UserName, User? User) : IRequest<string>;

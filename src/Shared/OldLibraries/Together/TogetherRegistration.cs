@@ -23,9 +23,9 @@ internal static class TogetherRegistration
         services.Remove(ours);
         services.Add(WithKey(ours, inside));
         services.AddKeyedSingleton(inside, (provider, _) => createOld(provider));
-        AddSingleton<ILockProvider>(services, key, provider =>
+        services.Add(Singleton(key, provider =>
             combine(
-                provider.GetRequiredKeyedService<ILockProvider>(inside), provider.GetRequiredKeyedService<TOld>(inside), provider.GetService<TimeProvider>(), provider.GetService<ILoggerFactory>()));
+                provider.GetRequiredKeyedService<ILockProvider>(inside), provider.GetRequiredKeyedService<TOld>(inside), provider.GetService<TimeProvider>(), provider.GetService<ILoggerFactory>())));
 
         KeepInside<ILockAdministration>(services, key, inside);
         KeepInside<IAnswerStore>(services, key, inside);
@@ -38,21 +38,17 @@ internal static class TogetherRegistration
     {
         if (Last<T>(services, one => Equals(one.ServiceKey, key) && FactoryOf(one) is not null) is not { } service)
             return;
-        services.Remove(service);
-        AddSingleton(services, key, provider => (T)FactoryOf(service)!(new ServicesInside(provider, key, inside)));
+
+        // It keeps its position, so that a later registration of the application still wins.
+        services[services.IndexOf(service)] = Singleton(key, provider => (T)FactoryOf(service)!(new ServicesInside(provider, key, inside)));
     }
 
     private static ServiceDescriptor? Last<T>(IServiceCollection services, Func<ServiceDescriptor, bool> condition) =>
         services.LastOrDefault(one => one.ServiceType == typeof(T) && condition(one));
 
-    private static void AddSingleton<T>(IServiceCollection services, object? key, Func<IServiceProvider, T> create)
-        where T : class
-    {
-        if (key is null)
-            services.AddSingleton(create);
-        else
-            services.AddKeyedSingleton(key, (provider, _) => create(provider));
-    }
+    private static ServiceDescriptor Singleton<T>(object? key, Func<IServiceProvider, T> create)
+        where T : class =>
+        key is null ? ServiceDescriptor.Singleton(create) : ServiceDescriptor.KeyedSingleton(key, (provider, _) => create(provider));
 
     private static ServiceDescriptor WithKey(ServiceDescriptor one, object key)
     {

@@ -1,4 +1,4 @@
-namespace RedisLocking.Pipeline;
+namespace RedisLocking.Messages;
 
 /// <summary>Watches the lease of a running handler, and applies the policy if it is lost.</summary>
 internal sealed class LeaseWatch : IDisposable

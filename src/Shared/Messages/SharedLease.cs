@@ -1,4 +1,4 @@
-namespace RedisLocking.Leases;
+namespace RedisLocking.Messages;
 
 /// <summary>
 /// A lease of the surrounding flow, which a request shares. It is the same lease, except that the request cannot release it.

@@ -1,0 +1,22 @@
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc.RazorPages.Infrastructure;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Endpoints;
+
+namespace RedisLocking.AspNetCore.SetUp;
+
+/// <summary>Registers what refuses an endpoint whose attribute nothing reads. The providers call it by its name (<c>AttributeGuards</c>).</summary>
+internal static class EndpointGuards
+{
+    public static void Add(IServiceCollection services)
+    {
+        if (services.Any(service => service.ServiceType == typeof(MissingMiddleware)))
+            return;
+
+        services.AddSingleton(static provider => new MissingMiddleware(provider, supplies: false));
+        services.AddSingleton(static provider => new RazorPages(provider.GetService<PageLoader>()));
+        services.AddSingleton<MatcherPolicy, EndpointGuard>();
+        services.AddSingleton<IStartupFilter, SetUpCheck>();
+    }
+}

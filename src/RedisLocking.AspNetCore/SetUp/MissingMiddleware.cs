@@ -1,0 +1,69 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Leases;
+using RedisLocking.AspNetCore.Requests;
+using RedisLocking.SetUp;
+
+namespace RedisLocking.AspNetCore.SetUp;
+
+/// <summary>Decides what happens when a request reaches its endpoint, and the middleware for an attribute has not run.</summary>
+/// <param name="services">The application's services.</param>
+/// <param name="supplies">True after <c>AddEndpointLocking</c>: the middleware runs directly around the endpoint. Otherwise the request is refused.</param>
+internal sealed class MissingMiddleware(IServiceProvider services, bool supplies)
+{
+    private const string PlaceOfLocking =
+        "Call app.UseLocking() after app.UseRouting(), app.UseAuthentication() and app.UseAuthorization(), if you call them, and before the endpoints run (app.UseEndpoints()).";
+
+    private const string PlaceOfIdempotency =
+        "Call app.UseIdempotency() after app.UseRouting(), app.UseAuthentication() and app.UseAuthorization(), if you call them, and before app.UseLocking() and the endpoints.";
+
+    public bool Supplies => supplies;
+
+    /// <summary>Idempotency is outside of the lock, so that a repeated request takes no other lock.</summary>
+    public RequestDelegate Around(Endpoint endpoint, RequestDelegate run)
+    {
+        if (FindUnregistered(endpoint).Select(unread => unread.FindRefusal(services)).OfType<string>().FirstOrDefault() is { } refusal)
+            return _ => throw new InvalidOperationException(refusal);
+
+        if (EffectiveLock.Of(endpoint.Metadata) is { } locked && services.GetService<LockedRun>() is not null)
+            run = WithLock(endpoint, locked, run);
+        if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null && services.GetService<Callers>() is { } callers)
+            run = WithIdempotency(endpoint, callers, run);
+        return run;
+    }
+
+    /// <summary>The attributes of the endpoint whose services are missing too.</summary>
+    public IEnumerable<AttributeWithoutReader> FindUnregistered(Endpoint endpoint)
+    {
+        if (EffectiveLock.Of(endpoint.Metadata) is not null && services.GetService<LockedRun>() is null)
+            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Locked, endpoint);
+        if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null && services.GetService<Callers>() is null)
+            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Idempotent, endpoint);
+    }
+
+    private RequestDelegate WithLock(Endpoint endpoint, LockedAttribute locked, RequestDelegate run)
+    {
+        var otherwise = supplies
+            ? ActivatorUtilities.CreateInstance<LockingMiddleware>(services, run).InvokeAsync
+            : Refuse(endpoint, $"[Locked], but the middleware that takes locks did not run for it. {PlaceOfLocking}");
+        return context => LockLeaseFeature.IsSetFor(locked, context) ? run(context) : otherwise(context);
+    }
+
+    private RequestDelegate WithIdempotency(Endpoint endpoint, Callers callers, RequestDelegate run)
+    {
+        var tooEarly = Refuse(endpoint, $"[Idempotent], but the caller was not known yet when its middleware ran. {PlaceOfIdempotency}");
+        var otherwise = supplies
+            ? ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, run).InvokeAsync
+            : Refuse(endpoint, $"[Idempotent], but its middleware did not run. {PlaceOfIdempotency}");
+        return context => context.Features.Get<IdempotencyFeature>() switch
+        {
+            null => otherwise(context),
+            { Caller: { } caller } when caller != callers.Of(context) => tooEarly(context),
+            _ => run(context),
+        };
+    }
+
+    private static RequestDelegate Refuse(Endpoint endpoint, string mistake) => _ => throw new InvalidOperationException($"The endpoint '{endpoint.DisplayName}' is {mistake}");
+}

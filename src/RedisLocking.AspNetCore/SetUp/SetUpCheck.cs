@@ -1,0 +1,37 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.SetUp;
+
+namespace RedisLocking.AspNetCore.SetUp;
+
+/// <summary>Stops the start if the attribute of an endpoint cannot have its effect. It runs when all endpoints are mapped, before the server listens.</summary>
+internal sealed class SetUpCheck(IServiceProvider services, MissingMiddleware missing) : IStartupFilter
+{
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
+    {
+        next(app);
+        if (services.GetService<EndpointDataSource>() is { } endpoints)
+            Check(endpoints);
+    };
+
+    private void Check(EndpointDataSource source)
+    {
+        var endpoints = source.Endpoints.Select(services.GetRequiredService<RazorPages>().Load).ToList();
+        AttributeWithoutReader.Refuse(services, endpoints.SelectMany(missing.FindUnregistered).Concat(endpoints.SelectMany(FastEndpointClasses.FindUnread)));
+        if (!missing.Supplies)
+            return;
+
+        // Otherwise UseLocking and UseIdempotency check this.
+        MissingProvider.Require(services);
+        services.GetRequiredService<EndpointCheck>().Start(source);
+        services.GetRequiredService<IdempotentEndpoints>().Check(source);
+
+        // A quorum has no store for answers, and needs none for [Locked].
+        if (endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null) is { } idempotent && services.GetService<IAnswerStore>() is null)
+            throw new InvalidOperationException($"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.Services.AddRedisLocking(…).");
+    }
+}

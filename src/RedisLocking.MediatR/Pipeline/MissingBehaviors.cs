@@ -1,0 +1,32 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.SetUp;
+
+namespace RedisLocking.Pipeline;
+
+/// <summary>Decides, once for each type of locked request, what happens if its pipeline has no behavior that takes the lock.</summary>
+/// <param name="services">The application's services.</param>
+/// <param name="supplies">True after <c>AddMediatRLocking</c>: the behavior is supplied. Otherwise the request is refused.</param>
+internal sealed class MissingBehaviors(IServiceProvider services, bool supplies)
+{
+    private readonly ConcurrentDictionary<Type, object?> _decided = new();
+
+    /// <summary>Returns the behavior that the caller must run, or null if something further in takes the lock.</summary>
+    /// <exception cref="InvalidOperationException">Nothing takes the lock.</exception>
+    public TLocking? Find<TBehavior, TLocking>(IServiceProvider scope)
+        where TLocking : class, TBehavior =>
+        (TLocking?)_decided.GetOrAdd(typeof(TLocking), static (_, state) => state.Self.Decide<TBehavior, TLocking>(state.Scope), (Self: this, Scope: scope));
+
+    // The container is asked, not the registrations, because another container may have more of them.
+    private TLocking? Decide<TBehavior, TLocking>(IServiceProvider scope)
+        where TLocking : class, TBehavior
+    {
+        if (scope.GetServices<TBehavior>().Any(static behavior => behavior is TLocking))
+            return null;
+        if (supplies)
+            return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services));
+
+        AttributeWithoutReader.Refuse(services, AttributeWithoutReader.OnRequest(typeof(TLocking).GenericTypeArguments[0]));
+        return null;
+    }
+}

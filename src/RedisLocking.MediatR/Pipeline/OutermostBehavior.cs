@@ -1,0 +1,44 @@
+using MediatR;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Messages;
+
+namespace RedisLocking.Pipeline;
+
+/// <summary>Runs before all other behaviors, and lets no locked request reach its handler without the lock.</summary>
+/// <typeparam name="TRequest">The request.</typeparam>
+/// <typeparam name="TResponse">The response.</typeparam>
+/// <param name="scope">The services of the sender.</param>
+internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider scope) : IPipelineBehavior<TRequest, TResponse>
+    where TRequest : notnull
+{
+    private static readonly bool HasLock = typeof(TRequest).HasLock();
+
+    public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
+        HasLock ? HandleLockedAsync(request, next, cancellationToken) : next(cancellationToken);
+
+    private Task<TResponse> HandleLockedAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
+        scope.GetRequiredService<MissingBehaviors>().Find<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope) is { } locking
+            ? locking.Handle(request, token => RunRestAsync(request, next, token), cancellationToken)
+            : next(cancellationToken);
+
+    // The handler needs LeaseTokenBehavior directly before it. No registration can promise that place, because the application may
+    // add behaviors later. So the rest of the pipeline is put together again, with that behavior at its end.
+    private async Task<TResponse> RunRestAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+    {
+        var rest = scope.GetServices<IPipelineBehavior<TRequest, TResponse>>().SkipWhile(behavior => behavior is not OutermostBehavior<TRequest, TResponse>).Skip(1).ToList();
+        if (rest.Count == 0)
+            return await next(cancellationToken).ConfigureAwait(false);
+
+        rest.Add(new LeaseTokenBehavior<TRequest, TResponse>());
+        var mediator = new Mediator(new WithBehaviors(scope, rest));
+        return request is IRequest<TResponse> withResponse
+            ? await mediator.Send(withResponse, cancellationToken).ConfigureAwait(false)
+            : (TResponse)(await mediator.Send((object)request, cancellationToken).ConfigureAwait(false))!;
+    }
+
+    private sealed class WithBehaviors(IServiceProvider scope, IEnumerable<IPipelineBehavior<TRequest, TResponse>> behaviors) : IServiceProvider
+    {
+        public object? GetService(Type serviceType) =>
+            serviceType == typeof(IEnumerable<IPipelineBehavior<TRequest, TResponse>>) ? behaviors : scope.GetService(serviceType);
+    }
+}

@@ -1,0 +1,23 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace RedisLocking.Providers;
+
+/// <summary>The services that come with every registration of an <see cref="ILockProvider"/> without a key.</summary>
+internal static class ProviderServices
+{
+    /// <param name="services">The services to add to.</param>
+    /// <param name="answers">Returns the provider's own store. It is used only if the application registers none, before or after.</param>
+    public static void Add(IServiceCollection services, Func<IServiceProvider, IAnswerStore> answers)
+    {
+        // A later provider replaces the function, and leaves the registration of IAnswerStore alone.
+        services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(answers);
+        services.TryAddSingleton(static provider => provider.GetRequiredService<Func<IServiceProvider, IAnswerStore>>()(provider));
+
+        services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();
+        services.TryAddSingleton<IMessageLocks>(static provider => new MessageLocks(
+            provider.GetRequiredService<ILockProvider>(), provider.GetService<IOptions<LockPolicies>>()?.Value, provider.GetService<ILoggerFactory>()));
+    }
+}
