@@ -9,18 +9,22 @@ namespace RedisLocking.MediatR.Tests.Versions;
 /// </summary>
 public sealed class NewerMediatRTests
 {
-    [Fact]
-    public async Task The_minimum_version_cancels_the_handlers_token() =>
-        (await VersionedScenario.RunAsync()).ShouldBe("MediatR 12; order:1 held; streamed count count; order:1 lost");
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_minimum_version_cancels_the_handlers_token(bool outermost) =>
+        (await VersionedScenario.RunAsync(outermost)).ShouldBe("MediatR 12; order:1 held; streamed count count; order:1 lost");
 
-    [Fact]
-    public async Task A_newer_version_runs_the_same_binary() =>
-        (await RunAsync(new NewerMediatR())).ShouldBe("MediatR 15; order:1 held; streamed count count; order:1 lost");
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_newer_version_runs_the_same_binary(bool outermost) =>
+        (await RunAsync(new NewerMediatR(), outermost)).ShouldBe("MediatR 15; order:1 held; streamed count count; order:1 lost");
 
-    private static Task<string> RunAsync(AssemblyLoadContext context)
+    private static Task<string> RunAsync(AssemblyLoadContext context, bool outermost)
     {
         var scenario = context.LoadFromAssemblyPath(typeof(VersionedScenario).Assembly.Location).GetType(typeof(VersionedScenario).FullName!)!;
-        return (Task<string>)scenario.GetMethod(nameof(VersionedScenario.RunAsync))!.Invoke(null, null)!;
+        return (Task<string>)scenario.GetMethod(nameof(VersionedScenario.RunAsync))!.Invoke(null, [outermost])!;
     }
 
     /// <summary>Loads what is bound to MediatR a second time, with the newer one; everything else it shares with the tests.</summary>

@@ -10,12 +10,12 @@ internal static class VersionedScenario
 {
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);
 
-    public static async Task<string> RunAsync()
+    public static async Task<string> RunAsync(bool outermost)
     {
         var time = new ManualTime();
         var services = new ServiceCollection();
         services.AddSingleton<TimeProvider>(time).AddInMemoryLocking().AddLogging();
-        AddMediatR(services);
+        AddMediatR(services, outermost);
         services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { MaxHold = MaxHold });
         services.AddTransient<IRequestHandler<Pay, string>, PayHandler>();
         services.AddTransient<IStreamRequestHandler<Count, string>, CountHandler>();
@@ -30,10 +30,14 @@ internal static class VersionedScenario
     }
 
     // Newer versions have this extension in a class of another name, which a user's compiler finds.
-    private static void AddMediatR(IServiceCollection services)
+    private static void AddMediatR(IServiceCollection services, bool outermost)
     {
         var configuration = new MediatRServiceConfiguration { TypeEvaluator = _ => false };
-        configuration.RegisterServicesFromAssemblyContaining<Pay>().AddLocking().AddOpenBehavior(typeof(DropsTheToken<,>));
+        if (outermost)
+            services.AddMediatRLocking();
+        else
+            configuration.AddLocking();
+        configuration.RegisterServicesFromAssemblyContaining<Pay>().AddOpenBehavior(typeof(DropsTheToken<,>));
 
         var mediatR = typeof(ISender).Assembly;
         var extensions = mediatR.GetType("Microsoft.Extensions.DependencyInjection.MediatRServiceCollectionExtensions")

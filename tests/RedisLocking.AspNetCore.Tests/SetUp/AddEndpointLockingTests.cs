@@ -1,0 +1,123 @@
+using System.Net;
+using System.Security.Claims;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+
+namespace RedisLocking.AspNetCore.Tests.SetUp;
+
+/// <summary>After <c>AddEndpointLocking</c> the pipeline needs no call, and no order of calls leaves an endpoint without its lock.</summary>
+public sealed class AddEndpointLockingTests
+{
+    private static string Held => $"{new LockLeaseAccessor().Lease?.Name}";
+
+    [Theory]
+    [InlineData("routing")]
+    [InlineData("idempotency locking routing")]
+    [InlineData("routing locking")]
+    [InlineData("routing idempotency")]
+    [InlineData("routing idempotency locking")]
+    [InlineData("routing locking idempotency")]
+    public async Task With_any_middleware_an_endpoint_runs_once_under_its_lock(string middleware)
+    {
+        var runs = 0;
+        await using var app = await StartAsync(app =>
+        {
+            foreach (var one in middleware.Split(' '))
+                _ = one switch { "routing" => app.UseRouting(), "locking" => app.UseLocking(), _ => app.UseIdempotency() };
+            app.MapPost("/", [Locked("a"), Idempotent] () => $"{Held} {++runs}");
+        });
+
+        (await (await app.Http.PostAsync("", ["key"])).Content.ReadAsStringAsync()).ShouldBe("a 1");
+        (await (await app.Http.PostAsync("", ["key"])).Content.ReadAsStringAsync()).ShouldBe("a 1");
+        await using var other = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
+        (await app.Http.PostAsync("", ["other key"])).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+    }
+
+    [Fact]
+    public async Task The_lock_is_taken_after_the_user_is_known()
+    {
+        await using var app = await StartAsync(app =>
+        {
+            app.Use((context, next) =>
+            {
+                context.User = new ClaimsPrincipal(new ClaimsIdentity([new Claim("sub", "ada")], "test"));
+                return next(context);
+            });
+            app.MapGet("/", [Locked("user:{claim:sub}")] () => Held);
+        });
+
+        (await app.Http.GetStringAsync("")).ShouldBe("user:ada");
+    }
+
+    [Fact]
+    public async Task UseLocking_puts_later_middleware_under_the_lock()
+    {
+        await using var app = await StartAsync(app =>
+        {
+            app.UseLocking().Use(async (context, next) =>
+            {
+                await next(context);
+                await context.Response.WriteAsync($"committed under {Held}");
+            });
+            app.MapGet("/", [Locked("a")] () => { });
+        });
+
+        (await app.Http.GetStringAsync("")).ShouldBe("committed under a");
+    }
+
+    [Theory]
+    [InlineData("short-circuit", "short")]
+    [InlineData("no/such/route", "fallback")]
+    [InlineData("fails", "error")]
+    public async Task An_endpoint_that_is_reached_in_an_unusual_way_has_its_own_lock(string path, string name)
+    {
+        await using var app = await StartAsync(
+            app =>
+            {
+                app.UseExceptionHandler("/error");
+                app.MapGet("/short-circuit", [Locked("short")] () => Held).ShortCircuit();
+                app.MapFallbackToController(nameof(FallbackController.Show), "Fallback");
+                app.Map("/fails", [Locked("a", Methods = ["POST"])] string () => throw new FormatException());
+                app.Map("/error", [Locked("error")] () => Held);
+            },
+            services => services.AddControllers().AddApplicationPart(typeof(FallbackController).Assembly));
+
+        (await (await app.Http.GetAsync(path)).Content.ReadAsStringAsync()).ShouldBe(name);
+    }
+
+    [Fact]
+    public async Task A_wrong_attribute_stops_the_start()
+    {
+        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", () => "").RequireLock("{route:id}")))).Message.ShouldContain("cannot take its lock");
+        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", () => "").RequireIdempotency("unknown")))).Message.ShouldContain("cannot be [Idempotent]");
+    }
+
+    [Fact]
+    public async Task Only_an_idempotent_endpoint_needs_a_store_for_answers()
+    {
+        await using var app = await StartAsync(app => app.MapGet("/", [Locked("a")] () => Held), WithoutStore);
+
+        (await app.Http.GetStringAsync("")).ShouldBe("a");
+        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(app => app.MapPost("/", [Idempotent] () => ""), WithoutStore))).Message.ShouldContain("needs an IAnswerStore");
+
+        static void WithoutStore(IServiceCollection services) => services.RemoveAll<IAnswerStore>();
+    }
+
+    private static Task<TestApp> StartAsync(Action<WebApplication> pipeline, Action<IServiceCollection>? more = null) =>
+        TestApp.StartBareAsync(pipeline, services =>
+        {
+            services.AddEndpointLocking();
+            more?.Invoke(services);
+        });
+}
+
+public sealed class FallbackController(ILockLeaseAccessor held) : ControllerBase
+{
+    [Locked("fallback")]
+    public string Show() => $"{held.Lease?.Name}";
+}

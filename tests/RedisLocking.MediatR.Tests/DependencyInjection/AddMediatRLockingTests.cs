@@ -1,0 +1,75 @@
+using MediatR;
+using MediatR.Pipeline;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RedisLocking.MediatR.Tests.DependencyInjection;
+
+public sealed class AddMediatRLockingTests
+{
+    public static TheoryData<string> Orders =>
+    [
+        "provider locking mediatr", "provider mediatr locking", "locking provider mediatr", "locking mediatr provider", "mediatr provider locking", "mediatr locking provider",
+        "locking provider mediatr locking",
+    ];
+
+    [Theory]
+    [MemberData(nameof(Orders))]
+    public async Task In_any_order_each_step_runs_once_under_the_lock_and_in_the_scope_of_the_sender(string order) =>
+        (await SendAsync(order, ownPlace: false)).ShouldBe(["before order:1", "behavior order:1", "handler order:1", "after order:1"]);
+
+    [Theory]
+    [MemberData(nameof(Orders))]
+    public async Task In_any_order_a_place_that_AddLocking_has_chosen_applies(string order) =>
+        (await SendAsync(order, ownPlace: true)).ShouldBe(["before ", "behavior ", "handler order:1", "after "]);
+
+    [Fact]
+    public async Task Without_a_provider_the_request_fails_with_the_line_to_add() =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync("mediatr locking", ownPlace: false))).Message.ShouldContain("AddRedisLocking");
+
+    private static async Task<List<string>> SendAsync(string order, bool ownPlace)
+    {
+        var services = order.Split(' ').Aggregate(new ServiceCollection().AddScoped(_ => new List<string>()), (services, call) => call switch
+        {
+            "provider" => services.AddInMemoryLocking(),
+            "locking" => services.AddMediatRLocking(),
+            _ => services.AddTransient<IRequestHandler<Pay>, Steps>().AddMediatR(Configure),
+        });
+        await using var provider = services.BuildServiceProvider(new ServiceProviderOptions { ValidateScopes = true, ValidateOnBuild = true });
+        await using var scope = provider.CreateAsyncScope();
+        await scope.ServiceProvider.GetRequiredService<ISender>().Send(new Pay(1));
+        return scope.ServiceProvider.GetRequiredService<List<string>>();
+
+        void Configure(MediatRServiceConfiguration configuration)
+        {
+            configuration.TypeEvaluator = _ => false;
+            configuration.RegisterServicesFromAssemblyContaining<Pay>().AddRequestPreProcessor<Steps>().AddBehavior<Steps>().AddRequestPostProcessor<Steps>();
+            if (ownPlace)
+                configuration.AddLocking();
+        }
+    }
+
+    [Locked("order:{Id}")]
+    private sealed record Pay(int Id) : IRequest;
+
+    private sealed class Steps(List<string> seen, ILockLeaseAccessor held)
+        : IRequestPreProcessor<Pay>, IPipelineBehavior<Pay, Unit>, IRequestHandler<Pay>, IRequestPostProcessor<Pay, Unit>
+    {
+        public Task Process(Pay request, CancellationToken cancellationToken) => SeeAsync("before");
+
+        public async Task<Unit> Handle(Pay request, RequestHandlerDelegate<Unit> next, CancellationToken cancellationToken)
+        {
+            await SeeAsync("behavior");
+            return await next(cancellationToken);
+        }
+
+        public Task Handle(Pay request, CancellationToken cancellationToken) => SeeAsync("handler");
+
+        public Task Process(Pay request, Unit response, CancellationToken cancellationToken) => SeeAsync("after");
+
+        private Task SeeAsync(string step)
+        {
+            seen.Add($"{step} {held.Lease?.Name}");
+            return Task.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,61 @@
+namespace RedisLocking.SetUp.Tests.Applications;
+
+/// <summary>
+/// The source of a web application. It sends itself <c>POST /</c>, and sends it again while <c>Work.Run</c> runs. It has a process of its
+/// own, because the checks of the set-up look at all assemblies of a process.
+/// </summary>
+/// <param name="Services">What follows <c>AddRedisLocking(…)</c>.</param>
+/// <param name="Pipeline">Statements that use <c>app</c>.</param>
+/// <param name="Types">Declarations.</param>
+internal sealed record Application(string Services = "", string Pipeline = "", string Types = "")
+{
+    public string Provider { get; init; } = ".AddRedisLocking(args[0], options => options.OperationDeadline = TimeSpan.FromSeconds(20))";
+
+    /// <summary>Usings and attributes of the assembly.</summary>
+    public string Head { get; init; } = "";
+
+    /// <summary>A package that the application does not have.</summary>
+    public string? Without { get; init; }
+
+    public string Source => $$"""
+        using System;
+        using System.Linq;
+        using System.Net.Http;
+        using System.Reflection;
+        using System.Threading;
+        using System.Threading.Tasks;
+        using Microsoft.AspNetCore.Builder;
+        using Microsoft.AspNetCore.Http;
+        using Microsoft.Extensions.DependencyInjection;
+        using RedisLocking;
+        {{Head}}
+
+        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning", "--hostBuilder:reloadConfigOnChange=false"]);
+        builder.Services{{Provider}}{{Services}};
+        string result;
+        await using (var app = builder.Build())
+        {
+            {{Pipeline}}
+            try
+            {
+                await app.StartAsync();
+                Work.Http.BaseAddress = new Uri(app.Urls.First());
+                result = $"first: {await Work.Send()}, duplicate: {Work.Duplicate}, runs: {Work.Runs}";
+            }
+            catch (InvalidOperationException refusal)
+            {
+                result = $"no start: {refusal.Message}";
+            }
+        }
+        Console.WriteLine(result);
+
+        public static class Work
+        {
+            public static readonly HttpClient Http = new() { DefaultRequestHeaders = { { "Idempotency-Key", "one" } } };
+            public static int Runs, Duplicate;
+            public static async Task<int> Send() => (int)(await Http.PostAsync("/", null)).StatusCode;
+            public static async Task Run() { if (++Runs == 1) Duplicate = await Send(); }
+        }
+        {{Types}}
+        """;
+}

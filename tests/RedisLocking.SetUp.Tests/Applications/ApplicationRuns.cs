@@ -1,0 +1,91 @@
+using System.Collections.Immutable;
+using System.Reflection;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.Diagnostics;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.SetUp.Tests.Applications;
+
+/// <summary>Compiles an application against the real packages, and runs it on a Redis of its own.</summary>
+internal static class ApplicationRuns
+{
+    public const string RanOnce = "first: 200, duplicate: 409, runs: 1";
+
+    private static readonly Assembly Tests = typeof(ApplicationRuns).Assembly;
+
+    private static readonly ImmutableArray<DiagnosticAnalyzer> Analyzers =
+    [
+        .. Assembly.Load("RedisLocking.Analyzers").GetTypes()
+            .Where(type => type.IsDefined(typeof(DiagnosticAnalyzerAttribute)))
+            .Select(type => (DiagnosticAnalyzer)Activator.CreateInstance(type)!),
+    ];
+
+    private static readonly PortableExecutableReference[] Libraries =
+    [
+        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+            .Where(path => path != Tests.Location && Path.GetFileNameWithoutExtension(path) is not ("RedisLocking.Analyzers" or "RedisLocking.TestSupport"))
+            .Select(path => MetadataReference.CreateFromFile(path)),
+    ];
+
+    /// <summary>The id of each warning of our analyzers.</summary>
+    public static async Task<string[]> WarningsAsync(this Application application) =>
+    [
+        .. (await Compile(application).WithAnalyzers(Analyzers).GetAnalyzerDiagnosticsAsync())
+            .Where(diagnostic => diagnostic.Severity >= DiagnosticSeverity.Warning)
+            .Select(diagnostic => diagnostic.Id),
+    ];
+
+    /// <summary>Returns the log of the application, and its result in the last line.</summary>
+    public static async Task<string> RunAsync(this Application application)
+    {
+        var folder = Directory.CreateTempSubdirectory("redislocking-set-up-").FullName;
+        try
+        {
+            Compile(application).Emit(Path.Combine(folder, "Shop.dll")).Success.ShouldBeTrue();
+            File.Copy(Path.ChangeExtension(Tests.Location, "runtimeconfig.json"), Path.Combine(folder, "Shop.runtimeconfig.json"));
+            foreach (var path in LibrariesOf(application).Select(library => library.FilePath!).Where(path => path.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)))
+                File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(path)), path);
+
+            await using var redis = await RedisServer.StartAsync();
+            await using var process = ServerProcess.Start(folder, "dotnet", Path.Combine(folder, "Shop.dll"), redis.ConnectionString);
+            await Eventually.BecomesTrueAsync(() => process.HasExited, "the application has ended");
+            return process.Log.Trim();
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    /// <summary>It runs once and logs nothing, and the compiler does not warn.</summary>
+    public static async Task ShouldBeLockedAsync(this Application application)
+    {
+        (await application.RunAsync()).ShouldBe(RanOnce);
+        (await application.WarningsAsync()).ShouldBeEmpty();
+    }
+
+    public static async Task ShouldNotStartAsync(this Application application, string remedy)
+    {
+        var result = (await application.RunAsync()).Split('\n')[^1];
+        result.ShouldStartWith("no start: ");
+        result.ShouldContain(remedy);
+    }
+
+    public static async Task ShouldRefuseTheRequestAsync(this Application application, string remedy)
+    {
+        var log = await application.RunAsync();
+        log.ShouldEndWith("first: 500, duplicate: 0, runs: 0");
+        log.ShouldContain(remedy);
+    }
+
+    private static IEnumerable<PortableExecutableReference> LibrariesOf(Application application) =>
+        Libraries.Where(library => Path.GetFileNameWithoutExtension(library.FilePath) != application.Without);
+
+    private static CSharpCompilation Compile(Application application)
+    {
+        var compilation = CSharpCompilation.Create("Shop", [CSharpSyntaxTree.ParseText(application.Source)], LibrariesOf(application));
+        compilation.GetDiagnostics().Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error).ShouldBeEmpty();
+        return compilation;
+    }
+}

@@ -1,0 +1,59 @@
+namespace RedisLocking.SetUp.Tests.Applications;
+
+/// <summary>Attributes in frameworks that have no adapter.</summary>
+public sealed class OtherFrameworkTests
+{
+    private const string FastEndpointsRemedy = "app.UseFastEndpoints(c => c.Endpoints.Configurator = ep => ep.Options(b => b.WithLockAttributesOf(ep.EndpointType)))";
+
+    [Theory]
+    [InlineData("""[Locked("a")]""")]
+    [InlineData("[Idempotent]")]
+    public async Task A_class_of_FastEndpoints_stops_the_start_with_a_line_that_cures_it(string attribute)
+    {
+        var shop = new Application
+        {
+            Head = "using FastEndpoints;",
+            Services = ".AddEndpointLocking().AddFastEndpoints()",
+            Pipeline = "app.UseFastEndpoints();",
+            Types = $$"""
+                {{attribute}} public class Pay : EndpointWithoutRequest
+                {
+                    public override void Configure() { Post("/"); AllowAnonymous(); }
+                    public override async Task HandleAsync(CancellationToken ct) { await Work.Run(); await Send.OkAsync(); }
+                }
+                """,
+        };
+
+        await shop.ShouldNotStartAsync(FastEndpointsRemedy);
+        await (shop with { Pipeline = $"{FastEndpointsRemedy};" }).ShouldBeLockedAsync();
+    }
+
+    [Theory]
+    [InlineData("Services", """public class Pay : FastEndpoints.EndpointWithoutRequest { [Locked("a")] public override Task HandleAsync(CancellationToken ct) => Work.Run(); }""")]
+    [InlineData("Messages", """[Locked("order:{Id}")] public record Pay(int Id) : Mediator.IRequest<int>;""")]
+    [InlineData("Messages", """
+        [Locked("order:{Id}")] public record Pay(int Id);
+        public class Consumer : MassTransit.IConsumer<Pay> { public Task Consume(MassTransit.ConsumeContext<Pay> context) => Work.Run(); }
+        """)]
+    [InlineData("Services", """
+        public record Pay(int Id);
+        [Locked("a")] public class Consumer : MassTransit.IConsumer<Pay> { public Task Consume(MassTransit.ConsumeContext<Pay> context) => Work.Run(); }
+        """)]
+    [InlineData("Services", """
+        public class Report
+        {
+            public static void Plan() => Hangfire.RecurringJob.AddOrUpdate<Report>("report", report => report.Run(), "0 3 * * *");
+            [Locked("a")] public Task Run() => Work.Run();
+        }
+        """)]
+    [InlineData("Services", """[Locked("a")] public class Report : Quartz.IJob { public Task Execute(Quartz.IJobExecutionContext context) => Work.Run(); }""")]
+    [InlineData("Services", """public class Orders { [Locked("order:{id}")] public Task PayAsync(int id) => Work.Run(); }""")]
+    public async Task The_compiler_warns_of_a_place_that_nothing_reads_until_that_place_is_declared(string place, string types)
+    {
+        var shop = new Application(".AddEndpointLocking().AddMediatRLocking()", Types: types);
+
+        (await shop.WarningsAsync()).ShouldBe(["RL0009"]);
+        (await (shop with { Head = $"[assembly: ReadsLockAttributes(~AttributePlaces.{place})]" }).WarningsAsync()).ShouldBe(["RL0009"]);
+        (await (shop with { Head = $"[assembly: ReadsLockAttributes(AttributePlaces.{place})]" }).WarningsAsync()).ShouldBeEmpty();
+    }
+}

@@ -1,0 +1,5 @@
+using RedisLocking;
+
+#region pipelines-declaration
+[assembly: ReadsLockAttributes(AttributePlaces.Messages)]
+#endregion

@@ -1,0 +1,67 @@
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.SetUp.Tests.Pipelines;
+
+public sealed class MessageLocksTests : IAsyncDisposable
+{
+    private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);
+
+    private readonly ManualTime _time = new();
+    private readonly ServiceProvider _services;
+
+    public MessageLocksTests() =>
+        _services = new ServiceCollection().AddSingleton<TimeProvider>(_time).AddTestLocking()
+            .Configure<LockPolicies>(policies => policies.Add("short", new LockPolicy { MaxHold = MaxHold }))
+            .BuildServiceProvider();
+
+    private IMessageLocks Locks => _services.GetRequiredService<IMessageLocks>();
+
+    public ValueTask DisposeAsync() => _services.DisposeAsync();
+
+    [Fact]
+    public async Task The_type_at_run_time_names_the_lock()
+    {
+        (await LockOfAsync(new Pay(" Ada "))).ShouldBe("user:ada");
+        (await LockOfAsync(new Named("import:1"))).ShouldBe("import:1");
+        (await LockOfAsync("no attribute")).ShouldBe("");
+    }
+
+    [Fact]
+    public async Task Work_that_fails_releases_its_lock()
+    {
+        await Should.ThrowAsync<FormatException>(() => Locks.RunAsync(new Pay("ada"), _ => throw new FormatException()));
+
+        (await LockOfAsync(new Pay("ada"))).ShouldBe("user:ada");
+    }
+
+    [Fact]
+    public Task The_named_policy_applies_and_a_loss_cancels_the_work() =>
+        Should.ThrowAsync<LockLostException>(() => Locks.RunAsync(new Pay("ada"), token =>
+        {
+            _time.Advance(MaxHold);
+            return Task.Delay(TimeSpan.FromMinutes(1), token);
+        }));
+
+    [Fact]
+    public async Task A_wrong_template_names_its_type_and_the_properties() =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => LockOfAsync(new Wrong(1)))).Message.ShouldContain("Wrong has the properties Id");
+
+    private Task<string> LockOfAsync(object message, CancellationToken cancellationToken = default)
+    {
+        var locks = Locks;
+        #region pipelines-call
+        return locks.RunAsync(message, ct => HandleAsync(message, ct), cancellationToken);
+        #endregion
+
+        Task<string> HandleAsync(object _1, CancellationToken _2) => Task.FromResult($"{_services.GetRequiredService<ILockLeaseAccessor>().Lease?.Name}");
+    }
+
+    [Locked("user:{Name|trim|lower}", Policy = "short")]
+    private sealed record Pay(string Name);
+
+    [Locked("order:{OrderId}")]
+    private sealed record Wrong(int Id);
+
+    private sealed record Named(LockName LockName) : ILockedMessage;
+}

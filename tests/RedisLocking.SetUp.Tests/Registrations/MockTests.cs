@@ -1,0 +1,93 @@
+using FakeItEasy;
+using Microsoft.Extensions.DependencyInjection;
+using Moq;
+using NSubstitute;
+
+namespace RedisLocking.SetUp.Tests.Registrations;
+
+/// <summary>A test of an application sets up one method of a lock, and need not know which one <c>[Locked]</c> calls.</summary>
+public sealed class MockTests
+{
+    private readonly ILockLease _lease = Substitute.For<ILockLease>();
+
+    public MockTests()
+    {
+        _lease.Name.Returns(new LockName("a"));
+        _lease.Parts.Returns([]);
+    }
+
+    public static MatrixTheoryData<string, bool, int> Doubles => new(["NSubstitute", "Moq", "strict Moq", "FakeItEasy", "strict FakeItEasy", "by hand"], [true, false], [0, 100]);
+
+    [Theory]
+    [MemberData(nameof(Doubles))]
+    public async Task A_grant_in_either_method_runs_the_work_under_that_lease(string library, bool inTry, int wait)
+    {
+        var granting = inTry ? WithTry(library, _lease) : WithAcquire(library, () => new(_lease));
+
+        (await RunAsync(granting, wait)).ShouldBeSameAs(_lease);
+    }
+
+    [Theory]
+    [MemberData(nameof(Doubles))]
+    public Task A_refusal_in_either_method_is_a_conflict(string library, bool inTry, int wait)
+    {
+        var refusing = inTry ? WithTry(library, null) : WithAcquire(library, () => throw new LockConflictException("a", TimeSpan.Zero));
+
+        return Should.ThrowAsync<LockConflictException>(() => RunAsync(refusing, wait));
+    }
+
+    private static async Task<ILockLease?> RunAsync(IDistributedLock mock, int wait)
+    {
+        var locks = Substitute.For<ILockProvider>();
+        locks.Mutex(default!, default).ReturnsForAnyArgs(mock);
+        await using var services = new ServiceCollection().AddInMemoryLocking().AddSingleton(locks)
+            .Configure<LockPolicies>(policies => policies.Default = new LockPolicy { Wait = TimeSpan.FromMilliseconds(wait) })
+            .BuildServiceProvider();
+        return await services.GetRequiredService<IMessageLocks>().RunAsync(new Pay(), _ => Task.FromResult(new LockLeaseAccessor().Lease));
+    }
+
+#pragma warning disable CA2012 // A call that sets up a mock is not awaited.
+    private static IDistributedLock WithTry(string library, ILockLease? lease) => Create(
+        library,
+        substitute => substitute.TryAcquireAsync(TimeSpan.Zero).ReturnsForAnyArgs(lease),
+        mock => mock.Setup(one => one.TryAcquireAsync(It.IsAny<TimeSpan>(), It.IsAny<CancellationToken>())).ReturnsAsync(lease),
+        fake => A.CallTo(() => fake.TryAcquireAsync(A<TimeSpan>._, A<CancellationToken>._)).Returns(new ValueTask<ILockLease?>(lease)),
+        new ByHand(() => new(lease), () => throw new NotImplementedException()));
+
+    private static IDistributedLock WithAcquire(string library, Func<ValueTask<ILockLease>> acquire) => Create(
+        library,
+        substitute => substitute.AcquireAsync(TimeSpan.Zero).ReturnsForAnyArgs(_ => acquire()),
+        mock => mock.Setup(one => one.AcquireAsync(It.IsAny<TimeSpan>(), It.IsAny<CancellationToken>())).Returns(acquire),
+        fake => A.CallTo(() => fake.AcquireAsync(A<TimeSpan>._, A<CancellationToken>._)).ReturnsLazily(acquire),
+        new ByHand(() => throw new NotImplementedException(), acquire));
+#pragma warning restore CA2012
+
+    private static IDistributedLock Create(string library, Action<IDistributedLock> substitute, Action<Mock<IDistributedLock>> mock, Action<IDistributedLock> fake, ByHand byHand) =>
+        library switch
+        {
+            "NSubstitute" => SetUp(Substitute.For<IDistributedLock>(), substitute),
+            "Moq" => SetUp(new Mock<IDistributedLock>(), mock).Object,
+            "strict Moq" => SetUp(new Mock<IDistributedLock>(MockBehavior.Strict), mock).Object,
+            "FakeItEasy" => SetUp(A.Fake<IDistributedLock>(), fake),
+            "strict FakeItEasy" => SetUp(A.Fake<IDistributedLock>(options => options.Strict()), fake),
+            _ => byHand,
+        };
+
+    private static T SetUp<T>(T mock, Action<T> setUp)
+    {
+        setUp(mock);
+        return mock;
+    }
+
+    [Locked("a")]
+    private sealed record Pay;
+
+    private sealed class ByHand(Func<ValueTask<ILockLease?>> tryAcquire, Func<ValueTask<ILockLease>> acquire) : IDistributedLock
+    {
+        public LockName Name => "a";
+
+        public ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) => tryAcquire();
+
+        public ValueTask<ILockLease> AcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) => acquire();
+    }
+}
