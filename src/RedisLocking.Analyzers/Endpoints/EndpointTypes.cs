@@ -40,6 +40,13 @@ internal sealed class EndpointTypes
 
     public bool IsPageModel(INamedTypeSymbol type) => IsDerived(type, _pageModel);
 
+    // ASP.NET Core finds handlers by their names: OnPost, OnPostAsync, OnPostDeleteAsync. OnPageHandlerExecuting and similar methods are filters.
+    public static bool IsPageHandler(IMethodSymbol method) =>
+        method is { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false, IsGenericMethod: false }
+        && method.Name.Length > 2 && method.Name.StartsWith("On", StringComparison.Ordinal) && char.IsUpper(method.Name[2])
+        && !method.Name.StartsWith("OnPageHandler", StringComparison.Ordinal)
+        && !method.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "NonHandlerAttribute");
+
     public bool IsRouteTemplate(AttributeData attribute) =>
         attribute.AttributeClass?.AllInterfaces.Any(implemented => LockingTypes.Same(implemented, _routeTemplate)) is true;
 

@@ -28,7 +28,7 @@ internal sealed class PageAnalyzer : DiagnosticAnalyzer
         if (!endpoints.IsPageModel(model))
             return;
 
-        var handlers = model.GetMembers().OfType<IMethodSymbol>().Where(IsHandler).ToList();
+        var handlers = model.GetMembers().OfType<IMethodSymbol>().Where(EndpointTypes.IsPageHandler).ToList();
         foreach (var handler in handlers)
         {
             if (handler.GetAttributes().FirstOrDefault(attribute => types.IsLocked(attribute.AttributeClass) || types.IsDisableLocking(attribute.AttributeClass)) is { } own)
@@ -45,13 +45,6 @@ internal sealed class PageAnalyzer : DiagnosticAnalyzer
                 Rules.LockedGet, PlaceOf(locked, model, context.CancellationToken), $"The page handler {get.Name}", "name the methods that take the lock: Methods = [\"POST\"]"));
         }
     }
-
-    // ASP.NET Core finds handlers by their names: OnPost, OnPostAsync, OnPostDeleteAsync. OnPageHandlerExecuting and similar methods are filters.
-    private static bool IsHandler(IMethodSymbol method) =>
-        method is { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false, IsGenericMethod: false }
-        && method.Name.Length > 2 && method.Name.StartsWith("On", StringComparison.Ordinal) && char.IsUpper(method.Name[2])
-        && !method.Name.StartsWith("OnPageHandler", StringComparison.Ordinal)
-        && !method.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "NonHandlerAttribute");
 
     private static bool IsGet(IMethodSymbol handler) =>
         handler.Name.StartsWith("OnGet", StringComparison.Ordinal) || handler.Name.StartsWith("OnHead", StringComparison.Ordinal);
