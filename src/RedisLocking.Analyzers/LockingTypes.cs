@@ -13,6 +13,9 @@ internal sealed class LockingTypes
     private readonly INamedTypeSymbol? _session;
     private readonly INamedTypeSymbol? _endpointExtensions;
     private readonly INamedTypeSymbol? _disableLocking;
+    private readonly INamedTypeSymbol? _idempotent;
+    private readonly INamedTypeSymbol? _idempotencyExtensions;
+    private readonly INamedTypeSymbol? _readsAttributes;
 
     private LockingTypes(Compilation compilation, INamedTypeSymbol locked)
     {
@@ -24,6 +27,9 @@ internal sealed class LockingTypes
         _session = compilation.GetTypeByMetadataName("RedisLocking.ILockSession");
         _endpointExtensions = compilation.GetTypeByMetadataName("Microsoft.AspNetCore.Builder.LockingEndpointConventionBuilderExtensions");
         _disableLocking = compilation.GetTypeByMetadataName("RedisLocking.DisableLockingAttribute");
+        _idempotent = compilation.GetTypeByMetadataName("RedisLocking.IdempotentAttribute");
+        _idempotencyExtensions = compilation.GetTypeByMetadataName("Microsoft.AspNetCore.Builder.IdempotencyEndpointConventionBuilderExtensions");
+        _readsAttributes = compilation.GetTypeByMetadataName("RedisLocking.ReadsLockAttributesAttribute");
     }
 
     /// <summary>Returns null if the project does not use RedisLocking. There is then nothing to analyze.</summary>
@@ -33,6 +39,14 @@ internal sealed class LockingTypes
     public bool IsLocked(ITypeSymbol? type) => Same(type, _locked);
 
     public bool IsDisableLocking(ITypeSymbol? type) => Same(type, _disableLocking);
+
+    public bool IsIdempotent(ITypeSymbol? type) => Same(type, _idempotent);
+
+    /// <summary>The places of each <c>[assembly: ReadsLockAttributes(…)]</c>.</summary>
+    public IEnumerable<AttributePlaces> PlacesDeclaredBy(IAssemblySymbol assembly) =>
+        assembly.GetAttributes()
+            .Where(attribute => Same(attribute.AttributeClass, _readsAttributes))
+            .Select(attribute => attribute.ConstructorArguments is [{ Value: int places }] ? (AttributePlaces)places : AttributePlaces.None);
 
     /// <summary>The <c>[Locked]</c> attribute on the symbol itself, or null.</summary>
     public AttributeData? LockOn(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsLocked(attribute.AttributeClass));
@@ -50,6 +64,8 @@ internal sealed class LockingTypes
     public bool IsTemplateParse(IMethodSymbol method) => method.Name == "Parse" && Same(method.ContainingType, _template);
 
     public bool IsRequireLock(IMethodSymbol method) => method.Name == "RequireLock" && Same(method.ContainingType, _endpointExtensions);
+
+    public bool IsRequireIdempotency(IMethodSymbol method) => method.Name == "RequireIdempotency" && Same(method.ContainingType, _idempotencyExtensions);
 
     public bool IsDisableLocking(IMethodSymbol method) => method.Name == "DisableLocking" && Same(method.ContainingType, _endpointExtensions);
 

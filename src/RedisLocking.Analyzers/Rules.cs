@@ -68,6 +68,20 @@ internal static class Rules
         DiagnosticSeverity.Info,
         "The adapters keep old calls working. Direct calls also have fencing tokens.");
 
+    public static readonly DiagnosticDescriptor UnreadAttribute = Make(
+        "RL0009",
+        "An attribute that nothing reads",
+        "Nothing reads [{0}] on {1}; {2} [assembly: ReadsLockAttributes(AttributePlaces.{3})]",
+        DiagnosticSeverity.Warning,
+        "RedisLocking reads [Locked] on endpoints and on requests of MediatR, and [Idempotent] on endpoints. In other places they have no effect.");
+
+    public static readonly DiagnosticDescriptor MissingRegistration = Make(
+        "RL0010",
+        "An attribute without its registration",
+        "Nothing is registered that gives {0} its effect on {1}; {2}",
+        DiagnosticSeverity.Warning,
+        "Without the registration, the application does not start, refuses the request, or runs it unprotected.");
+
     private static DiagnosticDescriptor Make(string id, string title, string message, DiagnosticSeverity severity, string description, bool isEnabled = true) =>
         new(id, title, message, "RedisLocking", severity, isEnabled, description, $"{Page}#{id.ToLowerInvariant()}");
 }

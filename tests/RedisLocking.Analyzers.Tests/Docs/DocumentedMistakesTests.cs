@@ -17,6 +17,9 @@ public sealed partial class DocumentedMistakesTests
 
         foreach (var region in Region().Matches(source).Cast<Match>())
         {
+            if (region.Groups["id"].Value == "rl0010")
+                found.AddRange(await FindInProgramAsync(region));
+
             var id = region.Groups["id"].Value.ToUpperInvariant();
             var inside = found.Where(diagnostic => diagnostic.Location.SourceSpan.Start >= region.Index && diagnostic.Location.SourceSpan.End <= region.Index + region.Length).ToList();
             if (region.Groups["kind"].Value == "wrong")
@@ -27,6 +30,14 @@ public sealed partial class DocumentedMistakesTests
         }
 
         found.ShouldBeEmpty();
+    }
+
+    // The rule looks at a whole executable, so the region is compiled alone. Blanks keep it at its position.
+    private static async Task<IReadOnlyList<Diagnostic>> FindInProgramAsync(Match region)
+    {
+        using var workspace = new AdhocWorkspace();
+        var program = new string(' ', region.Index) + region.Value;
+        return await AnalyzedCode.FindAsync(AnalyzedCode.MakeProject(workspace, program).AsExecutable());
     }
 
     [GeneratedRegex(@"#region (?<id>rl\d{4})[a-z-]*-(?<kind>wrong|right)\n.*?#endregion", RegexOptions.Singleline | RegexOptions.ExplicitCapture)]

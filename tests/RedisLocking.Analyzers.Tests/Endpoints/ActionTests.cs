@@ -20,8 +20,8 @@ public sealed class ActionTests
     [InlineData("""[HttpPost] [Locked("order:{line}")] public string Cancel(Order order) => "";""")]
     [InlineData("""[HttpPost] [Locked("order:{line}")] public string Cancel() => Request.Query["line"]!;""")]
     [InlineData("""[HttpPost] [Locked("order:{body:customer}/{query:x}/{header:y}/{claim:sub}/{form:z}")] public string Cancel([FromBody] Order order) => "";""")]
-    [InlineData("""[HttpPost] [Locked("order:{line}")] public static string Cancel() => "";""")]
-    [InlineData("""[NonAction] [Locked("order:{line}")] public string Cancel() => "";""")]
+    [InlineData("""[HttpPost] [{|RL0009:Locked("order:{line}")|}] public static string Cancel() => "";""")]
+    [InlineData("""[NonAction] [{|RL0009:Locked("order:{line}")|}] public string Cancel() => "";""")]
     public Task What_a_request_may_have_is_not(string action) => Verify.FoundAsync(Controller(action));
 
     [Fact]

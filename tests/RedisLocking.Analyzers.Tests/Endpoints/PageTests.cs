@@ -7,8 +7,8 @@ public sealed class PageTests
     [Theory]
     [InlineData("[{|RL0007:DisableLocking|}] public void OnGet() { } public void OnPost() { }")]
     [InlineData("""[{|RL0007:Locked("a")|}] public void OnPostAsync() { }""")]
-    [InlineData("""[Locked("a"), NonHandler] public void OnPost() { }""")]
-    [InlineData("""[Locked("a")] public void Post() { }""")]
+    [InlineData("""[{|RL0009:Locked("a")|}, NonHandler] public void OnPost() { }""")]
+    [InlineData("""[{|RL0009:Locked("a")|}] public void Post() { }""")]
     public Task A_lock_attribute_on_a_handler_is_reported(string members) => Verify.FoundAsync(Page("", members));
 
     [Theory]

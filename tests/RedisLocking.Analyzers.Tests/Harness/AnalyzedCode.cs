@@ -24,10 +24,11 @@ internal static class AnalyzedCode
         global using Microsoft.AspNetCore.Http;
         global using Microsoft.AspNetCore.Mvc;
         global using Microsoft.AspNetCore.Routing;
+        global using Microsoft.Extensions.DependencyInjection;
         global using RedisLocking;
         """;
 
-    private static readonly ImmutableArray<DiagnosticAnalyzer> Analyzers =
+    public static readonly ImmutableArray<DiagnosticAnalyzer> Analyzers =
     [
         .. typeof(analyzers::RedisLocking.Analyzers.Rules).Assembly.GetTypes()
             .Where(type => type.IsSubclassOf(typeof(DiagnosticAnalyzer)) && !type.IsAbstract)
@@ -60,6 +61,8 @@ internal static class AnalyzedCode
             .AddDocument("Usings.cs", SourceText.From(Usings)).Project
             .AddDocument("Application.cs", SourceText.From(source)).Project;
     }
+
+    public static Project AsExecutable(this Project project) => project.WithCompilationOptions(project.CompilationOptions!.WithOutputKind(OutputKind.ConsoleApplication));
 
     /// <summary>What the analyzers say. Source that does not compile fails the test.</summary>
     public static async Task<IReadOnlyList<Diagnostic>> FindAsync(Project project)

@@ -15,15 +15,20 @@ internal static class Verify
 
     /// <summary>The analyzers report what is marked, and nothing else.</summary>
     /// <returns>The messages.</returns>
-    public static async Task<IReadOnlyList<string>> FoundAsync(string source, bool nullable = true)
+    public static async Task<IReadOnlyList<string>> FoundAsync(string source, bool nullable = true, Func<Project, Project>? change = null)
     {
         var marked = MarkedCode.Read(source);
         using var workspace = new AdhocWorkspace();
-        var found = await AnalyzedCode.FindAsync(AnalyzedCode.MakeProject(workspace, marked.Text, nullable));
+        var project = AnalyzedCode.MakeProject(workspace, marked.Text, nullable);
+        var found = await AnalyzedCode.FindAsync(change?.Invoke(project) ?? project);
 
         found.Select(diagnostic => Describe(diagnostic, marked.Text)).ShouldBe(marked.Expected);
         return [.. found.Select(diagnostic => diagnostic.GetMessage(null))];
     }
+
+    /// <summary>The same for an executable. The source begins with its statements.</summary>
+    public static Task<IReadOnlyList<string>> FoundInProgramAsync(string source, Func<Project, Project>? change = null) =>
+        FoundAsync(source, change: project => (change?.Invoke(project) ?? project).AsExecutable());
 
     /// <summary>The one thing that is reported is marked, and its fix makes this of it, where nothing of its kind is reported.</summary>
     public static async Task FixedAsync(string source, string expected, bool nullable = true)

@@ -44,7 +44,7 @@ public sealed class RequestTests
     public Task What_is_known_only_when_it_is_sent_is_left_alone() => Verify.FoundAsync(
         """
         [Locked("a:{Value}/{Value.Any}/{Name}")] public sealed record Open<T>(T Value, string Name) : IRequest;
-        [Locked("a:{Idd}")] public sealed record NoRequest(int Id);
+        [{|RL0009:Locked("a:{Idd}")|}] public sealed record NoRequest(int Id);
         [Locked("a:{Idd}")] public abstract record Abstract(int Id) : IRequest;
         [Locked("a:{When}/{Kind}/{Address}/{Flag}/{Code}/{Maybe}/{Inherited}")] public sealed record Values(DateTimeOffset When, DayOfWeek Kind, Uri Address, bool Flag, Code Code, Guid? Maybe) : Base, IRequest;
         public abstract record Base { public int Inherited { get; init; } }

@@ -13,7 +13,7 @@ public sealed class InvalidTemplateTests
     [InlineData("order:}", "has a '}' at index 6 that closes nothing")]
     public async Task A_template_that_cannot_be_read_is_an_error_with_the_parsers_own_words(string template, string mistake)
     {
-        var messages = await Verify.FoundAsync($"[Locked({{|RL0001:\"{template}\"|}})] public sealed record Any;");
+        var messages = await Verify.FoundAsync($"[Locked({{|RL0001:\"{template}\"|}})] public sealed record Any : IRequest;");
 
         messages.ShouldHaveSingleItem().ShouldStartWith($"The lock template '{template}' {mistake}");
         Should.Throw<FormatException>(() => LockTemplate.Parse(template)).Message.ShouldBe(messages[0]);

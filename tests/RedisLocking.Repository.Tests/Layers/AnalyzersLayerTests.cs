@@ -1,6 +1,6 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
-/// <summary>The folders of src/RedisLocking.Analyzers: each looks at another thing, and knows nothing of the others.</summary>
+/// <summary>The folders of src/RedisLocking.Analyzers: each looks at another thing, and knows nothing of the others. Only the search for readers builds on Endpoints.</summary>
 public sealed class AnalyzersLayerTests
 {
     private const string Project = "src/RedisLocking.Analyzers/";
@@ -11,8 +11,10 @@ public sealed class AnalyzersLayerTests
     private static readonly LayerTable Table = new(
         ["Linked"],
         [SourceFolders.Root],
-        ["Templates"],
-        ["Endpoints", "Fencing", "Leases", "Migrations", "Requests"]);
+        ["Projects", "Templates"],
+        ["Endpoints", "Fencing", "Leases", "Migrations", "Requests"],
+        ["Places"],
+        ["Readers"]);
 
     // The files that it shares with the abstractions stand in their place; what is built here needs no polyfills.
     private static readonly SourceFolders Analyzers = new("RedisLocking.Abstractions", ReadAnalyzers());
@@ -35,5 +37,6 @@ public sealed class AnalyzersLayerTests
                 .SelectMany(folder => RepositoryFiles.Find(Words + folder, "*.cs"))
                 .Select(file => (Place: $"Linked/{file[Words.Length..]}", file)))
             .Append((Place: "Linked/Typing/Spelling.cs", file: "src/Shared/Typing/Spelling.cs"))
+            .Append((Place: "Linked/Policies/AttributePlaces.cs", file: $"{Words}Policies/AttributePlaces.cs"))
             .ToDictionary(file => file.Place, file => RepositoryFiles.Read(file.file));
 }

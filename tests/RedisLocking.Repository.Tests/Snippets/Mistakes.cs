@@ -4,6 +4,7 @@ using MediatR;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.RazorPages;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
@@ -110,6 +111,26 @@ internal static class Mistakes
         #endregion
     }
 
+    public static void Unregistered(string[] args)
+    {
+        #region rl0010-wrong
+        var builder = WebApplication.CreateBuilder(args);
+        builder.Services.AddInMemoryLocking();
+        var app = builder.Build();
+        app.MapPost("/orders/{id}/pay", [Locked("order:{id}")] (string id) => Results.Ok(id));
+        #endregion
+    }
+
+    public static void Registered(string[] args)
+    {
+        #region rl0010-right
+        var builder = WebApplication.CreateBuilder(args);
+        builder.Services.AddInMemoryLocking().AddEndpointLocking();
+        var app = builder.Build();
+        app.MapPost("/orders/{id}/pay", [Locked("order:{id}")] (string id) => Results.Ok(id));
+        #endregion
+    }
+
     private static IResult PayAsync(string id) => Results.Ok(id);
 
     private static IResult ShowAsync(string id) => Results.Ok(id);
@@ -146,5 +167,21 @@ public sealed class EditOrderModel : PageModel
 public sealed class PayOrderModel : PageModel
 {
     public void OnPost(string id) => ViewData["paid"] = id;
+}
+#endregion
+
+#region rl0009-wrong
+public sealed class UnlockedReport(string path)
+{
+    [Locked("report")]
+    public Task WriteAsync(string text, CancellationToken ct) => File.WriteAllTextAsync(path, text, ct);
+}
+#endregion
+
+#region rl0009-right
+public sealed class LockedReport(ILockProvider locks, string path)
+{
+    public Task WriteAsync(string text, CancellationToken ct) =>
+        locks.Mutex("report").RunAsync((_, token) => File.WriteAllTextAsync(path, text, token), ct);
 }
 #endregion

@@ -1,0 +1,52 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using RedisLocking.Analyzers.Projects;
+
+namespace RedisLocking.Analyzers.Places;
+
+/// <summary>Finds out whether a function becomes a delegate. A minimal API reads the attributes of its delegate's method.</summary>
+internal sealed class DelegateUses(AnalyzedProject project)
+{
+    /// <summary>Whether the project may make endpoints of methods, or of their attributes, without naming them.</summary>
+    public static bool MapsByReflection(SourceNames names) =>
+        names.Has("CreateDelegate", "RequestDelegateFactory") || (names.Has("GetCustomAttributes") && names.Has("WithMetadata", "Metadata"));
+
+    public DelegateUse Find(IMethodSymbol function)
+    {
+        if (function.MethodKind is not MethodKind.AnonymousFunction)
+            return Find(function.ExplicitInterfaceImplementations.FirstOrDefault()?.Name ?? function.Name, used => CanMean(used, function));
+
+        var lambda = function.DeclaringSyntaxReferences[0].GetSyntax();
+        return lambda.Parent?.Parent is VariableDeclaratorSyntax { Parent.Parent: LocalDeclarationStatementSyntax } variable
+            ? Find(variable.Identifier.ValueText, used => used.Locations.Contains(variable.Identifier.GetLocation()))
+            : UseOf(lambda);
+    }
+
+    // A delegate of a virtual method has the attributes of the override that runs.
+    private bool CanMean(ISymbol used, IMethodSymbol function) =>
+        used is IMethodSymbol method
+        && (method.Locations.Any(function.Locations.Contains)
+            || LockingTypes.Same(method, function.PartialDefinitionPart)
+            || ((method.IsAbstract || method.IsVirtual || method.IsOverride)
+                && project.WithDerivedTypes(function.ContainingType).SelectMany(TypeNames.WithSupertypes).Any(type => LockingTypes.Same(type, method.ContainingType))));
+
+    private static string? NameOf(InvocationExpressionSyntax call) => SourceNames.Unqualified(call.Expression)?.Identifier.ValueText;
+
+    private static bool IsCalledOrNamed(ExpressionSyntax use) => use.Parent switch
+    {
+        InvocationExpressionSyntax or MemberAccessExpressionSyntax { Name.Identifier.ValueText: "Invoke", Parent: InvocationExpressionSyntax } => true,
+        ArgumentSyntax { Parent.Parent: InvocationExpressionSyntax call } => NameOf(call) is "nameof",
+        _ => false,
+    };
+
+    private static DelegateUse UseOf(SyntaxNode value) =>
+        value.Parent is ArgumentSyntax { Parent.Parent: InvocationExpressionSyntax call }
+        && NameOf(call) is "Map" or "MapGet" or "MapPost" or "MapPut" or "MapDelete" or "MapPatch" or "MapMethods" or "MapFallback"
+            ? DelegateUse.Mapped
+            : DelegateUse.Passed;
+
+    private DelegateUse Find(string name, Func<ISymbol, bool> isFunction) =>
+        project.Names.Find(name).Select(SourceNames.Qualified)
+            .Where(use => !IsCalledOrNamed(use) && project.Names.Bind(use).Any(isFunction))
+            .Select(UseOf).DefaultIfEmpty().Max();
+}

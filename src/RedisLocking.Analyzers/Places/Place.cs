@@ -1,0 +1,48 @@
+namespace RedisLocking.Analyzers.Places;
+
+/// <summary>A kind of place where <c>[Locked]</c> or <c>[Idempotent]</c> can stand.</summary>
+/// <param name="Kinds">The declarations that cover it. One of them is enough.</param>
+/// <param name="Name">What a message calls it.</param>
+/// <param name="ForLocked">The advice for <c>[Locked]</c>, or null if RedisLocking reads the attribute here.</param>
+/// <param name="ForIdempotent">The same for <c>[Idempotent]</c>.</param>
+internal sealed record Place(AttributePlaces Kinds, string Name, string? ForLocked, string? ForIdempotent = Place.UseEndpoint)
+{
+    private const string UseEndpoint = "only endpoints can be idempotent, so put it on the endpoint";
+    private const string TakeLock = "take the lock in the method with locks.Mutex(name).RunAsync(…)";
+    private const string MoveOrTakeLock = $"put it on the endpoint or the request, or {TakeLock}";
+
+    public static readonly Place Endpoint = new(AttributePlaces.Endpoints, "an endpoint", ForLocked: null, ForIdempotent: null);
+
+    public static readonly Place Request = new(AttributePlaces.MediatRRequests, "a request of MediatR", ForLocked: null, $"{UseEndpoint} that sends it");
+
+    public static readonly Place Message = new(AttributePlaces.Messages, "a message", "run the message through IMessageLocks in its pipeline", $"{UseEndpoint} that sends it");
+
+    /// <summary>It can also be the message of a bus.</summary>
+    public static readonly Place Notification = new(AttributePlaces.Services | AttributePlaces.Messages, "a notification", "let its handlers send a request with the lock");
+
+    public static readonly Place Handler = new(AttributePlaces.Services, "a handler", "put it on the request");
+
+    public static readonly Place Service = new(AttributePlaces.Services, "a class that is not an endpoint or a request", MoveOrTakeLock);
+
+    /// <summary>A class with both data and methods.</summary>
+    public static readonly Place ServiceOrMessage = Service with { Kinds = AttributePlaces.Services | AttributePlaces.Messages };
+
+    public static readonly Place Method = new(AttributePlaces.Services, "a method that is not an endpoint", MoveOrTakeLock);
+
+    public static readonly Place Function = Method with { Name = "a function that is not an endpoint" };
+
+    public static readonly Place HubMethod = new(AttributePlaces.Services, "a method of a hub", TakeLock, "remove it, because a hub cannot be idempotent");
+
+    public static readonly Place NonAction = InsideOfEndpoint("a method that is not an action", "put it on the action that calls the method");
+
+    public static readonly Place PageMethod = InsideOfEndpoint("a method of a page", "put it on the class of the page");
+
+    public static readonly Place FastEndpointMethod = InsideOfEndpoint("a method of FastEndpoints", "put it on the class of the endpoint");
+
+    /// <summary>The declaration that a message suggests.</summary>
+    public AttributePlaces Declaration => Kinds.HasFlag(AttributePlaces.Services) ? AttributePlaces.Services : Kinds;
+
+    public string? AdviceFor(AttributeKind attribute) => attribute is AttributeKind.Locked ? ForLocked : ForIdempotent;
+
+    private static Place InsideOfEndpoint(string name, string advice) => new(AttributePlaces.Services, name, advice, advice);
+}

@@ -1,0 +1,68 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using RedisLocking.Analyzers.Projects;
+
+namespace RedisLocking.Analyzers.Places;
+
+/// <summary>Decides which kind of place a class or struct is.</summary>
+internal sealed class TypePlaces(AnalyzedProject project)
+{
+    /// <summary>Returns null if the project does not show it.</summary>
+    public Place? Find(INamedTypeSymbol type, AttributeKind attribute)
+    {
+        var family = project.WithDerivedTypes(type).ToList();
+        if (family.Exists(Frameworks.IsIncomplete))
+            return null;
+
+        var isRequest = family.Exists(Frameworks.IsRequest);
+        if (isRequest && attribute is AttributeKind.Locked)
+            return Place.Request;
+        if (family.Exists(IsEndpoint))
+            return Place.Endpoint;
+        if (CopiesAttributesOfUnknownTypes())
+            return null;
+        if (isRequest)
+            return Place.Request;
+        if (family.Exists(Frameworks.IsNotification))
+            return Place.Notification;
+        if (family.Exists(Frameworks.IsRequestHandler))
+            return Place.Handler;
+        if (family.Exists(MayBeEndpoint))
+            return null;
+        if (family.Exists(Frameworks.IsWorker))
+            return Place.Service;
+        if (family.Exists(Frameworks.IsMessage))
+            return Place.Message;
+
+        // Another project may derive a request or a controller from it.
+        return type.IsAbstract && project.Exports(type) ? null : ByShape(type);
+    }
+
+    private static Place ByShape(INamedTypeSymbol type)
+    {
+        var members = type.WithBaseTypes().Where(declaring => declaring.SpecialType is SpecialType.None).SelectMany(declaring => declaring.GetMembers()).ToList();
+        if (type.IsRecord || type.IsValueType || !members.Exists(member => member is IMethodSymbol { MethodKind: MethodKind.Ordinary, IsOverride: false }))
+            return Place.Message;
+        return members.Exists(member => member is IPropertySymbol { DeclaredAccessibility: Accessibility.Public, IsStatic: false }) ? Place.ServiceOrMessage : Place.Service;
+    }
+
+    private bool IsEndpoint(INamedTypeSymbol type) =>
+        Frameworks.IsController(type) || Frameworks.IsPage(type) || Frameworks.IsHub(type) || Frameworks.IsGrpcService(type) || Frameworks.IsFastEndpoint(type)
+        || CopiedTypes().Any(copied => LockingTypes.Same(TypeIn(copied), type));
+
+    private bool MayBeEndpoint(INamedTypeSymbol type) =>
+        Frameworks.IsNamedController(type) || Frameworks.IsServiceContract(type) || Frameworks.HasRoute(type) || type.GetMembers().OfType<IMethodSymbol>().Any(Frameworks.HasRoute)
+        || (project.Exports(type) && type.WithSupertypes().Any(super => super.NameEndsWith("Endpoint", "Endpoints")));
+
+    // The EndpointType of FastEndpoints is always one of its own classes.
+    private bool CopiesAttributesOfUnknownTypes() =>
+        CopiedTypes().Any(copied => TypeIn(copied) is null && SourceNames.Unqualified(copied)?.Identifier.ValueText != "EndpointType")
+        || DelegateUses.MapsByReflection(project.Names);
+
+    private IEnumerable<ExpressionSyntax> CopiedTypes() =>
+        project.Names.Find("WithLockAttributesOf")
+            .Select(name => (SourceNames.Qualified(name).Parent as InvocationExpressionSyntax)?.ArgumentList.Arguments.LastOrDefault()?.Expression ?? name);
+
+    private INamedTypeSymbol? TypeIn(ExpressionSyntax argument) =>
+        argument is TypeOfExpressionSyntax typeOf && project.Names.Bind(typeOf.Type) is [INamedTypeSymbol type] ? type : null;
+}

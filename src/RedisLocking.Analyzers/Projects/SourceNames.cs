@@ -1,0 +1,61 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace RedisLocking.Analyzers.Projects;
+
+/// <summary>
+/// Finds the uses of a name in all files of a project, including generated ones. A rule that asks here need not wait for the end of
+/// the compilation, so editors show it while the user types.
+/// </summary>
+internal sealed class SourceNames(Compilation compilation)
+{
+    // An editor makes a new compilation for each change, but keeps the trees of the other files.
+    private static readonly ConditionalWeakTable<SyntaxTree, HashSet<string>> NamesOfTree = new();
+
+    private readonly ConcurrentDictionary<string, SimpleNameSyntax[]> _uses = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<SyntaxTree, SemanticModel> _models = new();
+    private readonly ConcurrentDictionary<SyntaxNode, ISymbol[]> _meanings = new();
+
+    /// <summary>The uses of the names. Declarations and comments are not uses.</summary>
+    public IEnumerable<SimpleNameSyntax> Find(params string[] names) => names.SelectMany(name => _uses.GetOrAdd(name, Search));
+
+    public bool Has(params string[] names) => Find(names).Any();
+
+    /// <summary>The symbols that the node can mean. There are none if the code has an error.</summary>
+    public IReadOnlyList<ISymbol> Bind(SyntaxNode node) => _meanings.GetOrAdd(node, BindCore);
+
+    /// <summary>The name with its qualifier: <c>orders.Pay</c> for <c>Pay</c>.</summary>
+    public static ExpressionSyntax Qualified(SimpleNameSyntax name) => name.Parent switch
+    {
+        MemberAccessExpressionSyntax access when access.Name == name => access,
+        QualifiedNameSyntax qualified when qualified.Right == name => qualified,
+        MemberBindingExpressionSyntax binding => binding,
+        _ => name,
+    };
+
+    /// <summary>The name without its qualifier, or null if the expression is not a name.</summary>
+    public static SimpleNameSyntax? Unqualified(ExpressionSyntax expression) => expression switch
+    {
+        MemberAccessExpressionSyntax access => access.Name,
+        QualifiedNameSyntax qualified => qualified.Right,
+        MemberBindingExpressionSyntax binding => binding.Name,
+        _ => expression as SimpleNameSyntax,
+    };
+
+    private static IEnumerable<SimpleNameSyntax> NamesIn(SyntaxTree tree) => tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>();
+
+    private static HashSet<string> Index(SyntaxTree tree) => new(NamesIn(tree).Select(name => name.Identifier.ValueText), StringComparer.Ordinal);
+
+    private SimpleNameSyntax[] Search(string name) =>
+        [.. compilation.SyntaxTrees.Where(tree => NamesOfTree.GetValue(tree, Index).Contains(name)).SelectMany(NamesIn).Where(use => use.Identifier.ValueText == name)];
+
+    [SuppressMessage("MicrosoftCodeAnalysisCorrectness", "RS1030", Justification = "Only the few nodes with a matching name are bound, and each only once.")]
+    private ISymbol[] BindCore(SyntaxNode node)
+    {
+        var meaning = _models.GetOrAdd(node.SyntaxTree, tree => compilation.GetSemanticModel(tree)).GetSymbolInfo(node);
+        return meaning.Symbol is { } symbol ? [symbol] : [.. meaning.CandidateSymbols];
+    }
+}

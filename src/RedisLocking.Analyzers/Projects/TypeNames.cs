@@ -1,0 +1,29 @@
+using Microsoft.CodeAnalysis;
+
+namespace RedisLocking.Analyzers.Projects;
+
+/// <summary>Recognizes the types of other frameworks by their full names, without type arguments.</summary>
+internal static class TypeNames
+{
+    public static IEnumerable<INamedTypeSymbol> WithBaseTypes(this INamedTypeSymbol? type)
+    {
+        for (; type is not null; type = type.BaseType)
+            yield return type;
+    }
+
+    /// <summary>The type, its base types and its interfaces.</summary>
+    public static IEnumerable<INamedTypeSymbol> WithSupertypes(this INamedTypeSymbol type) => type.WithBaseTypes().Concat(type.AllInterfaces);
+
+    /// <summary>Whether the type is, extends or implements one of the named types.</summary>
+    public static bool Is(this INamedTypeSymbol type, params string[] fullNames) =>
+        type.WithSupertypes().Any(super => fullNames.Any(name =>
+            name.EndsWith(super.Name, StringComparison.Ordinal) && name == $"{super.ContainingNamespace?.ToDisplayString()}.{super.Name}"));
+
+    public static bool HasAttribute(this ISymbol symbol, params string[] fullNames) =>
+        symbol.GetAttributes().Any(attribute => attribute.AttributeClass?.Is(fullNames) is true);
+
+    /// <summary>Whether the type or a supertype has one of the attributes.</summary>
+    public static bool InheritsAttribute(this INamedTypeSymbol type, params string[] fullNames) => type.WithSupertypes().Any(super => super.HasAttribute(fullNames));
+
+    public static bool NameEndsWith(this ISymbol symbol, params string[] endings) => endings.Any(ending => symbol.Name.EndsWith(ending, StringComparison.Ordinal));
+}

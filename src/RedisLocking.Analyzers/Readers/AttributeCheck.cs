@@ -1,0 +1,54 @@
+using Microsoft.CodeAnalysis;
+using RedisLocking.Analyzers.Endpoints;
+using RedisLocking.Analyzers.Places;
+using RedisLocking.Analyzers.Projects;
+
+namespace RedisLocking.Analyzers.Readers;
+
+/// <summary>Decides whether something reads an attribute.</summary>
+internal sealed class AttributeCheck
+{
+    private readonly TypePlaces _types;
+    private readonly MethodPlaces _methods;
+    private readonly OwnReaders _ownReaders;
+    private readonly Registrations _registrations;
+
+    public AttributeCheck(Compilation compilation, LockingTypes types)
+    {
+        var project = new AnalyzedProject(compilation);
+        _types = new TypePlaces(project);
+        _methods = new MethodPlaces(project, EndpointTypes.Find(compilation));
+        _ownReaders = new OwnReaders(project, types);
+        _registrations = new Registrations(project);
+    }
+
+    /// <summary>Returns RL0009 or RL0010 for an attribute on a type or a function, or null if something may read it.</summary>
+    public Diagnostic? FindMistake(AttributeKind attribute, ISymbol? owner, Location location)
+    {
+        var place = owner switch
+        {
+            INamedTypeSymbol type => _types.Find(type, attribute),
+            IMethodSymbol method => _methods.Find(method, attribute),
+            _ => null,
+        };
+        if (place is null)
+            return null;
+        if (place.AdviceFor(attribute) is not { } advice)
+            return FindMissingRegistration(attribute, place, $"[{attribute}]", location);
+        if (_ownReaders.MayRead(attribute, place))
+            return null;
+
+        var declare = place == Place.Message && attribute is AttributeKind.Locked ? ", and declare" : "; if your own code reads it, declare";
+        return Diagnostic.Create(Rules.UnreadAttribute, location, attribute, place.Name, advice + declare, place.Declaration);
+    }
+
+    /// <summary>Returns RL0010, or null if something may read the attribute.</summary>
+    /// <param name="attribute">The attribute, or the one that the code stands for.</param>
+    /// <param name="place">An endpoint or a request.</param>
+    /// <param name="written">What the code has, such as <c>RequireLock</c>.</param>
+    /// <param name="location">Where it has that.</param>
+    public Diagnostic? FindMissingRegistration(AttributeKind attribute, Place place, string written, Location location) =>
+        _registrations.FindMissing(attribute, place) is { } advice && !_ownReaders.MayRead(attribute, place)
+            ? Diagnostic.Create(Rules.MissingRegistration, location, written, place.Name, advice)
+            : null;
+}

@@ -1,0 +1,72 @@
+using System.Collections.Immutable;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Microsoft.CodeAnalysis.Diagnostics;
+using RedisLocking.Analyzers.Places;
+using RedisLocking.Analyzers.Projects;
+
+namespace RedisLocking.Analyzers.Readers;
+
+/// <summary>RL0009 and RL0010: finds the attributes, and the code that stands for one. It compares names before it binds anything.</summary>
+[DiagnosticAnalyzer(LanguageNames.CSharp)]
+internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
+{
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.UnreadAttribute, Rules.MissingRegistration];
+
+    public override void Initialize(AnalysisContext context)
+    {
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+        context.EnableConcurrentExecution();
+        context.RegisterCompilationStartAction(start =>
+        {
+            if (LockingTypes.Find(start.Compilation) is not { } types)
+                return;
+
+            var check = new AttributeCheck(start.Compilation, types);
+            Register(FindInAttribute, SyntaxKind.Attribute);
+            Register(FindInConvention, SyntaxKind.InvocationExpression);
+            Register(FindInInterface, SyntaxKind.SimpleBaseType);
+
+            void Register(Func<SyntaxNodeAnalysisContext, LockingTypes, AttributeCheck, Diagnostic?> find, SyntaxKind kind) =>
+                start.RegisterSyntaxNodeAction(
+                    node =>
+                    {
+                        if (find(node, types, check) is { } mistake)
+                            node.ReportDiagnostic(mistake);
+                    },
+                    kind);
+        });
+    }
+
+    private static Diagnostic? FindInAttribute(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
+    {
+        var attribute = (AttributeSyntax)context.Node;
+        if (SourceNames.Unqualified(attribute.Name)?.Identifier.ValueText is not ("Locked" or "LockedAttribute" or "Idempotent" or "IdempotentAttribute"))
+            return null;
+
+        var type = Bind(context, attribute)?.ContainingType;
+        if (!types.IsLocked(type) && !types.IsIdempotent(type))
+            return null;
+
+        var declaration = attribute.Parent!.Parent!;
+        var owner = declaration is LambdaExpressionSyntax ? Bind(context, declaration) : context.SemanticModel.GetDeclaredSymbol(declaration, context.CancellationToken);
+        return check.FindMistake(types.IsLocked(type) ? AttributeKind.Locked : AttributeKind.Idempotent, owner, attribute.GetLocation());
+    }
+
+    private static Diagnostic? FindInConvention(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check) =>
+        SourceNames.Unqualified(((InvocationExpressionSyntax)context.Node).Expression) is { Identifier.ValueText: "RequireLock" or "RequireIdempotency" } name
+        && Bind(context, context.Node) is IMethodSymbol method && (types.IsRequireLock(method) || types.IsRequireIdempotency(method))
+            ? check.FindMissingRegistration(types.IsRequireLock(method) ? AttributeKind.Locked : AttributeKind.Idempotent, Place.Endpoint, method.Name, name.GetLocation())
+            : null;
+
+    // A request that computes the name of its lock needs no attribute.
+    private static Diagnostic? FindInInterface(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check) =>
+        SourceNames.Unqualified(((BaseTypeSyntax)context.Node).Type) is { Identifier.ValueText: "ILockedRequest" or "ILockedMessage" } name
+        && context.SemanticModel.GetDeclaredSymbol(context.Node.Parent!.Parent!, context.CancellationToken) is INamedTypeSymbol type
+        && type.Is("RedisLocking.ILockedMessage") && Frameworks.IsRequest(type) && types.LockOn(type) is null
+            ? check.FindMissingRegistration(AttributeKind.Locked, Place.Request, name.Identifier.ValueText, name.GetLocation())
+            : null;
+
+    private static ISymbol? Bind(SyntaxNodeAnalysisContext context, SyntaxNode node) => context.SemanticModel.GetSymbolInfo(node, context.CancellationToken).Symbol;
+}

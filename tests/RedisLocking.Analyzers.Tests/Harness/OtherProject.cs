@@ -1,0 +1,33 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.Emit;
+
+namespace RedisLocking.Analyzers.Tests.Harness;
+
+/// <summary>The forms in which the compiler gets a library.</summary>
+public enum LibraryForm
+{
+    /// <summary>A project in an editor.</summary>
+    Source,
+
+    /// <summary>A project in a build.</summary>
+    ReferenceAssembly,
+
+    Package,
+}
+
+internal static class OtherProject
+{
+    public static Project WithLibrary(this Project project, LibraryForm form, string source)
+    {
+        var library = CSharpCompilation.Create(
+            "Library",
+            [CSharpSyntaxTree.ParseText($"using Microsoft.Extensions.DependencyInjection; using RedisLocking; {source}")],
+            project.MetadataReferences,
+            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
+        using var image = new MemoryStream();
+        var isWhole = form is not LibraryForm.ReferenceAssembly;
+        library.Emit(image, options: new EmitOptions(metadataOnly: !isWhole, includePrivateMembers: isWhole)).Success.ShouldBeTrue();
+        return project.AddMetadataReference(form is LibraryForm.Source ? library.ToMetadataReference() : MetadataReference.CreateFromImage(image.ToArray()));
+    }
+}
