@@ -18,6 +18,9 @@ public enum LockRejectionReason
     /// <summary>The request's <c>Idempotency-Key</c> belongs to another request of the same caller.</summary>
     KeyReused,
 
-    /// <summary>An earlier request with this <c>Idempotency-Key</c> was processed, but its answer was too large to keep, or a stream.</summary>
+    /// <summary>An earlier request with this <c>Idempotency-Key</c> was processed, but its answer was too large to keep, a stream, or cut off.</summary>
     AnswerGone,
+
+    /// <summary>An earlier request with this <c>Idempotency-Key</c> has ended without an answer, and <see cref="IdempotencyPolicy.AtMostOnce"/> forbids another run.</summary>
+    OutcomeUnknown,
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking;
 using RedisLocking.AspNetCore.Idempotency;
@@ -8,11 +9,12 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class IdempotencyServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds the services for <c>app.UseIdempotency()</c>, and those of <see cref="LockingServiceCollectionExtensions.AddLocking"/>. Locks and answers come from the
-    /// registered <see cref="ILockProvider"/> and <see cref="IAnswerStore"/>: also call <c>AddRedisLocking</c> or <c>AddInMemoryLocking</c>.
+    /// Adds only the services for <c>app.UseIdempotency()</c> and <c>app.UseLocking()</c>. Prefer
+    /// <see cref="LockingServiceCollectionExtensions.AddEndpointLocking"/>, which needs no second call.
     /// </summary>
     /// <param name="services">The services to add to.</param>
     /// <param name="configure">Sets options. They are checked when the host starts. Can be called several times.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)] // FastEndpoints has a method of this name too.
     public static IServiceCollection AddIdempotency(this IServiceCollection services, Action<IdempotencyOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -20,6 +22,7 @@ public static class IdempotencyServiceCollectionExtensions
         if (configure is not null)
             options.Configure(configure);
 
+        services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<AnswerStoreCheck>(provider, services));
         services.TryAddSingleton<Callers>();
         services.TryAddSingleton<IdempotentEndpoints>();
         services.TryAddSingleton<IdempotentRun>();

@@ -15,7 +15,7 @@ internal static class IdempotencyResults
     /// <summary>The key belongs to a request with another content.</summary>
     public const string Reused = "reused";
 
-    /// <summary>The first answer was too large to keep, or a stream.</summary>
+    /// <summary>The request does not run again, but its first answer cannot be replayed.</summary>
     public const string Gone = "gone";
 
     /// <summary>The request lost its lock while it ran, so its answer does not count.</summary>

@@ -43,4 +43,10 @@ internal static partial class RequestLog
 
     [LoggerMessage(13, LogLevel.Warning, "The answer of a request to {Route} is dropped: the request was aborted. If its client sends the request again, it runs again")]
     public static partial void AnswerAborted(this ILogger logger, string route);
+
+    [LoggerMessage(14, LogLevel.Warning, "The answer of a request to {Route} is dropped: it was cut off, by a timeout or a swallowed exception")]
+    public static partial void AnswerCutOff(this ILogger logger, string route);
+
+    [LoggerMessage(15, LogLevel.Warning, "Answers that are stored in the {Store} are never replayed, because it is not the IAnswerStore. Add: services.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<{Store}>())")]
+    public static partial void StoreUnread(this ILogger logger, string store);
 }

@@ -13,14 +13,17 @@ public static class IdempotencyApplicationBuilderExtensions
     /// <c>UseLocking</c>, so that a repeated request takes no other lock. <c>UseAntiforgery</c> and <c>UseRequestTimeouts</c> also belong after it.
     /// </summary>
     /// <param name="app">The pipeline.</param>
-    /// <remarks>A wrong setting of an endpoint stops the start. An idempotent endpoint refuses to run if the middleware did not run before it.</remarks>
-    /// <exception cref="InvalidOperationException"><c>AddIdempotency</c> was not called, or no <see cref="ILockProvider"/> or <see cref="IAnswerStore"/> is registered.</exception>
+    /// <remarks>
+    /// After <c>AddEndpointLocking</c>, it is needed only if later middleware must not run for a repeated request. After <c>AddIdempotency</c>,
+    /// an idempotent endpoint refuses to run without it.
+    /// </remarks>
+    /// <exception cref="InvalidOperationException"><c>AddEndpointLocking</c> was not called, or no <see cref="ILockProvider"/> or <see cref="IAnswerStore"/> is registered.</exception>
     public static IApplicationBuilder UseIdempotency(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);
         var services = app.ApplicationServices;
         if (services.GetService<IdempotentEndpoints>() is not { } idempotent)
-            throw new InvalidOperationException("UseIdempotency needs the services that builder.Services.AddIdempotency() adds.");
+            throw new InvalidOperationException("UseIdempotency needs the services that builder.Services.AddEndpointLocking() adds.");
         if (services.GetService<ILockProvider>() is null || services.GetService<IAnswerStore>() is null)
             throw new InvalidOperationException($"UseIdempotency needs an {nameof(ILockProvider)} and an {nameof(IAnswerStore)}: call builder.Services.AddRedisLocking(…), or AddInMemoryLocking() for one process.");
 

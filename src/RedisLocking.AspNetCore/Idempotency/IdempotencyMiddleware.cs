@@ -1,7 +1,9 @@
-using System.Security.Cryptography;
+using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Values;
 
@@ -17,8 +19,12 @@ internal sealed class IdempotencyMiddleware(
     IdempotentRun run,
     LockRejections rejections,
     RequestMetrics metrics,
+    IOptions<AntiforgeryOptions> antiforgery,
     ILogger<IdempotencyMiddleware> logger)
 {
+    /// <summary>Whether it runs directly around the endpoint. Request timeouts cannot come after it then, so it passes them on.</summary>
+    public bool IsInnermost { get; set; }
+
     // Other endpoints pay for two look-ups, and for no async frame.
     public Task InvokeAsync(HttpContext context)
     {
@@ -44,10 +50,10 @@ internal sealed class IdempotencyMiddleware(
 
         var (tags, policy) = (endpoint.Tags, endpoint.Policy);
         ILockLease? lease;
-        AnswerRecord? record;
+        Verdict verdict;
         try
         {
-            (lease, record) = await BeginAsync(request, endpoint, context.RequestAborted).ConfigureAwait(false);
+            (lease, verdict) = await BeginAsync(request, endpoint, context.RequestAborted).ConfigureAwait(false);
         }
         catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed)
         {
@@ -63,34 +69,47 @@ internal sealed class IdempotencyMiddleware(
             await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
             return;
         }
-        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        catch (InvalidDataException unreadable)
+        {
+            metrics.CountIdempotent(tags, IdempotencyResults.Unavailable);
+            logger.AnswerUnreadable(tags.Route, unreadable);
+            await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
+            return;
+        }
+        catch (OperationCanceledException) when (context.HasClientHungUp())
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Cancelled);
             context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
             return;
         }
 
-        if (lease is not null && record is { Answer: null } && record.Token == lease.FencingToken && record.IsOf(request.Content))
+        if (verdict is Verdict.Run { Record: var record })
         {
-            await run.RunAsync(context, next, endpoint, request, lease).ConfigureAwait(false);
+            var pending = new PendingAnswer(answers, policy, request, record, lease!.FencingToken);
+            await run.RunAsync(context, WithHandlerStart(endpoint.Endpoint), endpoint, pending, lease, IsInnermost).ConfigureAwait(false);
             return;
         }
 
         if (lease is not null)
             _ = run.ReleaseAsync(lease, tags); // It logs its failure, and the answer does not depend on it.
-        await AnswerAsync(context, endpoint, request, record).ConfigureAwait(false);
+        await AnswerAsync(context, endpoint, verdict).ConfigureAwait(false);
     }
 
-    /// <summary>Takes the lock of the key, and begins the request under it. Without the lock, it only reads the record.</summary>
-    private async Task<(ILockLease? Lease, AnswerRecord? Record)> BeginAsync(IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
+    // An endpoint that routing did not choose has no guard, which would report the start of its handler.
+    private RequestDelegate WithHandlerStart(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null ? HandlerStart.Watch(endpoint, next) : next;
+
+    /// <summary>Takes the lock of the key, and begins the request under it. Without the lock, it only reads the records.</summary>
+    private async Task<(ILockLease? Lease, Verdict Verdict)> BeginAsync(IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
     {
-        var lease = await locks.Mutex(request.Name, endpoint.Policy.Lock.Lease).TryAcquireAsync(endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
+        var records = new RequestRecords(answers, request, endpoint.Policy.KeepFor);
+        var lease = await locks.Mutex(request.Shared.Name, endpoint.Policy.Lock.Lease).TryAcquireAsync(endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
         if (lease is null)
-            return (null, await answers.FindAsync(request.Name, cancellationToken).ConfigureAwait(false));
+            return (null, await records.FindAsync(cancellationToken).ConfigureAwait(false));
 
         try
         {
-            return (lease, await answers.BeginAsync(request.Name, lease.FencingToken, request.Content, endpoint.Policy.KeepFor, cancellationToken).ConfigureAwait(false));
+            return (lease, await records.BeginAsync(lease.FencingToken, cancellationToken).ConfigureAwait(false));
         }
         catch
         {
@@ -100,46 +119,31 @@ internal sealed class IdempotencyMiddleware(
     }
 
     /// <summary>Answers a request that does not run.</summary>
-    private Task AnswerAsync(HttpContext context, IdempotentEndpoint endpoint, IdempotentRequest request, AnswerRecord? record)
+    private Task AnswerAsync(HttpContext context, IdempotentEndpoint endpoint, Verdict verdict)
     {
-        if (record is not null && !record.IsOf(request.Content))
+        var replay = verdict is Verdict.Replay { Answer: { Body: not null } kept } ? ContentCodings.ForClient(kept, context.Request) : null;
+        metrics.CountIdempotent(endpoint.Tags, verdict switch
         {
-            metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Reused);
-            return rejections.KeyReusedAsync(context);
-        }
-
-        if (record?.Answer is { } stored)
-            return ReplayAsync(context, endpoint, request, stored);
-        metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Conflict);
-        return rejections.ConflictAsync(context, endpoint.Policy.RetryAfter);
+            Verdict.Reused => IdempotencyResults.Reused,
+            Verdict.Busy => IdempotencyResults.Conflict,
+            _ => replay is null ? IdempotencyResults.Gone : IdempotencyResults.Replayed,
+        });
+        return verdict switch
+        {
+            _ when replay is not null => ReplayAsync(context, replay),
+            Verdict.Reused => rejections.KeyReusedAsync(context),
+            Verdict.Replay { Answer.IsOutcomeUnknown: true } => rejections.OutcomeUnknownAsync(context),
+            Verdict.Replay { Answer.Body: null } => rejections.AnswerGoneAsync(context),
+            Verdict.Replay => rejections.InvalidAsync(context, StatusCodes.Status406NotAcceptable, "The request was processed. To get its answer, send the Accept-Encoding of the first request."),
+            _ => rejections.ConflictAsync(context, endpoint.Policy.RetryAfter),
+        };
     }
 
-    private async Task ReplayAsync(HttpContext context, IdempotentEndpoint endpoint, IdempotentRequest request, ReadOnlyMemory<byte> stored)
+    private static Task ReplayAsync(HttpContext context, KeptAnswer answer)
     {
-        KeptAnswer answer;
-        try
-        {
-            answer = KeptAnswer.Read(request.Key.Decrypt(stored.Span));
-        }
-        catch (Exception unreadable) when (unreadable is CryptographicException or InvalidDataException)
-        {
-            metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Unavailable);
-            logger.AnswerUnreadable(endpoint.Tags.Route, unreadable);
-            await rejections.UnavailableAsync(context, endpoint.Policy.RetryAfter).ConfigureAwait(false);
-            return;
-        }
-
-        if (answer.Body is not { } body)
-        {
-            metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Gone);
-            await rejections.AnswerGoneAsync(context).ConfigureAwait(false);
-            return;
-        }
-
-        metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Replayed);
         answer.WriteHead(context.Response);
         context.Response.Headers[KeptAnswer.ReplayHeader] = "true";
-        await KeptAnswer.SendBodyAsync(context, body).ConfigureAwait(false);
+        return KeptAnswer.SendBodyAsync(context, answer.Body!.Value);
     }
 
     private async ValueTask<IdempotentRequest?> ReadAsync(HttpContext context, IdempotentEndpoint endpoint)
@@ -156,7 +160,7 @@ internal sealed class IdempotencyMiddleware(
         string why;
         try
         {
-            return await IdempotentRequest.ReadAsync(context, endpoint, callers.Of(context), key).ConfigureAwait(false);
+            return await IdempotentRequest.ReadAsync(context, endpoint, callers.Of(context), key, antiforgery.Value.FormFieldName).ConfigureAwait(false);
         }
         catch (UnusableRequestException unusable)
         {

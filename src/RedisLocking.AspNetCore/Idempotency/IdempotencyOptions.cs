@@ -29,6 +29,13 @@ public sealed class IdempotencyOptions
     /// </value>
     public Func<HttpContext, string>? Caller { get; set; }
 
+    /// <summary>Keeps the answers of this application apart from those of others that use the same store, routes and keys.</summary>
+    /// <value>
+    /// Default: null, which uses the host's <c>ApplicationName</c>, usually the name of the entry assembly. Set it to the old name if you
+    /// rename the application, or repeated requests run again.
+    /// </value>
+    public string? Application { get; set; }
+
     /// <summary>Adds a named policy, for <see cref="IdempotentAttribute.Policy"/>.</summary>
     /// <param name="name">The name. It must not be empty. Case matters.</param>
     /// <param name="policy">The policy.</param>

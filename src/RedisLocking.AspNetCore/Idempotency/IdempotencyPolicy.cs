@@ -18,6 +18,13 @@ public sealed record IdempotencyPolicy
     /// <value>Default: true.</value>
     public bool RequireKey { get; init; } = true;
 
+    /// <summary>
+    /// Whether a handler that has begun never runs again for its key, as a payment needs. Its answer is kept whatever its status. If it
+    /// gives none, because it throws or its process dies, a repeated request gets 410. This costs one more round trip.
+    /// </summary>
+    /// <value>Default: false, which runs a request again until it has a final answer. Cannot be combined with <see cref="WhenUnavailable.Proceed"/>.</value>
+    public bool AtMostOnce { get; init; }
+
     /// <summary>How long a request waits for a running one with the same key.</summary>
     /// <value>0 or more, or <see cref="Timeout.InfiniteTimeSpan"/>. Default: 0, which answers 409 at once.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
@@ -65,7 +72,7 @@ public sealed record IdempotencyPolicy
     /// <summary>
     /// Whether an answer with this status is kept. If not, a repeated request runs again. It is never asked for 408, 409, 425, 429, 499 and 5xx, which are not final and are never kept.
     /// </summary>
-    /// <value>Default: keeps every status except 401 and 423.</value>
+    /// <value>Default: keeps every status except 401 and 423. <see cref="AtMostOnce"/> overrules it.</value>
     /// <exception cref="ArgumentNullException">The value is null.</exception>
     public Func<int, bool> KeepStatus
     {

@@ -3,7 +3,7 @@ using RedisLocking.AspNetCore.Idempotency;
 
 namespace RedisLocking;
 
-/// <summary>Lets an idempotent endpoint store its answer together with its data.</summary>
+/// <summary>Lets an idempotent endpoint store its answer together with its data, or not at all.</summary>
 public static class IdempotentAnswerExtensions
 {
     /// <summary>
@@ -26,7 +26,19 @@ public static class IdempotentAnswerExtensions
         ArgumentNullException.ThrowIfNull(result);
         ArgumentNullException.ThrowIfNull(keep);
         var feature = context.Features.Get<IdempotencyFeature>()
-            ?? throw new InvalidOperationException("This endpoint has no idempotent answer to keep. Make it [Idempotent], and call app.UseIdempotency().");
-        return feature.Answer is { } answer ? answer.KeepAsync(context, result, keep) : Task.FromResult(result);
+            ?? throw new InvalidOperationException("This endpoint has no idempotent answer to keep. Make it [Idempotent], and call builder.Services.AddEndpointLocking().");
+        return feature.Answer is { } answer ? answer.KeepWithDataAsync(context, result, keep) : Task.FromResult(result);
+    }
+
+    /// <summary>
+    /// Says that the request has changed nothing, so that a repeated one runs again. An endpoint filter calls it when it refuses a request,
+    /// because ASP.NET Core does not tell its answer from the handler's.
+    /// </summary>
+    /// <param name="context">The request.</param>
+    /// <remarks>It does nothing if the request is not idempotent, or if its policy has <see cref="IdempotencyPolicy.AtMostOnce"/>.</remarks>
+    public static void DoNotKeepAnswer(this HttpContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        context.Features.Get<IdempotencyFeature>()?.Answer?.Discard();
     }
 }

@@ -4,7 +4,11 @@ using RedisLocking.AspNetCore.Diagnostics;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>The settings of an idempotent endpoint. They are read once and used for each of its requests.</summary>
-internal sealed record IdempotentEndpoint(IdempotencyPolicy Policy, RequestTags Tags)
+/// <param name="Endpoint">The endpoint that routing has chosen.</param>
+/// <param name="Policy">Its policy.</param>
+/// <param name="Tags">Its route and the name of its policy.</param>
+/// <param name="Identity">Computed at the first request, because that looks at all endpoints.</param>
+internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy Policy, RequestTags Tags, Lazy<EndpointIdentity> Identity)
 {
     /// <summary>Whether requests with this method change something, so that they must not run twice.</summary>
     public static bool Includes(string method) =>

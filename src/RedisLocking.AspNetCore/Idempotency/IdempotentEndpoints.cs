@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
@@ -15,11 +16,17 @@ internal sealed class IdempotentEndpoints
     private readonly ConditionalWeakTable<Endpoint, Known>.CreateValueCallback _read;
     private readonly RazorPages _pages;
     private readonly IOptions<IdempotencyOptions> _options;
+    private readonly AnswerStoreCheck _stores;
+    private readonly IHostEnvironment? _host;
+    private readonly EndpointDataSource? _all;
 
-    public IdempotentEndpoints(RazorPages pages, IOptions<IdempotencyOptions> options)
+    public IdempotentEndpoints(RazorPages pages, IOptions<IdempotencyOptions> options, AnswerStoreCheck stores, IHostEnvironment? host = null, EndpointDataSource? all = null)
     {
         _pages = pages;
         _options = options;
+        _stores = stores;
+        _host = host;
+        _all = all;
         _read = endpoint => new Known(Effective(endpoint.Metadata) is { } idempotent ? Read(endpoint, idempotent) : null);
     }
 
@@ -37,17 +44,19 @@ internal sealed class IdempotentEndpoints
     public IdempotentEndpoint? Find(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null ? null : _known.GetValue(endpoint, _read).Endpoint;
 
-    /// <summary>Checks all endpoints before the server listens, so that a mistake stops the start.</summary>
+    /// <summary>Checks all endpoints before the server listens, so that a mistake stops the start, and prepares the idempotent ones.</summary>
     /// <exception cref="InvalidOperationException">Settings are wrong. The message names each endpoint.</exception>
     public void Check(EndpointDataSource endpoints)
     {
         var mistakes = new List<string>();
+        var idempotent = new List<Endpoint>();
         foreach (var endpoint in endpoints.Endpoints.Select(_pages.Load))
         {
             mistakes.AddRange(FindHandlerMistakes(endpoint));
             try
             {
-                Find(endpoint);
+                if (Find(endpoint) is not null)
+                    idempotent.Add(endpoint);
             }
             catch (InvalidOperationException mistake)
             {
@@ -57,6 +66,10 @@ internal sealed class IdempotentEndpoints
 
         if (mistakes.Count > 0)
             throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
+
+        idempotent.ForEach(HandlerStart.AddFilter);
+        if (idempotent.Count > 0)
+            _stores.Run();
     }
 
     private static IdempotencyPolicy? OwnPolicy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent) =>
@@ -70,7 +83,13 @@ internal sealed class IdempotentEndpoints
         try
         {
             var name = OwnPolicy(endpoint.Metadata, idempotent) is not null ? "own" : idempotent.Policy ?? "default";
-            return new IdempotentEndpoint(Policy(endpoint.Metadata, idempotent, _options.Value), new RequestTags(EndpointLocks.Route(endpoint), name));
+            var policy = Policy(endpoint.Metadata, idempotent, _options.Value);
+            if (policy is { AtMostOnce: true, WhenUnavailable: WhenUnavailable.Proceed })
+                throw Mistake("Its policy has AtMostOnce, but WhenUnavailable.Proceed would run a request again. Remove one of them.", innerException: null);
+
+            var application = _options.Value.Application ?? _host?.ApplicationName ?? "";
+            var identity = new Lazy<EndpointIdentity>(() => new(application, endpoint, _all?.Endpoints ?? []), LazyThreadSafetyMode.PublicationOnly);
+            return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.Route(endpoint), name), identity);
         }
         catch (ArgumentException mistake)
         {

@@ -6,22 +6,24 @@ using RedisLocking.AspNetCore.Rejections;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Runs the first request of a key, stores its answer, and only then sends it.</summary>
-internal sealed class IdempotentRun(IAnswerStore answers, LockRejections rejections, RequestMetrics metrics, ILogger<IdempotentRun> logger)
+internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics metrics, ILogger<IdempotentRun> logger)
 {
-    public async Task RunAsync(HttpContext context, RequestDelegate next, IdempotentEndpoint endpoint, IdempotentRequest request, ILockLease lease)
+    public async Task RunAsync(HttpContext context, RequestDelegate next, IdempotentEndpoint endpoint, PendingAnswer pending, ILockLease lease, bool followsTimeout)
     {
-        var (policy, tags) = endpoint;
-        var pending = new PendingAnswer(policy, request, lease.FencingToken);
+        var (policy, tags) = (endpoint.Policy, endpoint.Tags);
         var lifetime = new RunLifetime(context, lease.Lost);
+        if (followsTimeout)
+            lifetime.FollowTimeout();
         var captured = CapturedResponse.Begin(context, policy.MaxAnswerBytes, lifetime.FollowClient);
         KeptAnswer? answer;
         bool isFinal, isLast;
         try
         {
-            context.Features.Set(new IdempotencyFeature(request.Caller, pending));
-            answer = await RunEndpointAsync(context, next, captured, lifetime).ConfigureAwait(false);
-            isFinal = answer is not null && policy.Keeps(answer.Status);
-            isLast = answer is not null && (!isFinal || await KeepAsync(pending.ToKeep(answer), tags).ConfigureAwait(false));
+            answer = await RunEndpointAsync(context, next, pending, captured, lifetime).ConfigureAwait(false);
+            if (answer is not null && HandlerStart.WasPrevented(context, endpoint.Endpoint, answer))
+                pending.Discard();
+            isFinal = answer is not null && pending.IsFinal(answer);
+            isLast = answer is not null && (!isFinal || await KeepAsync(pending, answer, tags).ConfigureAwait(false));
         }
         catch
         {
@@ -30,9 +32,7 @@ internal sealed class IdempotentRun(IAnswerStore answers, LockRejections rejecti
             throw;
         }
 
-        if (answer is null)
-            LogStopped(lifetime, tags);
-        metrics.CountIdempotent(tags, isLast || (answer is null && !lifetime.IsLost) ? IdempotencyResults.Executed : IdempotencyResults.Lost);
+        metrics.CountIdempotent(tags, isLast ? IdempotencyResults.Executed : answer is null ? ReportStop(pending, lifetime, tags) : IdempotencyResults.Lost);
 
         // A repeated request finds the stored answer also while the lock is held, so the client need not wait for the release.
         var release = ReleaseAsync(lease, tags);
@@ -50,7 +50,9 @@ internal sealed class IdempotentRun(IAnswerStore answers, LockRejections rejecti
         else if (!captured.IsPassedOn)
         {
             captured.Undo();
-            await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
+            if (isLast)
+                logger.AnswerCutOff(tags.Route);
+            await (isLast && isFinal ? rejections.AnswerGoneAsync(context) : rejections.UnavailableAsync(context, policy.RetryAfter)).ConfigureAwait(false);
         }
     }
 
@@ -67,13 +69,23 @@ internal sealed class IdempotentRun(IAnswerStore answers, LockRejections rejecti
         }
     }
 
-    /// <summary>The endpoint's answer; null if the endpoint was stopped. Many results then return as if they were complete, so nothing of them counts.</summary>
-    private static async Task<KeptAnswer?> RunEndpointAsync(HttpContext context, RequestDelegate next, CapturedResponse captured, RunLifetime lifetime)
+    /// <summary>
+    /// The endpoint's answer, without its body if that is cut off. Null if the endpoint was stopped. Many results then return as if they
+    /// were complete, so nothing of them counts.
+    /// </summary>
+    private static async Task<KeptAnswer?> RunEndpointAsync(HttpContext context, RequestDelegate next, PendingAnswer pending, CapturedResponse captured, RunLifetime lifetime)
     {
         try
         {
+            var cancelledBeforeStart = false;
+            context.Response.OnStarting(() => Task.FromResult(cancelledBeforeStart = lifetime.WasCancelled));
+            context.Features.Set(new IdempotencyFeature(pending.Caller, pending));
             await next(context).ConfigureAwait(false);
-            return lifetime.IsLost || lifetime.IsAborted ? null : await captured.EndAsync().ConfigureAwait(false);
+            if (lifetime.IsLost || lifetime.IsAborted || pending.IsHeldBack)
+                return null;
+
+            var answer = await captured.EndAsync().ConfigureAwait(false);
+            return CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, cancelledBeforeStart, lifetime.WasCancelled) ? captured.WithoutBody : answer;
         }
         catch (Exception stopped) when (stopped is OperationCanceledException or LockLostException && (lifetime.IsLost || lifetime.IsAborted))
         {
@@ -91,20 +103,31 @@ internal sealed class IdempotentRun(IAnswerStore answers, LockRejections rejecti
         }
     }
 
-    private void LogStopped(RunLifetime lifetime, RequestTags tags)
+    /// <summary>Logs why the endpoint gave no answer, and returns the result for the metrics.</summary>
+    private string ReportStop(PendingAnswer pending, RunLifetime lifetime, RequestTags tags)
     {
-        if (lifetime.IsLost)
+        if (pending.Outage is { } outage)
+        {
+            logger.RefusedUnavailable(tags.Route, outage);
+            return IdempotencyResults.Unavailable;
+        }
+
+        if (lifetime.IsLost || pending.IsHeldBack)
+        {
             logger.AnswerOutdated(tags.Route);
-        else
-            logger.AnswerAborted(tags.Route);
+            return IdempotencyResults.Lost;
+        }
+
+        logger.AnswerAborted(tags.Route);
+        return IdempotencyResults.Executed;
     }
 
     /// <summary>Stores a final answer. False if a later request with the key has begun, whose answer counts.</summary>
-    private async Task<bool> KeepAsync(AnswerToKeep answer, RequestTags tags)
+    private async Task<bool> KeepAsync(PendingAnswer pending, KeptAnswer answer, RequestTags tags)
     {
         try
         {
-            if (await answers.KeepAsync(answer, CancellationToken.None).ConfigureAwait(false))
+            if (await pending.KeepAsync(answer).ConfigureAwait(false))
                 return true;
             logger.AnswerOutdated(tags.Route);
             return false;

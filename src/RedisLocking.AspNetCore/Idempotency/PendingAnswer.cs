@@ -3,13 +3,59 @@ using Microsoft.AspNetCore.Http;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>The answer of a running request. The middleware stores it. The endpoint can store it before, together with its data.</summary>
-internal sealed class PendingAnswer(IdempotencyPolicy policy, IdempotentRequest request, FencingToken token)
+internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy policy, IdempotentRequest request, RecordAddress record, FencingToken token)
 {
-    public AnswerToKeep ToKeep(KeptAnswer answer) =>
-        new(request.Name, token, request.Content, request.Key.Encrypt(answer.Without(policy.ExcludedHeaders).Write()), policy.KeepFor);
+    private bool _hasHandlerBegun;
+    private bool _isDiscarded;
+    private bool _isKeptWithData;
+
+    public IdempotencyPolicy Policy => policy;
+
+    public string Caller => request.Caller;
+
+    /// <summary>Whether the handler was not called, because "at most once" could not record its start.</summary>
+    public bool IsHeldBack { get; private set; }
+
+    /// <summary>The reason for <see cref="IsHeldBack"/>. Null if a later request has begun.</summary>
+    public LockUnavailableException? Outage { get; private set; }
+
+    /// <summary>Call it directly before the handler. Returns false if the handler must not run.</summary>
+    public async ValueTask<bool> BeginHandlerAsync()
+    {
+        if (policy.AtMostOnce && !_hasHandlerBegun)
+        {
+            try
+            {
+                IsHeldBack = !await KeepAsync(KeptAnswer.OutcomeUnknown).ConfigureAwait(false);
+            }
+            catch (LockUnavailableException outage)
+            {
+                (IsHeldBack, Outage) = (true, outage);
+            }
+        }
+
+        return _hasHandlerBegun = !IsHeldBack;
+    }
+
+    /// <summary>Lets a repeated request run again, unless the policy forbids that.</summary>
+    public void Discard() => _isDiscarded = true;
+
+    /// <summary>Whether the middleware stores this answer.</summary>
+    public bool IsFinal(KeptAnswer answer)
+    {
+        // A failure after the commit must not replace the answer that was committed.
+        if (policy.AtMostOnce && _hasHandlerBegun)
+            return !_isKeptWithData || policy.Keeps(answer.Status);
+
+        // A success without the handler comes from middleware that has done the work in its place.
+        return !_isDiscarded && (_hasHandlerBegun || answer.Status < StatusCodes.Status300MultipleChoices) && policy.Keeps(answer.Status);
+    }
+
+    /// <summary>Returns false if a later request with the key has begun, whose answer counts.</summary>
+    public ValueTask<bool> KeepAsync(KeptAnswer answer) => answers.KeepAsync(ToKeep(answer), CancellationToken.None);
 
     /// <summary>Stores an answer through the endpoint, and returns it as a result that is still to be sent.</summary>
-    public async Task<IResult> KeepAsync(HttpContext context, IResult result, Func<AnswerToKeep, Task> keep)
+    public async Task<IResult> KeepWithDataAsync(HttpContext context, IResult result, Func<AnswerToKeep, Task> keep)
     {
         // The limit is checked below, so that nothing of a larger answer is sent.
         var captured = CapturedResponse.Begin(context, int.MaxValue);
@@ -28,14 +74,17 @@ internal sealed class PendingAnswer(IdempotencyPolicy policy, IdempotentRequest 
         if (answer.Body is not { } body || body.Length > policy.MaxAnswerBytes)
             throw new InvalidOperationException($"The answer cannot be stored with the data: it is a stream, or larger than {nameof(IdempotencyPolicy.MaxAnswerBytes)} ({policy.MaxAnswerBytes} bytes).");
 
-        if (policy.Keeps(answer.Status))
+        if (policy.AtMostOnce || policy.Keeps(answer.Status))
         {
             context.RequestAborted.ThrowIfCancellationRequested(); // Many results return when they are cancelled, and the answer is cut off.
             await keep(ToKeep(answer)).ConfigureAwait(false);
+            _isKeptWithData = true;
         }
 
         return new CapturedResult(answer, body);
     }
+
+    private AnswerToKeep ToKeep(KeptAnswer answer) => record.ToKeep(answer.Without(policy.ExcludedHeaders) with { Origin = request.Origin }, token, policy.KeepFor);
 
     private sealed class CapturedResult(KeptAnswer answer, ReadOnlyMemory<byte> body) : IResult
     {

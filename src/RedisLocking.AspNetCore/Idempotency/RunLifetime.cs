@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.Timeouts;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -15,6 +16,8 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
     private readonly CancellationTokenSource _stop = new(); // Never disposed, because another thread may be about to abort the request.
     private readonly CancellationTokenRegistration _onLoss;
     private CancellationTokenRegistration _onHangUp;
+    private CancellationTokenRegistration _onTimeout;
+    private bool _wasCancelledFurtherIn;
     private volatile bool _isAborted;
 
     public RunLifetime(HttpContext context, CancellationToken lost)
@@ -27,7 +30,19 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
         context.Features.Set<IHttpRequestLifetimeFeature>(this);
     }
 
-    public CancellationToken RequestAborted { get; set; }
+    // Middleware further in, such as that of request timeouts, sets its own token, and restores ours before it returns.
+    public CancellationToken RequestAborted
+    {
+        get;
+        set
+        {
+            _wasCancelledFurtherIn |= field.IsCancellationRequested;
+            field = value;
+        }
+    }
+
+    /// <summary>Whether the endpoint has seen a cancelled token: ours, or that of middleware further in.</summary>
+    public bool WasCancelled => _wasCancelledFurtherIn || RequestAborted.IsCancellationRequested;
 
     /// <summary>Whether the lock of the request was lost.</summary>
     public bool IsLost => _lost.IsCancellationRequested;
@@ -52,14 +67,27 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
             _onHangUp = StopOn(_ofServer.RequestAborted);
     }
 
+    /// <summary>From now on, the endpoint also stops when the timeout of middleware further out has passed.</summary>
+    public void FollowTimeout()
+    {
+        if (_context.Features.Get<IHttpRequestTimeoutFeature>()?.RequestTimeoutToken is not { } timeout)
+            return;
+
+        // That middleware answers 504 only if its own token is cancelled before the endpoint stops. A hang-up cancels that token too.
+        var ofMiddleware = _ofServer.RequestAborted;
+        _onTimeout = timeout.UnsafeRegister(_ => ofMiddleware.UnsafeRegister(Stop, _stop), state: null);
+    }
+
     /// <summary>Gives the request back to the server.</summary>
     public async ValueTask DisposeAsync()
     {
         _context.Features.Set(_ofServer);
         await _onLoss.DisposeAsync().ConfigureAwait(false);
         await _onHangUp.DisposeAsync().ConfigureAwait(false);
+        await _onTimeout.DisposeAsync().ConfigureAwait(false);
     }
 
-    private CancellationTokenRegistration StopOn(CancellationToken token) =>
-        token.UnsafeRegister(static stop => ((CancellationTokenSource)stop!).Cancel(), _stop);
+    private CancellationTokenRegistration StopOn(CancellationToken token) => token.UnsafeRegister(Stop, _stop);
+
+    private static void Stop(object? source) => ((CancellationTokenSource)source!).Cancel();
 }

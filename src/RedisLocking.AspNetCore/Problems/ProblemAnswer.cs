@@ -19,7 +19,12 @@ internal static class ProblemAnswer
             return Task.CompletedTask;
         }
 
+        if (ProblemPage.IsFor(context.Request))
+            return ProblemPage.WriteAsync(context, problem);
+
         // The problem details go through the application's IProblemDetailsService, if there is one.
-        return ProblemPage.IsFor(context.Request) ? ProblemPage.WriteAsync(context, problem) : result.ExecuteAsync(context);
+        return ProblemJson.FindMissingMetadata(context) is { } metadata
+            ? TypedResults.Json(problem, metadata, "application/problem+json", problem.Status).ExecuteAsync(context)
+            : result.ExecuteAsync(context);
     }
 }

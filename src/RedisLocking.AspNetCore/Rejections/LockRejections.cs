@@ -33,6 +33,10 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
         context, LockRejectionReason.AnswerGone, StatusCodes.Status410Gone, retryAfter: null,
         "The answer is no longer available", "The request with this Idempotency-Key was processed, but its answer was not kept. It is not processed again.");
 
+    public Task OutcomeUnknownAsync(HttpContext context) => AnswerAsync(
+        context, LockRejectionReason.OutcomeUnknown, StatusCodes.Status410Gone, retryAfter: null,
+        "The outcome is unknown", "The request with this Idempotency-Key was begun, but has no answer. It is not processed again. Check whether it had an effect before you send it with a new key.");
+
     private async Task AnswerAsync(HttpContext context, LockRejectionReason reason, int statusCode, TimeSpan? retryAfter, string? title, string detail)
     {
         var response = context.Response;

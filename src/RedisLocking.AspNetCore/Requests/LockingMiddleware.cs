@@ -60,7 +60,7 @@ internal sealed class LockingMiddleware(
             await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
             return;
         }
-        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        catch (OperationCanceledException) when (context.HasClientHungUp())
         {
             metrics.Asked(tags, RequestResults.Cancelled, askedAt);
             logger.GivenUp(tags.Route);

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Matching;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
@@ -30,8 +31,14 @@ internal sealed class EndpointGuard(MissingMiddleware missing) : MatcherPolicy, 
         for (var index = 0; index < candidates.Count; index++)
         {
             ref var candidate = ref candidates[index];
-            if (candidates.IsValidCandidate(index) && candidate.Endpoint is { } endpoint && NeedsMiddleware(endpoint))
-                candidates.ReplaceEndpoint(index, _guarded.GetOrAdd(endpoint, Guard, missing), candidate.Values);
+            if (!candidates.IsValidCandidate(index) || candidate.Endpoint is not { } endpoint || !NeedsMiddleware(endpoint))
+                continue;
+
+            candidates.ReplaceEndpoint(index, _guarded.GetOrAdd(endpoint, Guard, missing), candidate.Values);
+
+            // UseAntiforgery reads a form before the supplied middleware can compare it with that of a repeated request.
+            if (missing.Supplies && FormBody.IsForm(httpContext.Request) && IdempotentEndpoints.Effective(endpoint.Metadata) is not null)
+                httpContext.Request.EnableBuffering();
         }
 
         return Task.CompletedTask;
@@ -41,10 +48,15 @@ internal sealed class EndpointGuard(MissingMiddleware missing) : MatcherPolicy, 
         EffectiveLock.Of(endpoint.Metadata) is not null || IdempotentEndpoints.Effective(endpoint.Metadata) is not null;
 
     // The target of a fallback or of a dynamic route has no route of its own.
-    private static Endpoint Guard(Endpoint endpoint, MissingMiddleware missing) => endpoint switch
+    private static Endpoint Guard(Endpoint endpoint, MissingMiddleware missing)
     {
-        { RequestDelegate: null } => endpoint,
-        RouteEndpoint routed => new RouteEndpoint(missing.Around(endpoint, endpoint.RequestDelegate), routed.RoutePattern, routed.Order, routed.Metadata, routed.DisplayName),
-        _ => new Endpoint(missing.Around(endpoint, endpoint.RequestDelegate), endpoint.Metadata, endpoint.DisplayName),
-    };
+        if (endpoint.RequestDelegate is null)
+            return endpoint;
+
+        var run = missing.Around(endpoint, endpoint.RequestDelegate);
+        var metadata = new EndpointMetadataCollection([.. endpoint.Metadata, new GuardedEndpoint()]);
+        return endpoint is RouteEndpoint routed
+            ? new RouteEndpoint(run, routed.RoutePattern, routed.Order, metadata, routed.DisplayName)
+            : new Endpoint(run, metadata, endpoint.DisplayName);
+    }
 }

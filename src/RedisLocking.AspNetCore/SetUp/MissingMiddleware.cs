@@ -27,11 +27,12 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
         if (FindUnregistered(endpoint).Select(unread => unread.FindRefusal(services)).OfType<string>().FirstOrDefault() is { } refusal)
             return _ => throw new InvalidOperationException(refusal);
 
+        var callers = IdempotentEndpoints.Effective(endpoint.Metadata) is null ? null : services.GetService<Callers>();
+        if (callers is not null)
+            run = HandlerStart.Watch(endpoint, run);
         if (EffectiveLock.Of(endpoint.Metadata) is { } locked && services.GetService<LockedRun>() is not null)
             run = WithLock(endpoint, locked, run);
-        if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null && services.GetService<Callers>() is { } callers)
-            run = WithIdempotency(endpoint, callers, run);
-        return run;
+        return callers is null ? run : WithIdempotency(endpoint, callers, run);
     }
 
     /// <summary>The attributes of the endpoint whose services are missing too.</summary>
@@ -54,9 +55,14 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
     private RequestDelegate WithIdempotency(Endpoint endpoint, Callers callers, RequestDelegate run)
     {
         var tooEarly = Refuse(endpoint, $"[Idempotent], but the caller was not known yet when its middleware ran. {PlaceOfIdempotency}");
-        var otherwise = supplies
-            ? ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, run).InvokeAsync
-            : Refuse(endpoint, $"[Idempotent], but its middleware did not run. {PlaceOfIdempotency}");
+        var otherwise = Refuse(endpoint, $"[Idempotent], but its middleware did not run. {PlaceOfIdempotency}");
+        if (supplies)
+        {
+            var middleware = ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, run);
+            middleware.IsInnermost = true;
+            otherwise = middleware.InvokeAsync;
+        }
+
         return context => context.Features.Get<IdempotencyFeature>() switch
         {
             null => otherwise(context),

@@ -2,12 +2,18 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>Reads a form with ASP.NET Core's own limits. The handler gets the same form, and can also read the body itself.</summary>
 internal static class FormBody
 {
+    /// <summary>Same as <c>HasFormContentType</c>, which throws after a wrong antiforgery token.</summary>
+    public static bool IsForm(HttpRequest request) =>
+        MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
+        && (type.MediaType.Equals("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase) || type.MediaType.Equals("multipart/form-data", StringComparison.OrdinalIgnoreCase));
+
     /// <exception cref="UnusableRequestException">The body is not a form, or the handler would not accept it.</exception>
     public static async ValueTask ReadAsync(HttpContext context)
     {

@@ -20,7 +20,8 @@ internal abstract class RequestValue(LockPlaceholder placeholder)
     /// <exception cref="FormatException">The source is unknown, or the route does not have the parameter.</exception>
     public static RequestValue Of(LockTemplate template, LockPlaceholder placeholder, RoutePattern? route, JsonSerializerOptions json)
     {
-        var isInRoute = route?.GetParameter(placeholder.Path) is not null || route?.RequiredValues.ContainsKey(placeholder.Path) is true;
+        // A fallback or a dynamic route gives every action a second endpoint, whose route is not known before a request.
+        var isInRoute = route is null || route.GetParameter(placeholder.Path) is not null || route.RequiredValues.ContainsKey(placeholder.Path);
         return placeholder.Source switch
         {
             null when isInRoute => new FromRouteOrQuery(placeholder),

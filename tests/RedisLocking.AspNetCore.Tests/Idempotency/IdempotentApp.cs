@@ -41,6 +41,21 @@ internal static class IdempotentApp
         return http.SendAsync(request, cancellationToken);
     }
 
+    /// <summary>Sends a POST with the key "a" and these headers, each written as "name: value".</summary>
+    public static Task<HttpResponseMessage> PostWithAsync(this HttpClient http, string path, HttpContent? content, params string[] headers)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = content, Headers = { { Header, "a" } } };
+        foreach (var header in headers.Select(header => header.Split(": ")))
+            request.Headers.Add(header[0], header[1]);
+        return http.SendAsync(request);
+    }
+
+    public static async Task<int> StatusAsync(this Task<HttpResponseMessage> answer)
+    {
+        using var response = await answer;
+        return (int)response.StatusCode;
+    }
+
     public static bool IsReplay(this HttpResponseMessage response) => response.Headers.TryGetValues("Idempotent-Replayed", out var values) && values.Single() == "true";
 
     public static async Task<string> TextAsync(this Task<HttpResponseMessage> answer)

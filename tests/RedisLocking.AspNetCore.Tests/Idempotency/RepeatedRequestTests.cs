@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking.AspNetCore.Tests.Hosting;
 using RedisLocking.TestSupport;
 
@@ -157,7 +158,7 @@ public sealed class RepeatedRequestTests
 
     private Task<TestApp> StartAsync(IdempotencyPolicy policy) => IdempotentApp.StartAsync(
         app => app.MapPost("/", RunAsync).RequireIdempotency(policy),
-        services: services => services.AddSingleton<TimeProvider>(_time).AddInMemoryLocking());
+        services: services => services.RemoveAll<IAnswerStore>().AddSingleton<TimeProvider>(_time).AddInMemoryLocking());
 
     private async Task<string> RunAsync(CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking.AspNetCore.Tests.Hosting;
 using RedisLocking.TestSupport;
 
@@ -47,11 +48,15 @@ public sealed class StoreOutageTests
 
         (await app.Http.PostAsync("closed", ["s3cret-key"], "s3cret-body").TextAsync()).ShouldBe("Run 1");
 
-        var key = (await redis.CliAsync("KEYS", "*:answer")).Texts.ShouldHaveSingleItem()!;
-        var stored = $"{key} {await redis.CliAsync("HGETALL", key)}";
-        stored.ShouldContain("request");
-        stored.ShouldNotContain("s3cret");
-        stored.ShouldNotContain("Run 1");
+        var keys = (await redis.CliAsync("KEYS", "*:answer")).Texts;
+        keys.Count.ShouldBe(2);
+        foreach (var key in keys)
+        {
+            var stored = $"{key} {await redis.CliAsync("HGETALL", key!)}";
+            stored.ShouldContain("request");
+            stored.ShouldNotContain("s3cret");
+            stored.ShouldNotContain("Run 1");
+        }
     }
 
     private Task<TestApp> StartAsync(RedisServer redis) => IdempotentApp.StartAsync(
@@ -65,7 +70,7 @@ public sealed class StoreOutageTests
                 return Run();
             }).RequireIdempotency();
         },
-        services: services => services.AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(8)));
+        services: services => services.RemoveAll<IAnswerStore>().AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(8)));
 
     private string Run() => $"Run {++_runs}";
 }

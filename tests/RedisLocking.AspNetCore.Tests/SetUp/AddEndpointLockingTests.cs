@@ -35,7 +35,7 @@ public sealed class AddEndpointLockingTests
         (await (await app.Http.PostAsync("", ["key"])).Content.ReadAsStringAsync()).ShouldBe("a 1");
         (await (await app.Http.PostAsync("", ["key"])).Content.ReadAsStringAsync()).ShouldBe("a 1");
         await using var other = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
-        (await app.Http.PostAsync("", ["other key"])).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await app.Http.PostAsync("", ["other-key"])).StatusCode.ShouldBe(HttpStatusCode.Conflict);
     }
 
     [Fact]
@@ -88,6 +88,42 @@ public sealed class AddEndpointLockingTests
             services => services.AddControllers().AddApplicationPart(typeof(FallbackController).Assembly));
 
         (await (await app.Http.GetAsync(path)).Content.ReadAsStringAsync()).ShouldBe(name);
+    }
+
+    [Fact]
+    public async Task A_timeout_during_the_wait_for_the_lock_is_504()
+    {
+        var waiting = new TaskCompletionSource<HttpContext>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var app = await StartAsync(
+            app =>
+            {
+                app.UseRequestTimeouts().Use((context, next) =>
+                {
+                    var rest = next(context);
+                    waiting.SetResult(context);
+                    return rest;
+                });
+                app.MapPost("/", [Locked("a", WaitMilliseconds = -1)] () => "").WithRequestTimeout(TimeSpan.FromHours(1));
+            },
+            services => services.AddRequestTimeouts());
+        await using var other = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
+        var status = app.Http.PostAsync("", []).StatusAsync();
+
+        (await waiting.Task).PassTimeout();
+
+        (await status).ShouldBe(504);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task A_store_that_no_repeated_request_would_read_is_warned_of(bool isAnswerStore, int warnings)
+    {
+        using var locks = new InMemoryLockProvider();
+        var own = new KeepsNothing(locks.Answers, isOutage: false);
+        await using var app = await StartAsync(app => app.MapPost("/", [Idempotent] () => ""), services => services.AddSingleton(own).AddSingleton(isAnswerStore ? own : locks.Answers));
+
+        app.Logs.Lines.Count(line => line.Text.Contains("AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<KeepsNothing>())", StringComparison.Ordinal)).ShouldBe(warnings);
     }
 
     [Fact]

@@ -9,6 +9,7 @@ public sealed class AspNetCoreLayerTests
         ["Endpoints", "Rejections"],
         ["Idempotency"],
         ["ApiDescriptions", "Requests"],
+        ["SetUp"],
         ["DependencyInjection"]);
 
     private static readonly SourceFolders Adapter = new("RedisLocking.AspNetCore", ReadAdapter());
@@ -27,7 +28,7 @@ public sealed class AspNetCoreLayerTests
     {
         const string adapter = "src/RedisLocking.AspNetCore/";
         const string all = "src/";
-        return new[] { adapter, "src/Shared/Policies/" }
+        return new[] { adapter, "src/Shared/Policies/", "src/Shared/SetUp/" }
             .SelectMany(folder => RepositoryFiles.Find(folder, "*.cs"))
             .ToDictionary(
                 file => file.StartsWith(adapter, StringComparison.Ordinal) ? file[adapter.Length..] : file[all.Length..],

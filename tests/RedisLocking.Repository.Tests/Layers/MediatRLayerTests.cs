@@ -5,7 +5,7 @@ public sealed class MediatRLayerTests
 {
     private static readonly LayerTable Table = new(
         ["Shared"],
-        ["Conflicts", "Diagnostics", "Leases"],
+        ["Conflicts", "Diagnostics"],
         ["Requests"],
         ["Pipeline"],
         ["DependencyInjection"]);
@@ -26,7 +26,7 @@ public sealed class MediatRLayerTests
     {
         const string adapter = "src/RedisLocking.MediatR/";
         const string all = "src/";
-        return new[] { adapter, "src/Shared/Policies/", "src/Shared/DetachedLeases/" }
+        return new[] { adapter, "src/Shared/Messages/", "src/Shared/Policies/", "src/Shared/SetUp/", "src/Shared/DetachedLeases/" }
             .SelectMany(folder => RepositoryFiles.Find(folder, "*.cs"))
             .Append("src/Shared/MultiLocks/JointLease.cs")
             .Append("src/Shared/LeaseIdText.cs")

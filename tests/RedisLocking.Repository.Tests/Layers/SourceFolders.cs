@@ -35,7 +35,7 @@ internal sealed class SourceFolders
             files.Select(file => CSharpSyntaxTree.ParseText(file.Value, options, file.Key))
                 .Append(CSharpSyntaxTree.ParseText(ImplicitUsings, options)),
             RuntimeReferences.ByName.Where(reference => reference.Key != assembly).Select(reference => reference.Value),
-            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
+            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true, nullableContextOptions: NullableContextOptions.Enable));
         Names = files.Keys.Select(FolderOf).ToHashSet();
     }
 

@@ -7,13 +7,26 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>An answer as it is stored: version, status, headers and body.</summary>
 /// <param name="Status">The status code.</param>
 /// <param name="Headers">The headers that the endpoint has set.</param>
-/// <param name="Body">The body; null if the answer was too large to keep, or a stream.</param>
+/// <param name="Body">The body; null if the answer was too large to keep, a stream, or cut off.</param>
 internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string, StringValues>> Headers, ReadOnlyMemory<byte>? Body)
 {
     private const byte Version = 1;
 
     /// <summary>Marks an answer that was stored.</summary>
     public const string ReplayHeader = "Idempotent-Replayed";
+
+    /// <summary>Stands for the answer of a handler that has begun, and must not run again. The second release answers it with 410.</summary>
+    public static readonly KeptAnswer OutcomeUnknown = new(Status: 0, [], Body: null);
+
+    public bool IsOutcomeUnknown => Status == OutcomeUnknown.Status;
+
+    public AnswerOrigin? Origin { get; init; }
+
+    public static bool HasBody(int status) =>
+        status is not (< StatusCodes.Status200OK or StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent or StatusCodes.Status304NotModified);
+
+    /// <summary>Returns null if the answer has no such header.</summary>
+    public string? Header(string name) => Headers.FirstOrDefault(header => header.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Value;
 
     /// <summary>The answer without these headers.</summary>
     public KeptAnswer Without(IReadOnlyCollection<string> excludedHeaders) =>
@@ -26,8 +39,9 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
         {
             writer.Write(Version);
             writer.Write((ushort)Status);
-            writer.Write7BitEncodedInt(Headers.Count);
-            foreach (var (name, values) in Headers)
+            var headers = Origin is null ? Headers : [.. Headers, new(Origin.ToHeaderName(), StringValues.Empty)];
+            writer.Write7BitEncodedInt(headers.Count);
+            foreach (var (name, values) in headers)
             {
                 writer.Write(name);
                 writer.Write7BitEncodedInt(values.Count);
@@ -64,7 +78,9 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
                 headers[index] = new(name, values);
             }
 
-            return new KeptAnswer(status, headers, reader.ReadBoolean() ? bytes.AsMemory((int)stream.Position) : default(ReadOnlyMemory<byte>?));
+            var origin = headers is [.., var last] ? AnswerOrigin.FromHeaderName(last.Key) : null;
+            var body = reader.ReadBoolean() ? bytes.AsMemory((int)stream.Position) : default(ReadOnlyMemory<byte>?);
+            return new KeptAnswer(status, origin is null ? headers : headers[..^1], body) { Origin = origin };
         }
         catch (EndOfStreamException cutOff)
         {
@@ -85,7 +101,7 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
     {
         // Without a body, the application's status code pages may still write one.
         var response = context.Response;
-        if (body.IsEmpty || response.StatusCode is < 200 or StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent or StatusCodes.Status304NotModified)
+        if (body.IsEmpty || !HasBody(response.StatusCode))
             return;
         response.ContentLength = body.Length;
         await response.Body.WriteAsync(body, CancellationToken.None).ConfigureAwait(false);

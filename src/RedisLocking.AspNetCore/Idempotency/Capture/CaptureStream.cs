@@ -42,6 +42,7 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
             return;
         }
 
+        await head.StartAsync().ConfigureAwait(false);
         _held.Write(buffer.Span);
         await PassOnIfNeededAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -51,6 +52,7 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
 
     public override async Task FlushAsync(CancellationToken cancellationToken)
     {
+        await head.StartAsync().ConfigureAwait(false);
         await PassOnIfNeededAsync(cancellationToken).ConfigureAwait(false);
         if (IsPassedOn)
             await inner.Stream.FlushAsync(cancellationToken).ConfigureAwait(false);
@@ -71,7 +73,6 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
 
         IsPassedOn = true;
         BeginStream();
-        await head.RunStartingAsync().ConfigureAwait(false);
         await inner.Stream.WriteAsync(Held, cancellationToken).ConfigureAwait(false);
         _held.SetLength(0);
     }
@@ -79,6 +80,7 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
     // A synchronous write cannot pass on what is held. The next asynchronous call does.
     public override void Write(ReadOnlySpan<byte> buffer)
     {
+        head.StartAsync().GetAwaiter().GetResult();
         if (IsPassedOn)
             inner.Stream.Write(buffer);
         else
@@ -89,6 +91,7 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
 
     public override void Flush()
     {
+        head.StartAsync().GetAwaiter().GetResult();
         if (IsPassedOn)
             inner.Stream.Flush();
     }

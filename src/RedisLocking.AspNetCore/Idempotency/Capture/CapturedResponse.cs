@@ -66,11 +66,11 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
     public async Task<KeptAnswer> EndAsync()
     {
         await Writer.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+        await _head.StartAsync().ConfigureAwait(false);
         await _stream.PassOnIfNeededAsync(CancellationToken.None).ConfigureAwait(false);
         if (IsPassedOn)
             return WithoutBody;
 
-        await _head.RunStartingAsync().ConfigureAwait(false);
         var headers = _innerHead.Headers.Where(header =>
             !OfConnection.Contains(header.Key)
             && !(_headersBefore.TryGetValue(header.Key, out var before) && before == header.Value));
@@ -80,6 +80,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
     /// <summary>Gives the response back to the server.</summary>
     public void Leave()
     {
+        _head.PassOnCallbacks();
         _context.Features.Set(_innerHead);
         _context.Features.Set(_innerBody);
     }

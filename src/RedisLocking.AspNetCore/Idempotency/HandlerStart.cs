@@ -1,0 +1,73 @@
+using Microsoft.AspNetCore.Antiforgery;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.AspNetCore.Mvc.Filters;
+
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>
+/// Tells a running request when its handler begins, so that an earlier refusal is not kept. For controllers and pages, it is the last
+/// filter. Other endpoints have no such place, so there it runs directly before the endpoint.
+/// </summary>
+internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
+{
+    private static readonly HandlerStart LastFilter = new();
+
+    public int Order => int.MaxValue;
+
+    /// <summary>Adds the filter to an action. That must happen before its first request, because MVC caches the filters then.</summary>
+    public static void AddFilter(Endpoint endpoint)
+    {
+        if (endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action && !HasFilter(endpoint))
+            action.FilterDescriptors = [.. action.FilterDescriptors ?? [], new FilterDescriptor(LastFilter, FilterScope.Last)];
+    }
+
+    /// <summary>Returns what runs the endpoint, and reports the start of its handler.</summary>
+    public static RequestDelegate Watch(Endpoint endpoint, RequestDelegate run) => HasFilter(endpoint) ? run : async context =>
+    {
+        // The endpoint would refuse this request, but "at most once" cannot take its record back then.
+        if (PendingOf(context) is { Policy.AtMostOnce: true } && HasWrongToken(context))
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
+        else if (await BeginAsync(context).ConfigureAwait(false))
+            await run(context).ConfigureAwait(false);
+    };
+
+    /// <summary>
+    /// Whether the endpoint itself has refused the request for its headers, before it called the handler. A refusal for the path or the
+    /// body needs no care, because a repeated request would get it again.
+    /// </summary>
+    public static bool WasPrevented(HttpContext context, Endpoint endpoint, KeptAnswer answer) => !HasFilter(endpoint) && answer switch
+    {
+        { Status: StatusCodes.Status400BadRequest } => HasWrongToken(context) || (answer.Body is { IsEmpty: true } && BindsHeaders(endpoint)),
+        { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } => true,
+        _ => false,
+    };
+
+    public async Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
+    {
+        if (await BeginAsync(context.HttpContext).ConfigureAwait(false))
+            await next().ConfigureAwait(false);
+    }
+
+    public Task OnPageHandlerSelectionAsync(PageHandlerSelectedContext context) => Task.CompletedTask;
+
+    public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next)
+    {
+        if (await BeginAsync(context.HttpContext).ConfigureAwait(false))
+            await next().ConfigureAwait(false);
+    }
+
+    private static ValueTask<bool> BeginAsync(HttpContext context) => PendingOf(context)?.BeginHandlerAsync() ?? new(true);
+
+    private static PendingAnswer? PendingOf(HttpContext context) => context.Features.Get<IdempotencyFeature>()?.Answer;
+
+    private static bool HasFilter(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<ActionDescriptor>()?.FilterDescriptors?.Any(static filter => filter.Filter == LastFilter) is true;
+
+    private static bool HasWrongToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
+
+    private static bool BindsHeaders(Endpoint endpoint) =>
+        endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>()
+            .Any(static parameter => parameter.HasBindAsync || parameter.ParameterInfo.GetCustomAttributes(inherit: true).OfType<IFromHeaderMetadata>().Any());
+}

@@ -1,0 +1,40 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using JsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
+
+namespace RedisLocking.AspNetCore.Problems;
+
+/// <summary>
+/// The JSON metadata of problem details. Under native AOT, an application has it only after <c>AddProblemDetails</c>. The other types
+/// are the usual values of the extensions that <c>OnRejected</c> adds.
+/// </summary>
+[JsonSerializable(typeof(ProblemDetails))]
+[JsonSerializable(typeof(JsonElement))]
+[JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(long))]
+[JsonSerializable(typeof(double))]
+[JsonSerializable(typeof(Guid))]
+[JsonSerializable(typeof(DateTimeOffset))]
+internal sealed partial class ProblemJson : JsonSerializerContext
+{
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonTypeInfo<ProblemDetails>?> Missing = [];
+
+    /// <summary>Returns null if the application can write problem details. Otherwise it returns metadata with the application's options.</summary>
+    public static JsonTypeInfo<ProblemDetails>? FindMissingMetadata(HttpContext context) =>
+        context.RequestServices.GetService<IOptions<JsonOptions>>()?.Value.SerializerOptions is { } options ? Missing.GetValue(options, FindMissingMetadata) : null;
+
+    private static JsonTypeInfo<ProblemDetails>? FindMissingMetadata(JsonSerializerOptions options)
+    {
+        if (options.TryGetTypeInfo(typeof(ProblemDetails), out _))
+            return null;
+
+        var withOurs = new JsonSerializerOptions(options) { TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, Default) };
+        return (JsonTypeInfo<ProblemDetails>)withOurs.GetTypeInfo(typeof(ProblemDetails));
+    }
+}

@@ -1,0 +1,111 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>A handler that has begun never runs again for its key.</summary>
+public sealed class AtMostOnceTests
+{
+    private static readonly IdempotencyPolicy Once = new() { AtMostOnce = true };
+
+    private int _runs;
+
+    [Theory]
+    [InlineData(200)]
+    [InlineData(401)]
+    [InlineData(409)]
+    [InlineData(502)]
+    public async Task Every_answer_is_replayed(int status)
+    {
+        await using var app = await StartAsync(() => Results.Text($"Run {++_runs}", statusCode: status));
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(status);
+        using var replay = await app.Http.PostAsync("", ["a"]);
+
+        ((int)replay.StatusCode, await replay.Content.ReadAsStringAsync()).ShouldBe((status, "Run 1"));
+    }
+
+    [Fact]
+    public async Task After_an_exception_the_outcome_is_unknown()
+    {
+        await using var app = await StartAsync(string () => throw new FormatException($"Run {++_runs}"));
+        await Should.ThrowAsync<FormatException>(() => app.Http.PostAsync("", ["a"]));
+
+        using var again = await app.Http.PostAsync("", ["a"]);
+
+        (await again.ProblemAsync(HttpStatusCode.Gone)).Detail().ShouldContain("Check whether it had an effect");
+        _runs.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_repeated_request_is_409_while_the_lock_is_held_and_410_when_the_process_seems_dead()
+    {
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var app = await StartAsync(
+            () =>
+            {
+                Interlocked.Increment(ref _runs);
+                return gate.Task;
+            },
+            services => services.AddInMemoryLocking());
+        var first = app.Http.PostAsync("", ["a"]).StatusAsync();
+        await Eventually.BecomesTrueAsync(() => _runs == 1, "the first request runs");
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(409);
+        var locks = app.Services.GetRequiredService<ILockAdministration>();
+        await locks.ForceReleaseAsync((await locks.ListAsync()).Locks.Single().Name);
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(410);
+
+        gate.SetResult();
+        await first.WithPatience();
+        _runs.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_conflict_of_the_endpoints_lock_leaves_the_key_usable()
+    {
+        await using var app = await StartAsync([Locked("order")] () => $"Run {++_runs}");
+        await using (await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero))
+            (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(409);
+
+        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 1");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_handler_does_not_run_if_its_start_cannot_be_recorded(bool isOutage)
+    {
+        using var locks = new InMemoryLockProvider();
+        await using var app = await StartAsync(() => ++_runs, services => services.AddSingleton<IAnswerStore>(new KeepsNothing(locks.Answers, isOutage)));
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(503);
+
+        _runs.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_failure_after_the_commit_does_not_replace_the_committed_answer()
+    {
+        await using var app = await StartAsync(async (HttpContext context, IAnswerStore answers) =>
+        {
+            await context.KeepAnswerAsync(Results.Text("paid"), answer => answers.KeepAsync(answer).AsTask());
+            return Results.Problem("The receipt was not sent.");
+        });
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("paid");
+    }
+
+    [Fact]
+    public async Task A_policy_that_also_proceeds_without_the_store_stops_the_start() =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => IdempotentApp.StartAsync(
+            app => app.MapPost("/", () => "").RequireIdempotency(Once with { WhenUnavailable = WhenUnavailable.Proceed })))).Message.ShouldContain("Remove one of them");
+
+    private static Task<TestApp> StartAsync(Delegate handler, Action<IServiceCollection>? services = null) =>
+        IdempotentApp.StartAsync(app => app.MapPost("/", handler).RequireIdempotency(Once), services: services);
+}

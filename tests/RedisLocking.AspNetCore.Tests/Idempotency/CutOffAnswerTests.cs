@@ -1,0 +1,115 @@
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>The handler has done its work, but its answer is not whole. No client gets it as a success, and the work is not done again.</summary>
+public sealed class CutOffAnswerTests
+{
+    private int _runs;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_answer_that_a_timeout_cut_off_is_410(bool timeoutIsFurtherIn)
+    {
+        await using var app = await StartWithTimeoutsAsync(timeoutIsFurtherIn);
+
+        (await app.Http.PostAsync("query", ["a"]).StatusAsync().WithPatience()).ShouldBe(410);
+        (await app.Http.PostAsync("query", ["a"]).StatusAsync().WithPatience()).ShouldBe(410);
+
+        _runs.ShouldBe(1);
+        app.Logs.Lines.ShouldContain(line => line.Id == 14 && line.Text.Contains("cut off", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Text_whose_writing_was_cancelled_is_410()
+    {
+        using var timeout = new CancellationTokenSource();
+        await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", [Idempotent] async (HttpContext context) =>
+        {
+            context.RequestAborted = timeout.Token;
+            await context.Response.WriteAsync("line 1 of 2\n");
+            await timeout.CancelAsync();
+        }));
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(410);
+    }
+
+    [Theory]
+    [InlineData("object", """{"run":1}""")]
+    [InlineData("text", "Run 1")]
+    public async Task An_answer_that_is_whole_after_a_timeout_is_kept(string path, string answer)
+    {
+        await using var app = await StartWithTimeoutsAsync(timeoutIsFurtherIn: true);
+
+        (await app.Http.PostAsync(path, ["a"]).TextAsync().WithPatience()).ShouldBe(answer);
+        (await app.Http.PostAsync(path, ["a"]).TextAsync().WithPatience()).ShouldBe(answer);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_handler_that_stops_for_its_timeout_is_504_and_runs_again(bool timeoutIsFurtherIn)
+    {
+        await using var app = await StartWithTimeoutsAsync(timeoutIsFurtherIn);
+
+        (await app.Http.PostAsync("stops", ["a"]).StatusAsync().WithPatience()).ShouldBe(504);
+        (await app.Http.PostAsync("stops", ["a"]).StatusAsync().WithPatience()).ShouldBe(504);
+        _runs.ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData("application/json", null, "[0,1,2", 410)]
+    [InlineData("application/problem+json", null, """{"title":"ba""", 410)]
+    [InlineData("text/plain", 10L, "012", 410)]
+    [InlineData("application/json", null, "{\"a\":1}\n{\"a\":2}\n", 200)]
+    [InlineData("application/json", null, "not json", 200)]
+    [InlineData("application/json", null, "12", 200)]
+    [InlineData("application/json", null, "", 200)]
+    public async Task After_a_swallowed_failure_the_answer_itself_shows_whether_it_is_whole(string type, long? length, string body, int status)
+    {
+        await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", [Idempotent] (HttpResponse response) =>
+        {
+            _runs++;
+            (response.ContentType, response.ContentLength) = (type, length);
+            return response.WriteAsync(body);
+        }));
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(status);
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(status);
+        _runs.ShouldBe(1);
+    }
+
+    private static async IAsyncEnumerable<int> QueryAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        await Task.Yield();
+        cancellationToken.ThrowIfCancellationRequested();
+        yield return 1;
+    }
+
+    private Task<TestApp> StartWithTimeoutsAsync(bool timeoutIsFurtherIn) => TestApp.StartBareAsync(
+        app =>
+        {
+            if (timeoutIsFurtherIn)
+                app.UseIdempotency();
+            app.UseRequestTimeouts();
+            var group = app.MapGroup("");
+            group.RequireIdempotency().WithRequestTimeout(TimeSpan.FromHours(1));
+            group.MapPost("/query", (HttpContext context) => AfterTimeout(context, _ => QueryAsync(CancellationToken.None)));
+            group.MapPost("/object", (HttpContext context) => AfterTimeout(context, run => new { run }));
+            group.MapPost("/text", (HttpContext context) => AfterTimeout(context, run => $"Run {run}"));
+            group.MapPost("/stops", (HttpContext context) => AfterTimeout(context, _ => Task.Delay(Timeout.InfiniteTimeSpan, context.RequestAborted)));
+        },
+        services => services.AddEndpointLocking().AddRequestTimeouts());
+
+    private T AfterTimeout<T>(HttpContext context, Func<int, T> result)
+    {
+        context.PassTimeout();
+        return result(++_runs);
+    }
+}

@@ -1,0 +1,131 @@
+using Microsoft.AspNetCore.Antiforgery;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Pages;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>A request that was refused before its handler ran has changed nothing. It runs when the client has mended it.</summary>
+public sealed class EarlyRefusalTests
+{
+    private const string TokenField = "__RequestVerificationToken";
+
+    private int _runs;
+
+    public static MatrixTheoryData<string, bool, bool> Forms => new(["minimal", "forms/join", "team"], [false, true], [false, true]);
+
+    [Theory]
+    [MemberData(nameof(Forms))]
+    public async Task A_form_runs_with_a_fresh_antiforgery_token_and_is_replayed_with_the_next_one(string path, bool isMultipart, bool atMostOnce)
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.UseAntiforgery();
+                app.MapGet("/token", (HttpContext context, IAntiforgery antiforgery) => antiforgery.GetAndStoreTokens(context).RequestToken);
+                app.MapPost("/minimal", ([FromForm] string team) => team).RequireIdempotency();
+                app.MapControllers().RequireIdempotency();
+                app.MapRazorPages().RequireIdempotency();
+            },
+            services =>
+            {
+                services.AddEndpointLocking(idempotency: options => options.DefaultPolicy = new IdempotencyPolicy { AtMostOnce = atMostOnce });
+                services.AddControllersWithViews().AddApplicationPart(typeof(FormsController).Assembly);
+                OnlyPages.Add("/Team")(services);
+            },
+            onKestrel: true);
+
+        (await SendAsync("stale", "red").StatusAsync()).ShouldBe(400);
+        using var first = await SendAsync(await app.Http.GetStringAsync("token"), "red");
+        using var second = await SendAsync(await app.Http.GetStringAsync("token"), "red");
+
+        (first.IsSuccessStatusCode, first.IsReplay(), second.IsReplay()).ShouldBe((true, false, true));
+        (await second.Content.ReadAsStringAsync()).ShouldContain("red");
+        (await SendAsync(await app.Http.GetStringAsync("token"), "blue").StatusAsync()).ShouldBe(422);
+
+        Task<HttpResponseMessage> SendAsync(string token, string team) => app.Http.PostWithAsync(path, isMultipart
+            ? new MultipartFormDataContent { { new StringContent(team), "team" }, { new StringContent(token), TokenField } }
+            : new FormUrlEncodedContent([new("team", team), new(TokenField, token)]));
+    }
+
+    [Theory]
+    [InlineData("middleware", 403)]
+    [InlineData("lock", 400)]
+    [InlineData("binder", 400)]
+    [InlineData("filter", 403)]
+    [InlineData("forms/tenant", 400)]
+    public async Task A_request_that_lacked_a_header_runs_with_it(string path, int status)
+    {
+        await using var app = await IdempotentApp.StartAsync(
+            app =>
+            {
+                app.Use((context, next) => context.Request.Path == "/middleware" && !HasTenant(context) ? Results.StatusCode(403).ExecuteAsync(context) : next(context));
+                var group = app.MapGroup("").RequireIdempotency();
+                group.MapControllers();
+                group.MapPost("/middleware", () => "ada");
+                group.MapPost("/lock", () => "ada").RequireLock("tenant:{header:Tenant}");
+                group.MapPost("/binder", ([FromHeader] string tenant) => tenant);
+                group.MapPost("/filter", () => "ada").AddEndpointFilter(async (call, next) =>
+                {
+                    if (HasTenant(call.HttpContext))
+                        return await next(call);
+                    call.HttpContext.DoNotKeepAnswer();
+                    return Results.StatusCode(403);
+                });
+            },
+            services: services => services.AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
+
+        (await app.Http.PostWithAsync(path, null).StatusAsync()).ShouldBe(status);
+        (await app.Http.PostWithAsync(path, null, "Tenant: ada").TextAsync()).ShouldBe("ada");
+
+        static bool HasTenant(HttpContext context) => context.Request.Headers.ContainsKey("Tenant");
+    }
+
+    [Theory]
+    [InlineData("handler")]
+    [InlineData("forms/refuse")]
+    [InlineData("middleware")]
+    [InlineData("not-routed")]
+    public async Task A_refusal_of_the_handler_is_kept_and_so_is_work_that_middleware_did(string path)
+    {
+        var byHand = new Endpoint(context => Results.NotFound().ExecuteAsync(context), new EndpointMetadataCollection(new IdempotentAttribute()), "by hand");
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.Use((context, next) =>
+                {
+                    context.SetEndpoint(context.GetEndpoint() ?? byHand);
+                    return next(context);
+                });
+                app.UseIdempotency();
+                app.Use((context, next) => context.Request.Path == "/middleware" ? context.Response.WriteAsync($"Run {++_runs}") : next(context));
+                app.MapPost("/handler", () => Results.BadRequest()).RequireIdempotency();
+                app.MapPost("/middleware", () => "").RequireIdempotency();
+                app.MapControllers().RequireIdempotency();
+            },
+            services => services.AddIdempotency().AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
+
+        using var first = await app.Http.PostWithAsync(path, null);
+        using var second = await app.Http.PostWithAsync(path, null);
+
+        (second.StatusCode, second.IsReplay()).ShouldBe((first.StatusCode, true));
+    }
+}
+
+[ApiController]
+[Route("forms")]
+public sealed class FormsController : ControllerBase
+{
+    [HttpPost("join")]
+    [ValidateAntiForgeryToken]
+    public IActionResult Join([FromForm] string team) => Ok(team);
+
+    [HttpPost("tenant")]
+    public IActionResult Show([FromHeader] string tenant) => Ok(tenant);
+
+    [HttpPost("refuse")]
+    public IActionResult Refuse() => BadRequest();
+}

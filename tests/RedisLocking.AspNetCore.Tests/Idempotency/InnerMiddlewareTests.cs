@@ -1,0 +1,103 @@
+using System.IO.Compression;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>Middleware after <c>UseIdempotency</c> sees a response like that of a server, although it is held back.</summary>
+public sealed class InnerMiddlewareTests
+{
+    private int _runs;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_error_handler_does_not_write_into_half_an_answer(bool asksFirst)
+    {
+        await using var app = await IdempotentApp.StartAsync(
+            app =>
+            {
+                app.Use(async (context, next) =>
+                {
+                    try
+                    {
+                        await next(context);
+                    }
+                    catch (FormatException) when (!asksFirst || !context.Response.HasStarted)
+                    {
+                        await Results.BadRequest("bad row").ExecuteAsync(context);
+                    }
+                });
+                app.MapPost("/", [Idempotent] async (HttpResponse response) =>
+                {
+                    await response.WriteAsync("[0,1,2");
+                    await response.WriteAsync(++_runs == 1 ? throw new FormatException() : "]");
+                });
+            },
+            onKestrel: true);
+
+        using var failed = await app.Http.PostAsync("", ["a"]);
+
+        ((int)failed.StatusCode, await failed.Content.ReadAsStringAsync()).ShouldBe((500, ""));
+        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("[0,1,2]");
+    }
+
+    [Fact]
+    public async Task The_error_of_an_endpoint_that_throws_has_the_headers_of_callbacks()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.UseExceptionHandler().UseIdempotency().UseCors(cors => cors.AllowAnyOrigin());
+                app.MapPost("/", [Idempotent] string () => throw new FormatException());
+            },
+            services => services.AddEndpointLocking().AddCors().AddProblemDetails());
+
+        using var failed = await app.Http.PostWithAsync("", null, "Origin: https://shop.test");
+
+        ((int)failed.StatusCode, failed.Headers.GetValues("Access-Control-Allow-Origin").Single()).ShouldBe((500, "*"));
+    }
+
+    [Theory]
+    [InlineData("br", "identity", "")]
+    [InlineData("br", "gzip", "")]
+    [InlineData("br", "br;q=0, *", "")]
+    [InlineData("gzip", null, "")]
+    [InlineData("gzip", "br, GZIP", "gzip")]
+    [InlineData("gzip", "*", "gzip")]
+    public async Task A_replay_has_a_coding_that_its_client_accepts(string first, string? second, string coding)
+    {
+        await using var app = await IdempotentApp.StartAsync(
+            app =>
+            {
+                app.UseResponseCompression();
+                app.MapPost("/", [Idempotent] () => new { Run = ++_runs });
+            },
+            services: services => services.AddResponseCompression());
+
+        using var compressed = await app.Http.PostWithAsync("", null, $"Accept-Encoding: {first}");
+        using var replay = await app.Http.PostWithAsync("", null, second is null ? [] : [$"Accept-Encoding: {second}"]);
+
+        compressed.Content.Headers.ContentEncoding.ShouldBe([first]);
+        string.Concat(replay.Content.Headers.ContentEncoding).ShouldBe(coding);
+        var body = await replay.Content.ReadAsStreamAsync();
+        using var reader = new StreamReader(coding == "gzip" ? new GZipStream(body, CompressionMode.Decompress) : body);
+        (await reader.ReadToEndAsync()).ShouldBe("""{"run":1}""");
+    }
+
+    [Fact]
+    public async Task A_coding_that_cannot_be_undone_is_406_for_a_client_that_does_not_accept_it()
+    {
+        await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", [Idempotent] (HttpResponse response) =>
+        {
+            response.Headers.ContentEncoding = "zstd";
+            return $"Run {++_runs}";
+        }));
+
+        (await app.Http.PostWithAsync("", null, "Accept-Encoding: zstd").TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostWithAsync("", null, "Accept-Encoding: gzip").StatusAsync()).ShouldBe(406);
+        (await app.Http.PostWithAsync("", null, "Accept-Encoding: zstd").TextAsync()).ShouldBe("Run 1");
+    }
+}

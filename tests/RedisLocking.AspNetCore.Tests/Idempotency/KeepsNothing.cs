@@ -1,0 +1,13 @@
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>A store that begins requests, and then fails or says that a later request has begun.</summary>
+internal sealed class KeepsNothing(IAnswerStore inner, bool isOutage) : IAnswerStore
+{
+    public ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default) =>
+        inner.BeginAsync(name, token, request, keepFor, cancellationToken);
+
+    public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default) => inner.FindAsync(name, cancellationToken);
+
+    public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default) =>
+        isOutage ? throw new LockUnavailableException(answer.Name, "The store is down.") : new(false);
+}

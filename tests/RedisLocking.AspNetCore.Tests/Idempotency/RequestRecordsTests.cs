@@ -1,0 +1,79 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>The orders in which paused requests, twins and the end of a record can meet.</summary>
+public sealed class RequestRecordsTests : IDisposable
+{
+    private static readonly TimeSpan KeepFor = TimeSpan.FromHours(24);
+
+    private readonly ManualTime _time = new();
+    private readonly InMemoryLockProvider _locks;
+
+    public RequestRecordsTests() => _locks = new InMemoryLockProvider(timeProvider: _time);
+
+    public void Dispose() => _locks.Dispose();
+
+    [Theory]
+    [InlineData("billing", "other bytes")]
+    [InlineData("shipping", "bytes")]
+    [InlineData("shipping", "other bytes")]
+    public async Task A_paused_request_cannot_store_its_answer_after_the_next_one_has_begun(string application, string bytes)
+    {
+        var (paused, next) = (Request("billing"), Request(application, bytes));
+        var ofPaused = await BeginAsync(paused, token: 1);
+
+        (await BeginAsync(next, token: 2)).ShouldBeOfType<Verdict.Run>();
+
+        (await KeepAsync(paused, ofPaused, token: 1)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task A_request_that_was_paused_before_it_began_does_not_run()
+    {
+        await BeginAsync(Request("billing"), token: 2);
+
+        (await BeginAsync(Request("billing", "other bytes"), token: 1)).ShouldBeOfType<Verdict.Busy>();
+    }
+
+    [Fact]
+    public async Task The_answer_of_the_second_twin_outlives_that_of_the_first()
+    {
+        var (billing, shipping) = (Request("billing"), Request("shipping"));
+        await KeepAsync(billing, await BeginAsync(billing, token: 1), token: 1);
+        _time.Advance(KeepFor * 0.9);
+        await KeepAsync(shipping, await BeginAsync(shipping, token: 2), token: 2);
+        _time.Advance(KeepFor * 0.9);
+
+        (await BeginAsync(shipping, token: 3)).ShouldBeOfType<Verdict.Replay>().Answer.Origin!.Application.ShouldBe("shipping");
+        (await BeginAsync(billing, token: 4)).ShouldBeOfType<Verdict.Run>();
+    }
+
+    [Fact]
+    public async Task A_key_is_free_when_its_answer_has_ended_although_it_was_replayed_lately()
+    {
+        var first = Request("billing");
+        await KeepAsync(first, await BeginAsync(first, token: 1), token: 1);
+        _time.Advance(KeepFor * 0.9);
+        (await BeginAsync(first, token: 2)).ShouldBeOfType<Verdict.Replay>();
+        _time.Advance(KeepFor * 0.2);
+
+        (await BeginAsync(Request("billing", "other bytes", "other content"), token: 3)).ShouldBeOfType<Verdict.Run>();
+    }
+
+    private static IdempotentRequest Request(string application, string bytes = "bytes", string content = "content") => new(
+        Caller: "",
+        new EndpointIdentity(application, new Endpoint(null, null, "/events"), []),
+        new RecordAddress(new RecordKey("shared"), Encoding.UTF8.GetBytes(bytes)),
+        new RecordAddress(new RecordKey(application), Encoding.UTF8.GetBytes(content)));
+
+    private Task<Verdict> BeginAsync(IdempotentRequest request, long token) =>
+        new RequestRecords(_locks.Answers, request, KeepFor).BeginAsync(new FencingToken(token), CancellationToken.None);
+
+    private ValueTask<bool> KeepAsync(IdempotentRequest request, Verdict verdict, long token) =>
+        new PendingAnswer(_locks.Answers, new IdempotencyPolicy(), request, verdict.ShouldBeOfType<Verdict.Run>().Record, new FencingToken(token))
+            .KeepAsync(new KeptAnswer(200, [], Array.Empty<byte>()));
+}

@@ -1,0 +1,91 @@
+using Microsoft.AspNetCore.Builder;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>A client that builds its request again may write it differently. If it got 422 for that, it would take a new key and pay twice.</summary>
+public sealed class SameRequestTests
+{
+    private const string Payment = """{"amount":5,"to":{"name":"Zoë","id":7}}""";
+    private const string Reordered = """{"to":{"id":7,"name":"Zoë"},"amount":5}""";
+
+    private int _runs;
+
+    [Theory]
+    [InlineData("?a=1&b=2", Reordered)]
+    [InlineData("?a=1&b=2", "\uFEFF{\r\n\t\"amount\" : 5, \"to\": { \"name\": \"Zo\\u00eb\", \"id\": 7 }\r\n}\r\n")]
+    [InlineData("?b=2&a=1", Payment)]
+    public async Task Blanks_escapes_and_order_do_not_count(string query, string body)
+    {
+        await using var app = await StartAsync(Run);
+        (await app.Http.PostAsync("?a=1&b=2", ["a"], Payment).TextAsync()).ShouldBe("Run 1");
+
+        (await app.Http.PostAsync(query, ["a"], body).TextAsync()).ShouldBe("Run 1");
+    }
+
+    [Theory]
+    [InlineData("", "[1,2]", "", "[2,1]")]
+    [InlineData("", "[[1],2]", "", "[[1,2]]")]
+    [InlineData("", """{"a":1}""", "", """{"a":"1"}""")]
+    [InlineData("", """{"a":1}""", "", """{"a":1.0}""")]
+    [InlineData("", """{"a":"b c"}""", "", """{"a":"bc"}""")]
+    [InlineData("", """{"a":1,"A":2}""", "", """{"A":2,"a":1}""")]
+    [InlineData("", """{"a":"\ud800"}""", "", """{"a":"\ud801"}""")]
+    [InlineData("", "{ not json", "", "{not json")]
+    [InlineData("?a=1&a=2", "{}", "?a=2&a=1", "{}")]
+    [InlineData("?a=1&b=2", "{}", "?a=1%26b=2", "{}")]
+    [InlineData("?a=%E4", "{}", "?a=%F6", "{}")]
+    public async Task Everything_else_makes_another_request(string query, string body, string otherQuery, string otherBody)
+    {
+        await using var app = await StartAsync(Run);
+        (await app.Http.PostAsync(query, ["a"], body).TextAsync()).ShouldBe("Run 1");
+
+        (await app.Http.PostAsync(otherQuery, ["a"], otherBody).StatusAsync()).ShouldBe(422);
+    }
+
+    [Fact]
+    public async Task Json_that_is_nested_too_deeply_counts_byte_for_byte()
+    {
+        var deep = new string('[', 100_000) + new string(']', 100_000);
+        await using var app = await StartAsync(Run);
+
+        (await app.Http.PostAsync("", ["a"], deep).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"], deep).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"], deep + " ").StatusAsync()).ShouldBe(422);
+    }
+
+    [Fact]
+    public async Task Beside_the_first_request_it_is_409()
+    {
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var app = await StartAsync(async () =>
+        {
+            var run = Run();
+            await gate.Task;
+            return run;
+        });
+        var first = app.Http.PostAsync("", ["a"], Payment);
+        await Eventually.BecomesTrueAsync(() => _runs == 1, "the first request runs");
+
+        (await app.Http.PostAsync("", ["a"], Reordered).StatusAsync()).ShouldBe(409);
+
+        gate.SetResult();
+        (await first.TextAsync()).ShouldBe("Run 1");
+    }
+
+    [Fact]
+    public async Task After_a_failure_it_runs_and_another_request_does_not()
+    {
+        await using var app = await StartAsync(() => Run() is var run && _runs == 1 ? throw new FormatException() : run);
+        await Should.ThrowAsync<FormatException>(() => app.Http.PostAsync("", ["a"], Payment));
+
+        (await app.Http.PostAsync("", ["a"], """{"amount":6}""").StatusAsync()).ShouldBe(422);
+        (await app.Http.PostAsync("", ["a"], Reordered).TextAsync()).ShouldBe("Run 2");
+        (await app.Http.PostAsync("", ["a"], Payment).TextAsync()).ShouldBe("Run 2");
+    }
+
+    private static Task<TestApp> StartAsync(Delegate handler) => IdempotentApp.StartAsync(app => app.MapPost("/", handler).RequireIdempotency());
+
+    private string Run() => $"Run {Interlocked.Increment(ref _runs)}";
+}

@@ -1,0 +1,80 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>Endpoints with one route get the same key, such as the id of an event. Each runs once, and replays its own answer.</summary>
+public sealed class TwinTests : IDisposable
+{
+    private readonly InMemoryLockProvider _locks = new();
+    private int _runs;
+
+    public void Dispose() => _locks.Dispose();
+
+    [Fact]
+    public async Task Endpoints_for_two_hosts_are_two_and_a_host_can_have_several_names()
+    {
+        await using var app = await StartAsync(app =>
+        {
+            app.MapPost("/events", Run).RequireIdempotency().RequireHost("billing.test", "billing-2.test");
+            app.MapPost("/events", Run).RequireIdempotency().RequireHost("shipping.test");
+        });
+
+        foreach (var (host, answer) in new[] { ("billing", "Run 1"), ("shipping", "Run 2"), ("billing-2", "Run 1"), ("shipping", "Run 2") })
+            (await app.Http.PostWithAsync("events", null, $"Host: {host}.test").TextAsync()).ShouldBe(answer);
+    }
+
+    [Fact]
+    public async Task Lambdas_that_routing_tells_apart_in_another_way_are_two()
+    {
+        await using var app = await StartAsync(app =>
+        {
+            app.MapPost("/events", [Idempotent] () => $"text {Run()}").Accepts<string>("text/plain");
+            app.MapPost("/events", [Idempotent] () => $"csv {Run()}").Accepts<string>("text/csv");
+        });
+
+        foreach (var (type, answer) in new[] { ("plain", "text Run 1"), ("csv", "csv Run 2"), ("plain", "text Run 1"), ("csv", "csv Run 2") })
+            (await app.Http.PostWithAsync("events", new StringContent("7", null, $"text/{type}")).TextAsync()).ShouldBe(answer);
+    }
+
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("""{"for":"shipping"}""")]
+    public async Task Two_applications_are_two(string body)
+    {
+        await using var billing = await StartAsync(app => app.MapPost("/events", Run).RequireIdempotency(), "billing");
+        await using var shipping = await StartAsync(app => app.MapPost("/events", Run).RequireIdempotency(), "shipping");
+
+        for (var round = 0; round < 2; round++)
+        {
+            (await billing.Http.PostAsync("events", ["a"]).TextAsync()).ShouldBe("Run 1");
+            (await shipping.Http.PostAsync("events", ["a"], body).TextAsync()).ShouldBe("Run 2");
+        }
+
+        (await shipping.Http.PostAsync("events", ["a"], "[]").StatusAsync()).ShouldBe(422);
+    }
+
+    [Fact]
+    public async Task An_endpoint_stays_the_same_when_a_deployment_renames_it_and_adds_a_twin()
+    {
+        await using var before = await StartAsync(app => app.MapPost("/events", Run).RequireIdempotency());
+        await using var after = await StartAsync(app =>
+        {
+            app.MapPost("/events", Run).RequireIdempotency().RequireHost("shipping.test");
+            app.MapPost("/events", Run).RequireIdempotency().RequireHost("localhost").WithDisplayName("Billing");
+        });
+
+        (await before.Http.PostAsync("events", ["a"]).TextAsync()).ShouldBe("Run 1");
+        (await after.Http.PostAsync("events", ["a"]).TextAsync()).ShouldBe("Run 1");
+    }
+
+    // A request waits, because the release of the one before it may still be under way.
+    private Task<TestApp> StartAsync(Action<WebApplication> map, string? application = null) => IdempotentApp.StartAsync(
+        map,
+        options => (options.Application, options.DefaultPolicy) = (application, new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }),
+        services => services.AddSingleton<ILockProvider>(_locks).AddSingleton(_locks.Answers));
+
+    private string Run() => $"Run {++_runs}";
+}

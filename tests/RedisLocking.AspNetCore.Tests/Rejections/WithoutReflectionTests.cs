@@ -1,0 +1,33 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+
+namespace RedisLocking.AspNetCore.Tests.Rejections;
+
+/// <summary>Under native AOT, the JSON options of an application know only the types that it has declared.</summary>
+public sealed class WithoutReflectionTests
+{
+    [Fact]
+    public async Task Refusals_keep_their_status_and_their_extensions()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app => app.MapPost("/", _ => Task.CompletedTask).RequireLock("order").RequireIdempotency(),
+            services => services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Clear())
+                .AddEndpointLocking(locking => locking.OnRejected = (rejected, _) =>
+                {
+                    rejected.ProblemDetails.Extensions["code"] = 7;
+                    return ValueTask.CompletedTask;
+                }));
+        await using var held = await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero);
+
+        using var conflict = await app.Http.PostAsync("", ["a"]);
+        using var reused = await app.Http.PostAsync("", ["a"], "[]");
+        using var withoutKey = await app.Http.PostAsync("", []);
+
+        (await conflict.ProblemAsync(HttpStatusCode.Conflict)).GetProperty("code").GetInt32().ShouldBe(7);
+        await reused.ProblemAsync(HttpStatusCode.UnprocessableEntity);
+        await withoutKey.ProblemAsync(HttpStatusCode.BadRequest);
+    }
+}
