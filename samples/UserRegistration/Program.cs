@@ -6,7 +6,6 @@ await builder.AddRegistrationAsync();
 var app = builder.Build();
 app.UseExceptionHandler();
 app.UseStatusCodePages();
-app.UseIdempotency();
 app.MapRegistration();
 app.MapLookups();
 app.MapHealthChecks("/health");

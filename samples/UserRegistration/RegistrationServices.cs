@@ -12,9 +12,8 @@ public static class RegistrationServices
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>().AddLocking());
-        services.AddLocking(locking => locking.OnRejected = (rejected, _) => Problems.Explain(rejected));
-        services.AddIdempotency();
+        services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>());
+        services.AddEndpointLocking(locking => locking.OnRejected = (rejected, _) => Problems.Explain(rejected)).AddMediatRLocking();
         services.AddHealthChecks().AddLocking();
         services.AddProblemDetails();
         services.AddExceptionHandler<OutageHandler>();

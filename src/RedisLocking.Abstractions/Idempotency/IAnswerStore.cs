@@ -1,8 +1,8 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Stores the answers of requests that have an idempotency key. Each request first takes the mutex with the name of its
-/// record. The fencing token of that lease decides which request may store its answer.
+/// Stores the answers of requests that have an idempotency key. Each request first takes a mutex, and then uses two
+/// records at once. The fencing token of its lease decides which request may store an answer.
 /// </summary>
 /// <remarks>Every method is one atomic step, so it stays correct if a request has lost its lease without noticing.</remarks>
 public interface IAnswerStore
@@ -11,7 +11,7 @@ public interface IAnswerStore
     /// Begins a request. A record without an answer, of the same request and with a smaller token, gets the new token. Every
     /// other record stays as it is.
     /// </summary>
-    /// <param name="name">The name of the record, and of its mutex.</param>
+    /// <param name="name">The name of the record.</param>
     /// <param name="token">The token of the request's lease.</param>
     /// <param name="request">Identifies the content of the request.</param>
     /// <param name="keepFor">How long the record lasts.</param>

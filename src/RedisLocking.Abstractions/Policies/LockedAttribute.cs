@@ -5,7 +5,7 @@ namespace RedisLocking;
 /// endpoint, <c>[Locked("register:{Email|lower}")]</c> on a MediatR request.
 /// </summary>
 /// <remarks>
-/// The attribute names the locks. The adapter that reads it (RedisLocking.AspNetCore or RedisLocking.MediatR) supplies
+/// The attribute names the locks. Its reader (RedisLocking.AspNetCore, RedisLocking.MediatR or <see cref="IMessageLocks"/>) supplies
 /// the values of the placeholders. A mistake in the attribute fails the application's start, not a request.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Method)]

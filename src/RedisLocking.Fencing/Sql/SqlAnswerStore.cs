@@ -8,7 +8,7 @@ namespace RedisLocking;
 
 /// <summary>
 /// Stores the answers of idempotent requests in PostgreSQL. An endpoint can write its answer in the transaction of its data.
-/// Then either both exist or neither, even if the process dies. Register it as <see cref="IAnswerStore"/>, after the locks.
+/// Then either both exist or neither, even if the process dies. Register it as <see cref="IAnswerStore"/>.
 /// </summary>
 /// <remarks>Rows whose <c>ends_at</c> has passed are not used. Delete them from time to time.</remarks>
 [SuppressMessage("Security", "CA2100", Justification = "The statements are constants, and the table's name is checked. Values are parameters.")]

@@ -23,7 +23,7 @@ public static class MediatRLockingExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         RequestGuards.Add(services);
-        services.Replace(ServiceDescriptor.Singleton(static provider => new MissingBehaviors(provider, supplies: true)));
+        services.Replace(ServiceDescriptor.Singleton(provider => new MissingBehaviors(services, provider, supplies: true)));
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();
         return services.AddSingleton<IHostedService>(static provider => new LockedRequestsCheck(provider, configuration: null));
     }

@@ -12,7 +12,7 @@ internal static class RequestGuards
         if (services.Any(service => service.ServiceType == typeof(MissingBehaviors)))
             return;
 
-        services.AddSingleton(static provider => new MissingBehaviors(provider, supplies: false));
+        services.AddSingleton(provider => new MissingBehaviors(services, provider, supplies: false));
 
         // The behavior that was registered first is the outermost.
         services.Insert(0, ServiceDescriptor.Transient(typeof(IPipelineBehavior<,>), typeof(OutermostBehavior<,>)));

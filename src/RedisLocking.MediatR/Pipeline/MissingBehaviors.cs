@@ -5,9 +5,10 @@ using RedisLocking.SetUp;
 namespace RedisLocking.Pipeline;
 
 /// <summary>Decides, once for each type of locked request, what happens if its pipeline has no behavior that takes the lock.</summary>
+/// <param name="registrations">What the application has registered.</param>
 /// <param name="services">The application's services.</param>
 /// <param name="supplies">True after <c>AddMediatRLocking</c>: the behavior is supplied. Otherwise the request is refused.</param>
-internal sealed class MissingBehaviors(IServiceProvider services, bool supplies)
+internal sealed class MissingBehaviors(IServiceCollection registrations, IServiceProvider services, bool supplies)
 {
     private readonly ConcurrentDictionary<Type, object?> _decided = new();
 
@@ -17,12 +18,17 @@ internal sealed class MissingBehaviors(IServiceProvider services, bool supplies)
         where TLocking : class, TBehavior =>
         (TLocking?)_decided.GetOrAdd(typeof(TLocking), static (_, state) => state.Self.Decide<TBehavior, TLocking>(state.Scope), (Self: this, Scope: scope));
 
-    // The container is asked, not the registrations, because another container may have more of them.
+    // Another container may have more behaviors than the registrations, or wrap them in decorators. So both are asked.
     private TLocking? Decide<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior
     {
-        if (scope.GetServices<TBehavior>().Any(static behavior => behavior is TLocking))
+        var locking = typeof(TLocking).GetGenericTypeDefinition();
+        if (registrations.Any(service => service.ServiceType == typeof(TBehavior).GetGenericTypeDefinition() && service.ImplementationType == locking)
+            || scope.GetServices<TBehavior>().Any(static behavior => behavior is TLocking))
+        {
             return null;
+        }
+
         if (supplies)
             return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services));
 

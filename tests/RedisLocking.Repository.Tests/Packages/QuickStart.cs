@@ -14,15 +14,15 @@ internal static class QuickStart
     /// <summary>The command that makes the packages.</summary>
     public static string Pack => Commands[0];
 
-    /// <summary>The command that adds the package to an application.</summary>
-    public static string Add => Commands[1];
+    /// <summary>The commands that add the packages to an application.</summary>
+    public static string Add => string.Join(" && ", Commands[1..]);
 
     private static string[] Commands { get; } = ReadCommands();
 
     private static string[] ReadCommands()
     {
         var commands = Text.Split("```sh\n")[1].Split("\n```")[0].Split('\n');
-        commands.Length.ShouldBe(2, "An existing application needs two commands.");
+        commands.Length.ShouldBe(3, "An existing application needs three commands.");
         return commands;
     }
 }

@@ -14,15 +14,15 @@ public sealed class QuickStartTests(PackedClone clone)
     private static readonly string Newest = Versions.Property("StackExchangeRedisVersion")!;
 
     [Fact]
-    public Task In_a_new_application_one_of_ten_equal_requests_is_accepted() => PayTenTimesAsync("Shop", ownClient: null, expectedClient: Least);
+    public Task In_a_new_application_one_of_ten_equal_requests_is_accepted() => RegisterTenTimesAsync("Shop", ownClient: null, expectedClient: Least);
 
     [Fact]
-    public Task In_an_application_on_the_newest_client_too() => PayTenTimesAsync("ShopOnNewest", ownClient: Newest, expectedClient: Newest);
+    public Task In_an_application_on_the_newest_client_too() => RegisterTenTimesAsync("ShopOnNewest", ownClient: Newest, expectedClient: Newest);
 
     [Fact]
-    public Task In_an_application_on_the_oldest_client_that_is_allowed_too() => PayTenTimesAsync("ShopOnOldest", ownClient: Least, expectedClient: Least);
+    public Task In_an_application_on_the_oldest_client_that_is_allowed_too() => RegisterTenTimesAsync("ShopOnOldest", ownClient: Least, expectedClient: Least);
 
-    private async Task PayTenTimesAsync(string name, string? ownClient, string expectedClient)
+    private async Task RegisterTenTimesAsync(string name, string? ownClient, string expectedClient)
     {
         var assembly = await InstallAsync(name, ownClient);
         (await File.ReadAllTextAsync(Path.ChangeExtension(assembly, "deps.json"))).ShouldContain($"\"StackExchange.Redis/{expectedClient}\"");
@@ -31,14 +31,14 @@ public sealed class QuickStartTests(PackedClone clone)
         await using var one = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         await using var other = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         // The first request of a process can take longer than the program holds the lock.
-        await Task.WhenAll(one.PayAsync("1"), other.PayAsync("2"));
+        await Task.WhenAll(one.RegisterAsync("one@example.org"), other.RegisterAsync("other@example.org"));
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 10).Select(index => (index % 2 == 0 ? one : other).PayAsync("42")));
+        var answers = await Task.WhenAll(Enumerable.Range(0, 10).Select(index => (index % 2 == 0 ? one : other).RegisterAsync("ada@example.org")));
 
-        answers.ShouldBe([HttpStatusCode.OK, .. Enumerable.Repeat(HttpStatusCode.Conflict, 9)], ignoreOrder: true);
+        answers.ShouldBe([HttpStatusCode.Created, .. Enumerable.Repeat(HttpStatusCode.Conflict, 9)], ignoreOrder: true);
 
         await redis.KillAsync();
-        (await one.PayAsync("42")).ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await one.RegisterAsync("ada@example.org")).ShouldBe(HttpStatusCode.ServiceUnavailable);
     }
 
     /// <returns>The application's assembly.</returns>

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 using RedisLocking.TestSupport;
 
@@ -33,9 +34,9 @@ internal sealed partial class ShopProcess : IAsyncDisposable
         }
     }
 
-    public async Task<HttpStatusCode> PayAsync(string order)
+    public async Task<HttpStatusCode> RegisterAsync(string email)
     {
-        using var response = await _http.PostAsync($"/orders/{order}/pay", content: null);
+        using var response = await _http.PostAsJsonAsync("/users", new { email });
         return response.StatusCode;
     }
 

@@ -14,9 +14,8 @@ internal static class Endpoints
     public static void Start(WebApplicationBuilder builder)
     {
         #region aspnetcore-start
-        builder.Services.AddRedisLocking("localhost:6379").AddLocking();
+        builder.Services.AddRedisLocking("localhost:6379").AddEndpointLocking();
         var app = builder.Build();
-        app.UseLocking();
         app.MapPost("/users", [Locked("register:{body:userName|trim|lower}")] (NewUser user) => RegisterAsync(user));
         #endregion
     }
@@ -68,7 +67,7 @@ internal static class Endpoints
     public static void Configure(IServiceCollection services)
     {
         #region aspnetcore-options
-        services.AddLocking(locking =>
+        services.AddEndpointLocking(locking =>
         {
             locking.DefaultPolicy = new LockPolicy { Wait = TimeSpan.FromSeconds(2) };
             locking.AddPolicy("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });

@@ -11,9 +11,8 @@ internal static class Idempotency
     public static void Start(WebApplicationBuilder builder)
     {
         #region idempotency-start
-        builder.Services.AddRedisLocking("localhost:6379").AddIdempotency();
+        builder.Services.AddRedisLocking("localhost:6379").AddEndpointLocking();
         var app = builder.Build();
-        app.UseIdempotency();
         app.MapPost("/payments", [Idempotent] (Payment payment) => PayAsync(payment));
         #endregion
     }
@@ -31,10 +30,11 @@ internal static class Idempotency
     public static void Configure(IServiceCollection services)
     {
         #region idempotency-policies
-        services.AddIdempotency(idempotency =>
+        services.AddEndpointLocking(idempotency: idempotency =>
         {
             idempotency.DefaultPolicy = new IdempotencyPolicy { Wait = TimeSpan.FromSeconds(5) };
             idempotency.AddPolicy("reports", new IdempotencyPolicy { KeepFor = TimeSpan.FromHours(1), MaxAnswerBytes = 4 * 1024 * 1024 });
+            idempotency.AddPolicy("payments", new IdempotencyPolicy { AtMostOnce = true });
         });
         #endregion
     }
@@ -42,9 +42,9 @@ internal static class Idempotency
     public static void WithData(IServiceCollection services)
     {
         #region idempotency-sql-start
-        services.AddRedisLocking("localhost:6379").AddIdempotency();
+        services.AddRedisLocking("localhost:6379").AddEndpointLocking();
         services.AddSingleton(provider => new SqlAnswerStore(provider.GetRequiredService<DbDataSource>()));
-        services.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<SqlAnswerStore>());   // after the locks
+        services.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<SqlAnswerStore>());
         #endregion
     }
 

@@ -10,7 +10,8 @@ internal static class Requests
     public static void Add(IServiceCollection services)
     {
         #region mediatr-add
-        services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>().AddLocking());
+        services.AddRedisLocking("localhost:6379").AddMediatRLocking();
+        services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>());
         #endregion
 
         #region mediatr-post-processor
