@@ -19,7 +19,7 @@ public sealed class MediatRLayerTests
     public void The_adapter_binds_here_as_it_does_in_its_own_build()
     {
         Adapter.Errors.ShouldBeEmpty();
-        Adapter.FindUses().ShouldContain(use => use.From == "Pipeline" && use.To == "Requests");
+        Adapter.FindUses().ShouldContain(use => use.From == "DependencyInjection" && use.To == "Requests");
     }
 
     private static Dictionary<string, string> ReadAdapter()

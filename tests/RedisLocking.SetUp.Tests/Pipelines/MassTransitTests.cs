@@ -30,7 +30,7 @@ public sealed class MassTransitTests
             {
                 await control.Publish(new PayOrder(1));
                 await Eventually.BecomesTrueAsync(
-                    async () => (await provider.GetRequiredService<ILockAdministration>().FindAsync("order:1"))?.Waiters.Count == 1, "the message waits");
+                    async () => (await provider.GetRequiredService<ILockAdministration>().FindAsync("order:1"))?.Waiters == 1, "the message waits");
                 consumedUnder.Task.IsCompleted.ShouldBeFalse();
             }
 
