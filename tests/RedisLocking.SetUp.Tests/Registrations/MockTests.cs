@@ -8,15 +8,9 @@ namespace RedisLocking.SetUp.Tests.Registrations;
 /// <summary>A test of an application sets up one method of a lock, and need not know which one <c>[Locked]</c> calls.</summary>
 public sealed class MockTests
 {
-    private readonly ILockLease _lease = Substitute.For<ILockLease>();
+    private readonly ILockLease _lease = Mock.Of<ILockLease>(lease => lease.Name == new LockName("a") && lease.Parts == Array.Empty<ILockLease>());
 
-    public MockTests()
-    {
-        _lease.Name.Returns(new LockName("a"));
-        _lease.Parts.Returns([]);
-    }
-
-    public static MatrixTheoryData<string, bool, int> Doubles => new(["NSubstitute", "Moq", "strict Moq", "FakeItEasy", "strict FakeItEasy", "by hand"], [true, false], [0, 100]);
+    public static MatrixTheoryData<string, bool, int> Doubles => new(["NSubstitute", "Moq", "strict Moq", "strict FakeItEasy", "by hand"], [true, false], [0, 100]);
 
     [Theory]
     [MemberData(nameof(Doubles))]
@@ -35,6 +29,18 @@ public sealed class MockTests
 
         return Should.ThrowAsync<LockConflictException>(() => RunAsync(refusing, wait));
     }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100)]
+    public async Task A_library_that_invents_a_lease_for_the_other_method_grants_too(int wait)
+    {
+        (await RunAsync(WithTry("FakeItEasy", _lease), wait)).ShouldNotBeNull();
+        (await RunAsync(WithAcquire("FakeItEasy", () => new(_lease)), wait)).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public Task An_invented_lease_does_not_overrule_a_refusal() => Should.ThrowAsync<LockConflictException>(() => RunAsync(WithTry("FakeItEasy", null), wait: 0));
 
     private static async Task<ILockLease?> RunAsync(IDistributedLock mock, int wait)
     {
