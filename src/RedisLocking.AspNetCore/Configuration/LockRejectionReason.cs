@@ -21,6 +21,6 @@ public enum LockRejectionReason
     /// <summary>An earlier request with this <c>Idempotency-Key</c> was processed, but its answer was too large to keep, a stream, or cut off.</summary>
     AnswerGone,
 
-    /// <summary>An earlier request with this <c>Idempotency-Key</c> has ended without an answer, and <see cref="IdempotencyPolicy.AtMostOnce"/> forbids another run.</summary>
+    /// <summary>An earlier request with this <c>Idempotency-Key</c> may have had an effect, but has no answer. It does not run again, as <see cref="IdempotencyPolicy.AtMostOnce"/> demands.</summary>
     OutcomeUnknown,
 }

@@ -49,4 +49,10 @@ internal static partial class RequestLog
 
     [LoggerMessage(15, LogLevel.Warning, "Answers that are stored in the {Store} are never replayed, because it is not the IAnswerStore. Add: services.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<{Store}>())")]
     public static partial void StoreUnread(this ILogger logger, string store);
+
+    [LoggerMessage(16, LogLevel.Warning, "Middleware failed after the answer of a request to {Route} was stored, so a repeated request gets 410. If that middleware commits, call app.UseIdempotency() and app.UseLocking() before it")]
+    public static partial void AnswerWithdrawn(this ILogger logger, string route);
+
+    [LoggerMessage(17, LogLevel.Warning, "Several endpoints with the route {Route} look alike, so one may replay the answer of another. Give each a name with WithName(…)")]
+    public static partial void TwinsLookAlike(this ILogger logger, string route);
 }

@@ -34,13 +34,13 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     };
 
     /// <summary>
-    /// Whether the endpoint itself has refused the request for its headers, before it called the handler. A refusal for the path or the
-    /// body needs no care, because a repeated request would get it again.
+    /// Whether the endpoint itself has refused the request for its headers, before it called the handler. In doubt it has not, because
+    /// the handler must not run twice. A refusal for the path or the body needs no care, because a repeated request would get it again.
     /// </summary>
     public static bool WasPrevented(HttpContext context, Endpoint endpoint, KeptAnswer answer) => !HasFilter(endpoint) && answer switch
     {
-        { Status: StatusCodes.Status400BadRequest } => HasWrongToken(context) || (answer.Body is { IsEmpty: true } && BindsHeaders(endpoint)),
-        { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } => true,
+        { Status: StatusCodes.Status400BadRequest } => HasWrongToken(context) || (answer.Body is { IsEmpty: true } && LacksHeader(context.Request, endpoint)),
+        { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } => context.Request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null,
         _ => false,
     };
 
@@ -60,14 +60,15 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
 
     private static ValueTask<bool> BeginAsync(HttpContext context) => PendingOf(context)?.BeginHandlerAsync() ?? new(true);
 
-    private static PendingAnswer? PendingOf(HttpContext context) => context.Features.Get<IdempotencyFeature>()?.Answer;
+    private static PendingAnswer? PendingOf(HttpContext context) => IdempotentEndpoint.IsErrorPage(context) ? null : context.Features.Get<IdempotencyFeature>()?.Answer;
 
     private static bool HasFilter(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<ActionDescriptor>()?.FilterDescriptors?.Any(static filter => filter.Filter == LastFilter) is true;
 
     private static bool HasWrongToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
 
-    private static bool BindsHeaders(Endpoint endpoint) =>
-        endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>()
-            .Any(static parameter => parameter.HasBindAsync || parameter.ParameterInfo.GetCustomAttributes(inherit: true).OfType<IFromHeaderMetadata>().Any());
+    private static bool LacksHeader(HttpRequest request, Endpoint endpoint) =>
+        endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>().Any(parameter =>
+            parameter is { IsOptional: false, ParameterInfo.ParameterType.IsArray: false }
+            && parameter.ParameterInfo.GetCustomAttributes(inherit: true).OfType<IFromHeaderMetadata>().Any(header => !request.Headers.ContainsKey(header.Name ?? parameter.Name)));
 }

@@ -22,7 +22,7 @@ internal sealed class IdempotencyMiddleware(
     IOptions<AntiforgeryOptions> antiforgery,
     ILogger<IdempotencyMiddleware> logger)
 {
-    /// <summary>Whether it runs directly around the endpoint. Request timeouts cannot come after it then, so it passes them on.</summary>
+    /// <summary>Whether it runs directly around the endpoint. All other middleware, such as that of request timeouts, then comes before it.</summary>
     public bool IsInnermost { get; set; }
 
     // Other endpoints pay for two look-ups, and for no async frame.
@@ -32,7 +32,7 @@ internal sealed class IdempotencyMiddleware(
             return next(context);
 
         var hasKey = context.Request.Headers.ContainsKey(KeyHeader.Name);
-        return IdempotentEndpoint.Includes(context.Request.Method) && (hasKey || idempotent.Policy.RequireKey)
+        return IdempotentEndpoint.Includes(context.Request.Method) && (hasKey || idempotent.Policy.RequireKey) && !IdempotentEndpoint.IsErrorPage(context)
             ? InvokeIdempotentAsync(context, idempotent)
             : RunWithoutKeyAsync(context);
     }

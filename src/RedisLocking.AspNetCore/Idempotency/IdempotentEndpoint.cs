@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Diagnostics;
 
@@ -14,4 +15,8 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
     public static bool Includes(string method) =>
         !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && !HttpMethods.IsOptions(method) && !HttpMethods.IsTrace(method) && !HttpMethods.IsConnect(method)
         && !method.Equals("QUERY", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether the pipeline runs again to show an error. That page is no answer to the key, even if its controller or group is idempotent.</summary>
+    public static bool IsErrorPage(HttpContext context) =>
+        context.Features.Get<IExceptionHandlerFeature>() is not null || context.Features.Get<IStatusCodeReExecuteFeature>() is not null;
 }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
@@ -17,14 +18,17 @@ internal sealed class IdempotentEndpoints
     private readonly RazorPages _pages;
     private readonly IOptions<IdempotencyOptions> _options;
     private readonly AnswerStoreCheck _stores;
+    private readonly ILogger _logger;
     private readonly IHostEnvironment? _host;
     private readonly EndpointDataSource? _all;
 
-    public IdempotentEndpoints(RazorPages pages, IOptions<IdempotencyOptions> options, AnswerStoreCheck stores, IHostEnvironment? host = null, EndpointDataSource? all = null)
+    public IdempotentEndpoints(
+        RazorPages pages, IOptions<IdempotencyOptions> options, AnswerStoreCheck stores, ILogger<IdempotentEndpoints> logger, IHostEnvironment? host = null, EndpointDataSource? all = null)
     {
         _pages = pages;
         _options = options;
         _stores = stores;
+        _logger = logger;
         _host = host;
         _all = all;
         _read = endpoint => new Known(Effective(endpoint.Metadata) is { } idempotent ? Read(endpoint, idempotent) : null);
@@ -87,8 +91,7 @@ internal sealed class IdempotentEndpoints
             if (policy is { AtMostOnce: true, WhenUnavailable: WhenUnavailable.Proceed })
                 throw Mistake("Its policy has AtMostOnce, but WhenUnavailable.Proceed would run a request again. Remove one of them.", innerException: null);
 
-            var application = _options.Value.Application ?? _host?.ApplicationName ?? "";
-            var identity = new Lazy<EndpointIdentity>(() => new(application, endpoint, _all?.Endpoints ?? []), LazyThreadSafetyMode.PublicationOnly);
+            var identity = new Lazy<EndpointIdentity>(() => Identify(endpoint), LazyThreadSafetyMode.PublicationOnly);
             return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.Route(endpoint), name), identity);
         }
         catch (ArgumentException mistake)
@@ -97,6 +100,14 @@ internal sealed class IdempotentEndpoints
         }
 
         InvalidOperationException Mistake(string what, Exception? innerException) => new($"The endpoint '{endpoint.DisplayName}' cannot be [Idempotent]. {what}", innerException);
+    }
+
+    private EndpointIdentity Identify(Endpoint endpoint)
+    {
+        var identity = new EndpointIdentity(_options.Value.Application ?? _host?.ApplicationName ?? "", endpoint, _all?.Endpoints ?? []);
+        if (identity.HasLookalike)
+            _logger.TwinsLookAlike(EndpointLocks.Route(endpoint));
+        return identity;
     }
 
     private sealed record Known(IdempotentEndpoint? Endpoint);

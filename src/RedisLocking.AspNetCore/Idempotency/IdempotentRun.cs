@@ -8,11 +8,11 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Runs the first request of a key, stores its answer, and only then sends it.</summary>
 internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics metrics, ILogger<IdempotentRun> logger)
 {
-    public async Task RunAsync(HttpContext context, RequestDelegate next, IdempotentEndpoint endpoint, PendingAnswer pending, ILockLease lease, bool followsTimeout)
+    public async Task RunAsync(HttpContext context, RequestDelegate next, IdempotentEndpoint endpoint, PendingAnswer pending, ILockLease lease, bool isInnermost)
     {
         var (policy, tags) = (endpoint.Policy, endpoint.Tags);
         var lifetime = new RunLifetime(context, lease.Lost);
-        if (followsTimeout)
+        if (isInnermost)
             lifetime.FollowTimeout();
         var captured = CapturedResponse.Begin(context, policy.MaxAnswerBytes, lifetime.FollowClient);
         KeptAnswer? answer;
@@ -45,6 +45,8 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         }
         else if (isLast && answer!.Body is { } body)
         {
+            if (isInnermost && isFinal && !pending.IsKeptWithData && answer.Status < StatusCodes.Status400BadRequest)
+                WithdrawOnLaterFailure(context.Response, pending, tags);
             await KeptAnswer.SendBodyAsync(context, body).ConfigureAwait(false);
         }
         else if (!captured.IsPassedOn)
@@ -82,7 +84,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             context.Features.Set(new IdempotencyFeature(pending.Caller, pending));
             await next(context).ConfigureAwait(false);
             if (lifetime.IsLost || lifetime.IsAborted || pending.IsHeldBack)
-                return null;
+                return lifetime is { IsAbortedByTimeout: true, IsLost: false } ? captured.WithoutBody : null;
 
             var answer = await captured.EndAsync().ConfigureAwait(false);
             return CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, cancelledBeforeStart, lifetime.WasCancelled) ? captured.WithoutBody : answer;
@@ -100,6 +102,24 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             await lifetime.DisposeAsync().ConfigureAwait(false);
             captured.Leave();
             context.Features.Set<IdempotencyFeature>(null); // An error page that runs the pipeline again stores nothing.
+        }
+    }
+
+    /// <summary>Middleware further out may commit after the endpoint. If that fails, the stored success is not true.</summary>
+    private void WithdrawOnLaterFailure(HttpResponse response, PendingAnswer pending, RequestTags tags)
+    {
+        var isWithdrawn = false;
+        response.OnStarting(WithdrawIfFailedAsync);
+        response.OnCompleted(WithdrawIfFailedAsync); // A server skips the first callback for its own 500.
+
+        async Task WithdrawIfFailedAsync()
+        {
+            if (isWithdrawn || response.StatusCode < StatusCodes.Status500InternalServerError)
+                return;
+
+            isWithdrawn = true;
+            logger.AnswerWithdrawn(tags.Route);
+            await KeepAsync(pending, KeptAnswer.OutcomeUnknown, tags).ConfigureAwait(false);
         }
     }
 

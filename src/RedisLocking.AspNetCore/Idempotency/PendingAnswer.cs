@@ -7,7 +7,6 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
 {
     private bool _hasHandlerBegun;
     private bool _isDiscarded;
-    private bool _isKeptWithData;
 
     public IdempotencyPolicy Policy => policy;
 
@@ -18,6 +17,9 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
 
     /// <summary>The reason for <see cref="IsHeldBack"/>. Null if a later request has begun.</summary>
     public LockUnavailableException? Outage { get; private set; }
+
+    /// <summary>Whether the endpoint has stored an answer together with its data.</summary>
+    public bool IsKeptWithData { get; private set; }
 
     /// <summary>Call it directly before the handler. Returns false if the handler must not run.</summary>
     public async ValueTask<bool> BeginHandlerAsync()
@@ -45,10 +47,10 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
     {
         // A failure after the commit must not replace the answer that was committed.
         if (policy.AtMostOnce && _hasHandlerBegun)
-            return !_isKeptWithData || policy.Keeps(answer.Status);
+            return !IsKeptWithData || policy.Keeps(answer.Status);
 
-        // A success without the handler comes from middleware that has done the work in its place.
-        return !_isDiscarded && (_hasHandlerBegun || answer.Status < StatusCodes.Status300MultipleChoices) && policy.Keeps(answer.Status);
+        // A success or a redirect without the handler comes from middleware or a filter that may have done the work in its place.
+        return !_isDiscarded && (_hasHandlerBegun || answer.Status < StatusCodes.Status400BadRequest) && policy.Keeps(answer.Status);
     }
 
     /// <summary>Returns false if a later request with the key has begun, whose answer counts.</summary>
@@ -78,7 +80,7 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
         {
             context.RequestAborted.ThrowIfCancellationRequested(); // Many results return when they are cancelled, and the answer is cut off.
             await keep(ToKeep(answer)).ConfigureAwait(false);
-            _isKeptWithData = true;
+            IsKeptWithData = true;
         }
 
         return new CapturedResult(answer, body);

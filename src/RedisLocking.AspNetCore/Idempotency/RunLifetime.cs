@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Timeouts;
+using RedisLocking.AspNetCore.Rejections;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -50,11 +51,15 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
     /// <summary>Whether the application has aborted the request.</summary>
     public bool IsAborted => _isAborted;
 
+    /// <summary>Whether its timeout had passed by then. ASP.NET Core aborts a request whose file or stream is cancelled, although the handler has finished.</summary>
+    public bool IsAbortedByTimeout { get; private set; }
+
     /// <summary>Whether the endpoint was cancelled, for any reason.</summary>
     public bool IsStopped => _stop.IsCancellationRequested;
 
     public void Abort()
     {
+        IsAbortedByTimeout = _context.HasTimedOut();
         _isAborted = true;
         _ofServer.Abort();
         _stop.Cancel();

@@ -37,8 +37,9 @@ internal sealed class EndpointGuard(MissingMiddleware missing) : MatcherPolicy, 
             candidates.ReplaceEndpoint(index, _guarded.GetOrAdd(endpoint, Guard, missing), candidate.Values);
 
             // UseAntiforgery reads a form before the supplied middleware can compare it with that of a repeated request.
-            if (missing.Supplies && FormBody.IsForm(httpContext.Request) && IdempotentEndpoints.Effective(endpoint.Metadata) is not null)
-                httpContext.Request.EnableBuffering();
+            var request = httpContext.Request;
+            if (missing.Supplies && IdempotentEndpoints.Effective(endpoint.Metadata) is not null && request.Headers.ContainsKey(KeyHeader.Name) && FormBody.IsForm(request))
+                request.EnableBuffering();
         }
 
         return Task.CompletedTask;

@@ -21,15 +21,16 @@ internal static class FastEndpointClasses
             yield break;
         }
 
-        if (IsDropped<LockedAttribute>(type, endpoint))
+        if (IsDropped<LockedAttribute>(type, endpoint, static (one, other) => one.Templates.SequenceEqual(other.Templates, StringComparer.Ordinal)))
             yield return Dropped(type, AttributeWithoutReader.Locked);
-        if (IsDropped<IdempotentAttribute>(type, endpoint))
+        if (IsDropped<IdempotentAttribute>(type, endpoint, static (one, other) => one.Policy == other.Policy))
             yield return Dropped(type, AttributeWithoutReader.Idempotent);
     }
 
-    private static bool IsDropped<TAttribute>(Type type, Endpoint endpoint)
+    // The endpoint may have another attribute, such as that of its group.
+    private static bool IsDropped<TAttribute>(Type type, Endpoint endpoint, Func<TAttribute, TAttribute, bool> areSame)
         where TAttribute : Attribute =>
-        type.IsDefined(typeof(TAttribute), inherit: true) && endpoint.Metadata.GetMetadata<TAttribute>() is null;
+        type.GetCustomAttribute<TAttribute>(inherit: true) is { } own && !endpoint.Metadata.GetOrderedMetadata<TAttribute>().Any(passed => areSame(own, passed));
 
     private static AttributeWithoutReader Dropped(Type type, string name) => new(
         AttributePlaces.Endpoints,

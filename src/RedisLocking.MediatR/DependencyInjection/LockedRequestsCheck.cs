@@ -1,4 +1,3 @@
-using System.Reflection;
 using MediatR.Pipeline;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -21,7 +20,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
     {
         var registered = services.GetService<IServiceProviderIsService>();
         var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
-        var types = AppDomain.CurrentDomain.GetAssemblies().Where(MayLock).SelectMany(Types).ToList();
+        var types = LoadedTypes.ThatMayLock().ToList();
         var mistakes = types
             .Select(type => RegisteredRequest.FindMistake(type, policies, IsRegistered) ?? Refusal(RegisteredRequest.FindUnread(type, IsRegistered)))
             .OfType<InvalidOperationException>()
@@ -54,21 +53,5 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
     {
         if (requests.Length > 0)
             services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category).PostProcessorsRunWithoutLock(string.Join(", ", requests));
-    }
-
-    private static bool MayLock(Assembly assembly) =>
-        !assembly.IsDynamic && assembly.GetReferencedAssemblies().Any(reference => reference.Name is "RedisLocking.Abstractions" or "RedisLocking.AspNetCore");
-
-    private static IEnumerable<Type> Types(Assembly assembly)
-    {
-        try
-        {
-            return assembly.GetTypes();
-        }
-        catch (ReflectionTypeLoadException some)
-        {
-            // An optional dependency of an assembly may be missing. The types that did load are still checked.
-            return some.Types.OfType<Type>();
-        }
     }
 }

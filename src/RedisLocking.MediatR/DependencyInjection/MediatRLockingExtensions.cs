@@ -22,8 +22,7 @@ public static class MediatRLockingExtensions
     public static IServiceCollection AddMediatRLocking(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        RequestGuards.Add(services);
-        services.Replace(ServiceDescriptor.Singleton(provider => new MissingBehaviors(services, provider, supplies: true)));
+        RequestGuards.Supply(services);
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();
         return services.AddSingleton<IHostedService>(static provider => new LockedRequestsCheck(provider, configuration: null));
     }

@@ -1,10 +1,11 @@
 using MediatR;
+using MediatR.Pipeline;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Messages;
 
 namespace RedisLocking.Pipeline;
 
-/// <summary>Runs before all other behaviors, and lets no locked request reach its handler without the lock.</summary>
+/// <summary>Lets no locked request reach its handler without the lock. If it supplies the lock, it runs before all other behaviors.</summary>
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">The response.</typeparam>
 /// <param name="scope">The services of the sender.</param>
@@ -18,17 +19,19 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
 
     private Task<TResponse> HandleLockedAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
         scope.GetRequiredService<MissingBehaviors>().Find<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope) is { } locking
-            ? locking.Handle(request, token => RunRestAsync(request, next, token), cancellationToken)
+            ? RunRestAsync(locking, request, next, cancellationToken)
             : next(cancellationToken);
 
     // The handler needs LeaseTokenBehavior directly before it. No registration can promise that place, because the application may
     // add behaviors later. So the rest of the pipeline is put together again, with that behavior at its end.
-    private async Task<TResponse> RunRestAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+    private async Task<TResponse> RunRestAsync(LockingBehavior<TRequest, TResponse> locking, TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
         var rest = scope.GetServices<IPipelineBehavior<TRequest, TResponse>>().SkipWhile(behavior => behavior is not OutermostBehavior<TRequest, TResponse>).Skip(1).ToList();
         if (rest.Count == 0)
-            return await next(cancellationToken).ConfigureAwait(false);
+            return await locking.Handle(request, next, cancellationToken).ConfigureAwait(false);
 
+        // The application's exception handlers also get the exceptions of the lock.
+        rest.Insert(rest.TakeWhile(behavior => behavior is RequestExceptionProcessorBehavior<TRequest, TResponse> or RequestExceptionActionProcessorBehavior<TRequest, TResponse>).Count(), locking);
         rest.Add(new LeaseTokenBehavior<TRequest, TResponse>());
         var mediator = new Mediator(new WithBehaviors(scope, rest));
         return request is IRequest<TResponse> withResponse

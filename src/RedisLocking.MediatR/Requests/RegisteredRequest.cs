@@ -43,6 +43,14 @@ internal static class RegisteredRequest
             HandlerOf(type, implemented) is { } handler && isRegistered(handler)
             && ResponseOf(implemented) is { } response && isRegistered(typeof(IRequestPostProcessor<,>).MakeGenericType(type, response)));
 
+    /// <summary>The service types of the behaviors in the pipelines of a locked request. Other types have none.</summary>
+    public static IEnumerable<Type> BehaviorsOf(Type type) =>
+        from implemented in IsConcrete(type) ? type.GetInterfaces() : []
+        where HandlerOf(type, implemented) is not null && type.HasLock()
+        select ResponseOf(implemented) is { } response
+            ? typeof(IPipelineBehavior<,>).MakeGenericType(type, response)
+            : typeof(IStreamPipelineBehavior<,>).MakeGenericType(type, implemented.GenericTypeArguments[0]);
+
     // Null for a stream, which has no post-processors.
     private static Type? ResponseOf(Type implemented) =>
         implemented == typeof(IRequest) ? typeof(Unit)
@@ -75,7 +83,7 @@ internal static class RegisteredRequest
         return handler?.MakeGenericType(request, implemented.GetGenericArguments()[0]);
     }
 
-    private static bool IsHandler(Type implemented) =>
+    public static bool IsHandler(Type implemented) =>
         implemented.IsGenericType
         && implemented.GetGenericTypeDefinition() is var definition
         && (definition == typeof(IRequestHandler<>) || definition == typeof(IRequestHandler<,>)

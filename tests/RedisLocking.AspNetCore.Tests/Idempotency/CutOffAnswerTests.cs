@@ -26,6 +26,41 @@ public sealed class CutOffAnswerTests
         app.Logs.Lines.ShouldContain(line => line.Id == 14 && line.Text.Contains("cut off", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("file")]
+    [InlineData("table")]
+    public async Task A_download_that_a_timeout_cut_off_does_not_run_again(string path)
+    {
+        await using var app = await StartWithTimeoutsAsync(timeoutIsFurtherIn: true);
+        await Record.ExceptionAsync(() => app.Http.PostAsync(path, ["a"]).WithPatience());
+
+        (await app.Http.PostAsync(path, ["a"]).StatusAsync().WithPatience()).ShouldBe(410);
+
+        _runs.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_success_is_withdrawn_if_the_commit_of_a_middleware_fails()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.UseExceptionHandler().Use(async (context, next) =>
+                {
+                    await next(context);
+                    if (++_runs == 1)
+                        throw new FormatException("The commit fails.");
+                });
+                app.MapPost("/", [Idempotent(WaitMilliseconds = -1)] () => Results.Created());
+            },
+            services => services.AddEndpointLocking().AddProblemDetails());
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(410);
+
+        app.Logs.Lines.ShouldContain(line => line.Id == 16 && line.Text.Contains("call app.UseIdempotency()", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Text_whose_writing_was_cancelled_is_410()
     {
@@ -99,10 +134,12 @@ public sealed class CutOffAnswerTests
                 app.UseIdempotency();
             app.UseRequestTimeouts();
             var group = app.MapGroup("");
-            group.RequireIdempotency().WithRequestTimeout(TimeSpan.FromHours(1));
+            group.RequireIdempotency(new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan }).WithRequestTimeout(TimeSpan.FromHours(1));
             group.MapPost("/query", (HttpContext context) => AfterTimeout(context, _ => QueryAsync(CancellationToken.None)));
             group.MapPost("/object", (HttpContext context) => AfterTimeout(context, run => new { run }));
             group.MapPost("/text", (HttpContext context) => AfterTimeout(context, run => $"Run {run}"));
+            group.MapPost("/file", (HttpContext context) => AfterTimeout(context, _ => Results.File(new MemoryStream(new byte[100]))));
+            group.MapPost("/table", (HttpContext context) => AfterTimeout(context, _ => Results.Stream(body => body.WriteAsync("id\n"u8.ToArray()).AsTask(), "text/csv")));
             group.MapPost("/stops", (HttpContext context) => AfterTimeout(context, _ => Task.Delay(Timeout.InfiniteTimeSpan, context.RequestAborted)));
         },
         services => services.AddEndpointLocking().AddRequestTimeouts());

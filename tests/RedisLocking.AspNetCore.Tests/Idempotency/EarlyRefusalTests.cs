@@ -88,6 +88,7 @@ public sealed class EarlyRefusalTests
     [InlineData("handler")]
     [InlineData("forms/refuse")]
     [InlineData("middleware")]
+    [InlineData("redirect")]
     [InlineData("not-routed")]
     public async Task A_refusal_of_the_handler_is_kept_and_so_is_work_that_middleware_did(string path)
     {
@@ -102,8 +103,10 @@ public sealed class EarlyRefusalTests
                 });
                 app.UseIdempotency();
                 app.Use((context, next) => context.Request.Path == "/middleware" ? context.Response.WriteAsync($"Run {++_runs}") : next(context));
-                app.MapPost("/handler", () => Results.BadRequest()).RequireIdempotency();
+                app.MapPost("/handler", ([FromHeader(Name = IdempotentApp.Header)] string key, [FromHeader] string? optional) => Results.BadRequest()).RequireIdempotency();
+                app.Use((context, next) => context.Request.Path == "/redirect" ? Results.Redirect("/done").ExecuteAsync(context) : next(context));
                 app.MapPost("/middleware", () => "").RequireIdempotency();
+                app.MapPost("/redirect", () => "").RequireIdempotency();
                 app.MapControllers().RequireIdempotency();
             },
             services => services.AddIdempotency().AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
@@ -112,6 +115,23 @@ public sealed class EarlyRefusalTests
         using var second = await app.Http.PostWithAsync(path, null);
 
         (second.StatusCode, second.IsReplay()).ShouldBe((first.StatusCode, true));
+    }
+
+    [Fact]
+    public async Task An_error_page_is_no_answer_to_the_key()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app =>
+            {
+                app.UseStatusCodePagesWithReExecute("/error");
+                var group = app.MapGroup("").RequireIdempotency();
+                group.MapPost("/", ([FromHeader] string tenant) => Results.NotFound());
+                group.Map("/error", (HttpResponse response) => $"Error {response.StatusCode}");
+            },
+            services => services.AddEndpointLocking());
+
+        (await app.Http.PostWithAsync("", null).StatusAsync()).ShouldBe(400);
+        (await app.Http.PostWithAsync("", null, "Tenant: ada").StatusAsync()).ShouldBe(404);
     }
 }
 

@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using Microsoft.AspNetCore.Builder;
 using RedisLocking.AspNetCore.Tests.Hosting;
 using RedisLocking.TestSupport;
@@ -32,6 +33,7 @@ public sealed class SameRequestTests
     [InlineData("", """{"a":"b c"}""", "", """{"a":"bc"}""")]
     [InlineData("", """{"a":1,"A":2}""", "", """{"A":2,"a":1}""")]
     [InlineData("", """{"a":"\ud800"}""", "", """{"a":"\ud801"}""")]
+    [InlineData("", """{"a":1,"$type":"card"}""", "", """{"$type":"card","a":1}""")]
     [InlineData("", "{ not json", "", "{not json")]
     [InlineData("?a=1&a=2", "{}", "?a=2&a=1", "{}")]
     [InlineData("?a=1&b=2", "{}", "?a=1%26b=2", "{}")]
@@ -53,6 +55,18 @@ public sealed class SameRequestTests
         (await app.Http.PostAsync("", ["a"], deep).TextAsync()).ShouldBe("Run 1");
         (await app.Http.PostAsync("", ["a"], deep).TextAsync()).ShouldBe("Run 1");
         (await app.Http.PostAsync("", ["a"], deep + " ").StatusAsync()).ShouldBe(422);
+    }
+
+    [Theory]
+    [InlineData("application/x-www-form-urlencoded", 0, "n=ü&m=1", "m=1&n=%C3%BC")]
+    [InlineData("multipart/form-data; boundary=", 5000, "no form", "no form")]
+    public async Task A_form_is_compared_by_its_fields_or_else_by_its_bytes(string type, int boundary, string body, string sameBody)
+    {
+        await using var app = await StartAsync(Run);
+        var contentType = MediaTypeHeaderValue.Parse(type + new string('b', boundary));
+
+        (await app.Http.PostWithAsync("", new StringContent(body, contentType)).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostWithAsync("", new StringContent(sameBody, contentType)).TextAsync()).ShouldBe("Run 1");
     }
 
     [Fact]

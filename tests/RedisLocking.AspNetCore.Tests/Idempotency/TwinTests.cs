@@ -27,16 +27,29 @@ public sealed class TwinTests : IDisposable
     }
 
     [Fact]
-    public async Task Lambdas_that_routing_tells_apart_in_another_way_are_two()
+    public async Task Endpoints_for_two_content_types_are_two_in_any_order()
+    {
+        await using var before = await StartAsync(app => Map(app, "plain", "csv"));
+        await using var after = await StartAsync(app => Map(app, "csv", "plain"));
+
+        foreach (var (app, type, answer) in new[] { (before, "plain", "Run 1"), (before, "csv", "Run 2"), (after, "plain", "Run 1"), (after, "csv", "Run 2") })
+            (await app.Http.PostWithAsync("events", new StringContent("7", null, $"text/{type}")).TextAsync()).ShouldBe(answer);
+
+        void Map(WebApplication app, params string[] types) => Array.ForEach(types, type => app.MapPost("/events", Run).RequireIdempotency().Accepts<string>($"text/{type}"));
+    }
+
+    [Fact]
+    public async Task Endpoints_that_look_alike_are_warned_of()
     {
         await using var app = await StartAsync(app =>
         {
-            app.MapPost("/events", [Idempotent] () => $"text {Run()}").Accepts<string>("text/plain");
-            app.MapPost("/events", [Idempotent] () => $"csv {Run()}").Accepts<string>("text/csv");
+            app.MapPost("/events", [Idempotent] () => "first").WithOrder(1);
+            app.MapPost("/events", [Idempotent] () => "second").WithOrder(2);
         });
 
-        foreach (var (type, answer) in new[] { ("plain", "text Run 1"), ("csv", "csv Run 2"), ("plain", "text Run 1"), ("csv", "csv Run 2") })
-            (await app.Http.PostWithAsync("events", new StringContent("7", null, $"text/{type}")).TextAsync()).ShouldBe(answer);
+        await app.Http.PostAsync("events", ["a"]).TextAsync();
+
+        app.Logs.Lines.ShouldContain(line => line.Id == 17 && line.Text.Contains("WithName", StringComparison.Ordinal));
     }
 
     [Theory]

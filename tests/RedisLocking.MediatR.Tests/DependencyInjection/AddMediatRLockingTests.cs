@@ -1,6 +1,7 @@
 using MediatR;
 using MediatR.Pipeline;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace RedisLocking.MediatR.Tests.DependencyInjection;
 
@@ -25,6 +26,33 @@ public sealed class AddMediatRLockingTests
     [Fact]
     public async Task Without_a_provider_the_request_fails_with_the_line_to_add() =>
         (await Should.ThrowAsync<InvalidOperationException>(() => SendAsync("mediatr locking", ownPlace: false))).Message.ShouldContain("AddRedisLocking");
+
+    [Fact]
+    public void A_provider_leaves_room_for_a_behavior_that_is_added_only_if_there_is_none()
+    {
+        var services = new ServiceCollection().AddInMemoryLocking();
+
+        services.TryAddTransient(typeof(IPipelineBehavior<,>), typeof(RequestPreProcessorBehavior<,>));
+
+        services.ShouldContain(service => service.ImplementationType == typeof(RequestPreProcessorBehavior<,>));
+    }
+
+    [Fact]
+    public async Task An_exception_handler_of_the_application_gets_the_conflict()
+    {
+        var services = new ServiceCollection().AddInMemoryLocking().AddMediatRLocking().AddSingleton(new List<string>()).AddTransient<IRequestHandler<Pay>, Steps>();
+        services.AddTransient<IRequestExceptionHandler<Pay, Unit, LockConflictException>, Steps>().AddMediatR(configuration =>
+        {
+            configuration.TypeEvaluator = _ => false;
+            configuration.RegisterServicesFromAssemblyContaining<Pay>();
+        });
+        await using var provider = services.BuildServiceProvider();
+        await using var other = await provider.GetRequiredService<ILockProvider>().Mutex("order:1").AcquireAsync(TimeSpan.Zero);
+
+        await provider.GetRequiredService<ISender>().Send(new Pay(1));
+
+        provider.GetRequiredService<List<string>>().ShouldBe(["conflict "]);
+    }
 
     private static async Task<List<string>> SendAsync(string order, bool ownPlace)
     {
@@ -52,7 +80,7 @@ public sealed class AddMediatRLockingTests
     private sealed record Pay(int Id) : IRequest;
 
     private sealed class Steps(List<string> seen, ILockLeaseAccessor held)
-        : IRequestPreProcessor<Pay>, IPipelineBehavior<Pay, Unit>, IRequestHandler<Pay>, IRequestPostProcessor<Pay, Unit>
+        : IRequestPreProcessor<Pay>, IPipelineBehavior<Pay, Unit>, IRequestHandler<Pay>, IRequestPostProcessor<Pay, Unit>, IRequestExceptionHandler<Pay, Unit, LockConflictException>
     {
         public Task Process(Pay request, CancellationToken cancellationToken) => SeeAsync("before");
 
@@ -65,6 +93,12 @@ public sealed class AddMediatRLockingTests
         public Task Handle(Pay request, CancellationToken cancellationToken) => SeeAsync("handler");
 
         public Task Process(Pay request, Unit response, CancellationToken cancellationToken) => SeeAsync("after");
+
+        public Task Handle(Pay request, LockConflictException exception, RequestExceptionHandlerState<Unit> state, CancellationToken cancellationToken)
+        {
+            state.SetHandled(Unit.Value);
+            return SeeAsync("conflict");
+        }
 
         private Task SeeAsync(string step)
         {

@@ -29,6 +29,11 @@ public sealed class MediatRTests
         (Shop(AddMediatR) with { Without = "RedisLocking.MediatR" }).ShouldNotStartAsync($"{Remedy} It is in the package RedisLocking.MediatR.");
 
     [Fact]
+    public Task An_application_that_removes_the_behavior_does_not_start() =>
+        (Shop(AddMediatR + ".AddMediatRLocking().RemoveAll(typeof(IPipelineBehavior<,>))") with { Head = "using MediatR; using Microsoft.Extensions.DependencyInjection.Extensions;" })
+            .ShouldNotStartAsync(Remedy);
+
+    [Fact]
     public Task A_stream_is_refused_too() =>
         new Application(
             AddMediatR,

@@ -25,6 +25,7 @@ public sealed class OtherFrameworkTests
         };
 
         await shop.ShouldNotStartAsync(FastEndpointsRemedy);
+        await (shop with { Pipeline = """app.MapGroup("").RequireLock("group").MapFastEndpoints();""" }).ShouldNotStartAsync(FastEndpointsRemedy);
         await (shop with { Pipeline = $"{FastEndpointsRemedy};" }).ShouldBeLockedAsync();
     }
 

@@ -11,7 +11,7 @@ internal static class CutOffAnswers
 {
     /// <param name="answer">The answer.</param>
     /// <param name="length">The length that the endpoint has declared.</param>
-    /// <param name="cancelledBeforeStart">Whether the request was cancelled when the response started. Results that ignore this are whole.</param>
+    /// <param name="cancelledBeforeStart">Whether the request was cancelled when the response started.</param>
     /// <param name="cancelled">Whether the request was cancelled at all.</param>
     public static bool IsCutOff(KeptAnswer answer, long? length, bool cancelledBeforeStart, bool cancelled)
     {
@@ -19,14 +19,17 @@ internal static class CutOffAnswers
             return false;
         if (length is not null)
             return body.Length < length;
-        if (IsJson(answer) && ContentCodings.Decode(answer)?.Body is { } json)
+
+        var format = FormatOf(answer);
+        if (format is "JSON" && ContentCodings.Decode(answer)?.Body is { } json)
             return json.IsEmpty ? cancelled : EndsTooEarly(json.Span);
-        return cancelled && !cancelledBeforeStart;
+
+        // ASP.NET Core writes strings, views and XML without looking at the token.
+        return cancelled && !(cancelledBeforeStart && format is null or "PLAIN" or "HTML" or "XML");
     }
 
-    private static bool IsJson(KeptAnswer answer) =>
-        MediaTypeHeaderValue.TryParse(answer.Header(HeaderNames.ContentType), out var type)
-        && (type.SubType.Equals("json", StringComparison.OrdinalIgnoreCase) || type.Suffix.Equals("json", StringComparison.OrdinalIgnoreCase));
+    private static string? FormatOf(KeptAnswer answer) =>
+        MediaTypeHeaderValue.TryParse(answer.Header(HeaderNames.ContentType), out var type) ? (type.Suffix.Value ?? type.SubType.Value)?.ToUpperInvariant() : null;
 
     private static bool EndsTooEarly(ReadOnlySpan<byte> json)
     {

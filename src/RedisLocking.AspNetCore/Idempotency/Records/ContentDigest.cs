@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Net.Http.Headers;
@@ -46,15 +48,15 @@ internal sealed class ContentDigest
         {
             if (BoundaryOf(request) is { } boundary)
                 await AddSectionsAsync(boundary, body, tokenField).ConfigureAwait(false);
-            else if (FormBody.IsForm(request))
-                AddPairs('F', Encoding.Latin1.GetString(body.Span), tokenField);
+            else if (FormBody.IsForm(request) && Utf8.IsValid(body.Span))
+                AddPairs('F', Encoding.UTF8.GetString(body.Span), tokenField);
             else if (request.HasJsonContentType() && !body.IsEmpty)
                 AddJson(body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body);
             else
                 return false;
             return true;
         }
-        catch (Exception invalid) when (invalid is JsonException or InvalidOperationException or InvalidDataException or IOException)
+        catch (Exception invalid) when (invalid is JsonException or ArgumentException or InvalidOperationException or InvalidDataException or IOException)
         {
             return false; // The endpoint decides what to do with such a body.
         }
@@ -101,9 +103,11 @@ internal sealed class ContentDigest
         {
             case JsonValueKind.Object:
                 Add('{', []);
-                foreach (var member in json.EnumerateObject().OrderBy(static member => member.Name, StringComparer.OrdinalIgnoreCase))
+                foreach (var (index, member) in json.EnumerateObject().Index().OrderBy(static member => member.Item.Name, StringComparer.OrdinalIgnoreCase))
                 {
                     Add(':', member.Name);
+                    if (member.Name.StartsWith('$'))
+                        Add('$', index.ToString(CultureInfo.InvariantCulture)); // Binders accept "$type" only at the start.
                     AddJson(member.Value);
                 }
 

@@ -1,5 +1,7 @@
 using System.Reflection;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Routing;
 using RedisLocking.AspNetCore.Endpoints;
 
@@ -23,8 +25,9 @@ internal sealed class EndpointIdentity
         _name = NameOf(endpoint);
         _twins = [.. twins.SelectMany(static described => described).Select(NameOf).Where(name => name != _name)];
         Place = _twins.Count == 0 ? application : $"{application} {_name}";
+        HasLookalike = twins[Describe(endpoint)].Skip(1).Any();
 
-        // Lambdas have no names. Their order tells them apart, for example two versions of an API.
+        // Only their order tells lookalikes apart, and only if they have different handlers.
         string NameOf(Endpoint one) =>
             $"{Describe(one)} {Math.Max(0, twins[Describe(one)].Select(HandlerOf).Distinct().ToList().IndexOf(HandlerOf(one)))}";
     }
@@ -32,14 +35,22 @@ internal sealed class EndpointIdentity
     /// <summary>A part of the name of the endpoint's own records. Without twins, it survives a rename of the handler.</summary>
     public string Place { get; }
 
+    /// <summary>Whether a twin has the same names, hosts and content types, such as a lambda for another version of an API.</summary>
+    public bool HasLookalike { get; }
+
     public AnswerOrigin OriginOf(string content) => new(_application, _name, content);
 
     /// <summary>An unknown name is the one that this endpoint had before a deployment, so a repeated request must not run again.</summary>
     public bool IsTwin(AnswerOrigin origin) => origin.Application != _application || _twins.Contains(origin.Endpoint);
 
-    private static string Describe(Endpoint endpoint) => $"{endpoint.DisplayName} {string.Join(',', endpoint.Metadata.GetMetadata<IHostMetadata>()?.Hosts ?? [])}";
+    private static string Describe(Endpoint endpoint) => string.Join(' ', [
+        endpoint.DisplayName,
+        endpoint.Metadata.GetMetadata<IEndpointNameMetadata>()?.EndpointName,
+        endpoint.Metadata.GetMetadata<IEndpointGroupNameMetadata>()?.EndpointGroupName,
+        .. endpoint.Metadata.GetMetadata<IHostMetadata>()?.Hosts ?? [],
+        .. endpoint.Metadata.GetMetadata<IAcceptsMetadata>()?.ContentTypes ?? []]);
 
-    private static MethodInfo? HandlerOf(Endpoint endpoint) => endpoint.Metadata.GetMetadata<MethodInfo>();
+    private static MethodInfo? HandlerOf(Endpoint endpoint) => endpoint.Metadata.GetMetadata<MethodInfo>() ?? endpoint.Metadata.GetMetadata<ControllerActionDescriptor>()?.MethodInfo;
 
     private static bool ShareMethod(Endpoint one, Endpoint other) =>
         MethodsOf(one) is not [_, ..] methods || MethodsOf(other) is not [_, ..] others || methods.Intersect(others, StringComparer.OrdinalIgnoreCase).Any();

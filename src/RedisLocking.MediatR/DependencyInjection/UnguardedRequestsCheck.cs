@@ -1,0 +1,28 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RedisLocking.Pipeline;
+using RedisLocking.Requests;
+using RedisLocking.SetUp;
+
+namespace RedisLocking.DependencyInjection;
+
+/// <summary>Stops the start if a locked request has neither a lock nor a guard: its assembly was loaded late, or the application has removed the behavior.</summary>
+internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, IServiceProvider services) : IHostedService
+{
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        var guarded = registrations
+            .Where(service => service.IsOneOf(typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>), typeof(LockingBehavior<,>), typeof(LockingStreamBehavior<,>)))
+            .Select(service => service.ServiceType)
+            .ToHashSet();
+        AttributeWithoutReader.Refuse(services,
+            from service in registrations
+            where RegisteredRequest.IsHandler(service.ServiceType) && service.ServiceType.IsConstructedGenericType
+            let request = service.ServiceType.GenericTypeArguments[0]
+            where RegisteredRequest.BehaviorsOf(request).Any(behavior => !guarded.Contains(behavior) && !guarded.Contains(behavior.GetGenericTypeDefinition()))
+            select AttributeWithoutReader.OnRequest(request));
+        return Task.CompletedTask;
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+}
