@@ -87,7 +87,7 @@ public sealed class AddLockingTests : IAsyncDisposable
         _app.Handle<Pay, string>(_ => "paid");
 
         (await _app.Sender.Send(new Pay(1))).ShouldBe("paid");
-        _app.Get<IEnumerable<IHostedService>>().Count().ShouldBe(1);
+        _app.Get<IEnumerable<IHostedService>>().OfType<RedisLocking.DependencyInjection.LockedRequestsCheck>().Count().ShouldBe(1);
         _app.Get<IEnumerable<ILockLeaseAccessor>>().Count().ShouldBe(1);
     }
 
