@@ -4,7 +4,7 @@ namespace RedisLocking.Benchmarks.Micro;
 
 #pragma warning disable CA1822 // BenchmarkDotNet calls instance methods.
 
-/// <summary>A request that is sent under its lock in memory, beside the same request and the same lock without the behavior.</summary>
+/// <summary>A request that is sent under its lock in memory, beside the same lock around a request without the attribute.</summary>
 public class LockedRequestBenchmarks
 {
     [Benchmark]
@@ -14,7 +14,7 @@ public class LockedRequestBenchmarks
     public async Task<int> Baseline()
     {
         await using var lease = await Requests.Plain.Locks.Mutex(LockName.Format($"order:{42}")).AcquireAsync(TimeSpan.Zero);
-        return await Requests.Plain.Sender.Send(new Requests.Locked(42));
+        return await Requests.Plain.Sender.Send(new Requests.Unlocked(42));
     }
 }
 

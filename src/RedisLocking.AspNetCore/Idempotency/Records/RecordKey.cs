@@ -12,28 +12,30 @@ internal sealed class RecordKey
     private const int NonceSize = 12;
     private const int TagSize = 16;
 
-    private readonly byte[] _secret;
+    private readonly byte[] _whole;
 
     /// <param name="whole">The client's key, and everything else that it belongs to. Different requests must give different texts.</param>
     public RecordKey(string whole)
     {
-        var bytes = Encoding.UTF8.GetBytes(whole);
-        Place = Convert.ToHexStringLower(HKDF.DeriveKey(HashAlgorithmName.SHA256, bytes, outputLength: 16, info: "place"u8.ToArray()));
-        _secret = HKDF.DeriveKey(HashAlgorithmName.SHA256, bytes, outputLength: 32, info: "secret"u8.ToArray());
+        _whole = Encoding.UTF8.GetBytes(whole);
+        Place = Convert.ToHexStringLower(HKDF.DeriveKey(HashAlgorithmName.SHA256, _whole, outputLength: 16, info: "place"u8.ToArray()));
     }
 
     /// <summary>The name of the record: 32 hexadecimal digits.</summary>
     public string Place { get; }
 
+    // Derived late, because a record without an answer does not need it.
+    private byte[] Secret => field ??= HKDF.DeriveKey(HashAlgorithmName.SHA256, _whole, outputLength: 32, info: "secret"u8.ToArray());
+
     /// <summary>A digest of the request's content, which only a caller with the same key can compute.</summary>
-    public IncrementalHash CreateDigest() => IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, _secret);
+    public IncrementalHash CreateDigest() => IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, Secret);
 
     public byte[] Encrypt(ReadOnlySpan<byte> plain)
     {
         var sealedText = new byte[NonceSize + TagSize + plain.Length];
         var nonce = sealedText.AsSpan(0, NonceSize);
         RandomNumberGenerator.Fill(nonce);
-        using var cipher = new AesGcm(_secret, TagSize);
+        using var cipher = new AesGcm(Secret, TagSize);
         cipher.Encrypt(nonce, plain, sealedText.AsSpan(NonceSize + TagSize), sealedText.AsSpan(NonceSize, TagSize));
         return sealedText;
     }
@@ -44,7 +46,7 @@ internal sealed class RecordKey
         if (sealedText.Length < NonceSize + TagSize)
             throw new CryptographicException("The record is too short.");
         var plain = new byte[sealedText.Length - NonceSize - TagSize];
-        using var cipher = new AesGcm(_secret, TagSize);
+        using var cipher = new AesGcm(Secret, TagSize);
         cipher.Decrypt(sealedText[..NonceSize], sealedText[(NonceSize + TagSize)..], sealedText.Slice(NonceSize, TagSize), plain);
         return plain;
     }
