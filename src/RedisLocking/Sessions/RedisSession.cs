@@ -154,8 +154,10 @@ internal sealed class RedisSession : ILockSession
     /// <param name="innerException">The exception that revealed the end, if there is one.</param>
     public void ThrowIfOver(LockName name, Exception? innerException = null)
     {
+        // Read first, because closing also ends the hold. A close between the two checks would look like a loss.
+        var isOver = Hold.IsOver;
         ThrowIfClosed();
-        if (Hold.IsOver)
+        if (isOver)
             throw SessionText.Lost(name, Hold.Loss.Why, innerException);
     }
 
