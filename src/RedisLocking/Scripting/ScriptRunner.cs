@@ -49,11 +49,11 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
     public async Task<TAnswer> RunAsync<TCall, TAnswer>(TCall call, Func<IConnectionMultiplexer, TCall, Task<TAnswer>> send, TimeSpan deadline)
     {
         var began = clock.Now;
+        string? passing = null;
         while (true)
         {
             // Read before the attempt, so that a connection that is restored in the meantime is noticed.
             var change = connection.NextChangeAsync();
-            string passing;
             try
             {
                 var multiplexer = await OpenAsync(deadline).ConfigureAwait(false);
@@ -75,7 +75,10 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
                 // A broken client fails each call at once, and callers that repeat theirs would spin.
                 if (failure.MayHaveRun && error is not (RedisException or TimeoutException))
                     await PauseAsync(change, deadline).ConfigureAwait(false);
-                throw new StoreFailure(failure.Message, failure.MayHaveRun, error) { OfLock = failure.OfLock, IsSessionOver = failure.IsSessionOver, IsLasting = failure.IsLasting };
+
+                // The last repetition has only moments left, and its timeout must not hide why the call was repeated.
+                var why = error is TimeoutException && passing is not null ? $"{failure.Message}; before that, {passing}" : failure.Message;
+                throw new StoreFailure(why, failure.MayHaveRun, error) { OfLock = failure.OfLock, IsSessionOver = failure.IsSessionOver, IsLasting = failure.IsLasting };
             }
 
             await PauseAsync(change, deadline, deadline - began, passing).ConfigureAwait(false);

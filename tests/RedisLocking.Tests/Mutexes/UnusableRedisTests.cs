@@ -1,3 +1,4 @@
+using System.Globalization;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Mutexes;
@@ -131,6 +132,31 @@ public sealed class UnusableRedisTests
         await using var locks = Open(server.Endpoint);
 
         (await FailsAsync(locks)).ShouldContain("NOREPLICAS");
+    }
+
+    [Fact]
+    public async Task A_refusal_is_still_named_if_its_last_repetition_gets_no_answer()
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var locks = Open(server.Endpoint, TimeSpan.FromSeconds(6));
+        await (await locks.Mutex("before").AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
+        await server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
+        await server.CliAsync("CONFIG", "RESETSTAT");
+        var acquire = locks.Mutex("order:42").TryAcquireAsync().AsTask();
+        await Eventually.BecomesTrueAsync(async () => (await ScriptCallsAsync(server)) >= 3, "the call is repeated");
+
+        server.Pause();
+        try
+        {
+            (await Should.ThrowAsync<LockUnavailableException>(() => acquire.WithPatience())).Message.ShouldContain("NOREPLICAS");
+        }
+        finally
+        {
+            server.Resume();
+        }
+
+        static async Task<int> ScriptCallsAsync(RedisServer server) =>
+            $"{await server.CliAsync("INFO", "commandstats")}".Split("cmdstat_evalsha:calls=") is [_, var rest] ? int.Parse(rest.Split(',')[0], CultureInfo.InvariantCulture) : 0;
     }
 
     [Fact]
