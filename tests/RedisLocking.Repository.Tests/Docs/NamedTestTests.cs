@@ -2,21 +2,41 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>The tests that the pages name as a proof exist.</summary>
+/// <summary>Only the pages for contributors name tests, and those tests exist.</summary>
 public sealed partial class NamedTestTests
 {
+    private static readonly string[] ContributorPages = ["docs/architecture.md", "docs/development.md", "docs/protocol.md"];
+
     [Fact]
     public void Every_test_that_a_page_names_exists()
     {
         var sources = string.Concat(RepositoryFiles.Find("tests", "*.cs").Select(RepositoryFiles.Read));
-        var named = RepositoryFiles.Find("docs", "*.md").SelectMany(page => TestName().Matches(RepositoryFiles.Read(page)).Select(match => match.Groups["name"].Value))
-            .Where(name => name.Any(char.IsLower)) // Others are environment variables.
-            .ToHashSet(StringComparer.Ordinal);
+        var named = ContributorPages.SelectMany(page => NamesIn(RepositoryFiles.Read(page))).ToHashSet(StringComparer.Ordinal);
 
         named.Count.ShouldBeGreaterThan(50);
         named.Where(name => !sources.Contains(name, StringComparison.Ordinal)).ShouldBeEmpty();
     }
 
-    [GeneratedRegex("`(?<name>[A-Z][A-Za-z0-9]*(_[A-Za-z0-9]+){2,})`", RegexOptions.ExplicitCapture)]
+    [Fact]
+    public void Pages_for_users_name_no_test()
+    {
+        string[] pages = [.. RepositoryDocuments.Paths, "CHANGELOG.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];
+
+        pages.Except(ContributorPages, StringComparer.Ordinal)
+            .SelectMany(page => NamesIn(RepositoryFiles.Read(page)).Select(name => $"{page}: move {name} to docs/protocol.md"))
+            .ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("`A_lease_is_lost` and `LeaseTests`", new[] { "A_lease_is_lost", "LeaseTests" })]
+    [InlineData("`Parse_Nothing_Throws`", new[] { "Parse_Nothing_Throws" })]
+    [InlineData("`OTEL_EXPORTER_OTLP_ENDPOINT`, `TestLocks` and `max_hold`", new string[0])]
+    public void NamesIn_FindsMethodsAndClasses_AndNothingElse(string markdown, string[] names) => NamesIn(markdown).ShouldBe(names);
+
+    // Names in capitals are environment variables.
+    private static IEnumerable<string> NamesIn(string markdown) =>
+        TestName().Matches(markdown).Select(match => match.Groups["name"].Value).Where(name => name.Any(char.IsLower));
+
+    [GeneratedRegex("`(?<name>[A-Z][A-Za-z0-9]*((_[A-Za-z0-9]+){2,}|Tests))`", RegexOptions.ExplicitCapture)]
     private static partial Regex TestName();
 }
