@@ -44,7 +44,7 @@ public sealed partial class TelemetryTests
     [Fact]
     public void The_table_of_warnings_has_the_event_ids() =>
         MarkdownTable.Find(Page, "event id in `RedisLocking`").Rows.Select(row => row[0])
-            .ShouldBe(Warning().Matches(RepositoryFiles.Read("src/RedisLocking/Diagnostics/LockLog.cs") + RepositoryFiles.Read("src/Shared/IsolatedLogger.cs") + RepositoryFiles.Read("src/Shared/Flows/FlowLog.cs")).Select(match => match.Groups["id"].Value));
+            .ShouldBe(Warning().Matches(RepositoryFiles.Read("src/RedisLocking/Diagnostics/LockLog.cs") + RepositoryFiles.Read("src/RedisLocking.Core/IsolatedLogger.cs") + RepositoryFiles.Read("src/RedisLocking.Core/Flows/FlowLog.cs")).Select(match => match.Groups["id"].Value));
 
     private static string TypeOf(Match instrument)
     {

@@ -36,7 +36,7 @@ public sealed class AnalyzersLayerTests
             .Concat(LinkedFolders
                 .SelectMany(folder => RepositoryFiles.Find(Words + folder, "*.cs"))
                 .Select(file => (Place: $"Linked/{file[Words.Length..]}", file)))
-            .Append((Place: "Linked/Typing/Spelling.cs", file: "src/Shared/Typing/Spelling.cs"))
+            .Append((Place: "Linked/Typing/Spelling.cs", file: "src/RedisLocking.Core/Typing/Spelling.cs"))
             .Append((Place: "Linked/Policies/AttributePlaces.cs", file: $"{Words}Policies/AttributePlaces.cs"))
             .ToDictionary(file => file.Place, file => RepositoryFiles.Read(file.file));
 }

@@ -3,8 +3,6 @@ namespace RedisLocking.Repository.Tests.Layers;
 /// <summary>The layers inside src/RedisLocking.Cli.</summary>
 public sealed class CliLayerTests
 {
-    private const string Project = "src/RedisLocking.Cli/";
-
     private static readonly LayerTable Table = new(
         ["Completions", "Output", "Values"],
         ["Backends", "Processes"],
@@ -13,8 +11,7 @@ public sealed class CliLayerTests
         ["Commands"],
         [SourceFolders.Root]);
 
-    private static readonly SourceFolders Cli = new(
-        "redislock", RepositoryFiles.Find(Project, "*.cs").ToDictionary(file => file[Project.Length..], RepositoryFiles.Read));
+    private static readonly SourceFolders Cli = SourceFolders.OfProject("RedisLocking.Cli");
 
     [Fact]
     public void The_tool_keeps_the_order_of_its_folders() => Table.FindViolations(Cli).ShouldBeEmpty();

@@ -4,7 +4,6 @@ namespace RedisLocking.Repository.Tests.Layers;
 public sealed class EngineLayerTests
 {
     private static readonly LayerTable Table = new(
-        ["Shared"],
         ["Configuration", "Timing", "Diagnostics"],
         ["Connections"],
         ["Scripting"],
@@ -17,7 +16,7 @@ public sealed class EngineLayerTests
         [SourceFolders.Root],
         ["DependencyInjection"]);
 
-    private static readonly SourceFolders Engine = new("RedisLocking", ReadEngine());
+    private static readonly SourceFolders Engine = SourceFolders.OfProject("RedisLocking");
 
     [Fact]
     public void The_engine_keeps_the_order_of_its_folders() => Table.FindViolations(Engine).ShouldBeEmpty();
@@ -27,17 +26,5 @@ public sealed class EngineLayerTests
     {
         Engine.Errors.ShouldBeEmpty();
         Engine.FindUses().ShouldContain(use => use.From == "Mutexes" && use.To == "Scripting");
-    }
-
-    private static Dictionary<string, string> ReadEngine()
-    {
-        const string engine = "src/RedisLocking/";
-        const string all = "src/";
-        return new[] { engine, "src/Shared/" }
-            .SelectMany(folder => RepositoryFiles.Find(folder, "*.cs"))
-            .Where(file => !file.StartsWith("src/Shared/Optimistic/", StringComparison.Ordinal) && !file.StartsWith("src/Shared/Typing/", StringComparison.Ordinal))
-            .ToDictionary(
-                file => file.StartsWith(engine, StringComparison.Ordinal) ? file[engine.Length..] : file[all.Length..],
-                RepositoryFiles.Read);
     }
 }

@@ -4,13 +4,12 @@ namespace RedisLocking.Repository.Tests.Layers;
 public sealed class MediatRLayerTests
 {
     private static readonly LayerTable Table = new(
-        ["Shared"],
         ["Conflicts", "Diagnostics"],
         ["Requests"],
         ["Pipeline"],
         ["DependencyInjection"]);
 
-    private static readonly SourceFolders Adapter = new("RedisLocking.MediatR", ReadAdapter());
+    private static readonly SourceFolders Adapter = SourceFolders.OfProject("RedisLocking.MediatR");
 
     [Fact]
     public void The_adapter_keeps_the_order_of_its_folders() => Table.FindViolations(Adapter).ShouldBeEmpty();
@@ -20,18 +19,5 @@ public sealed class MediatRLayerTests
     {
         Adapter.Errors.ShouldBeEmpty();
         Adapter.FindUses().ShouldContain(use => use.From == "DependencyInjection" && use.To == "Requests");
-    }
-
-    private static Dictionary<string, string> ReadAdapter()
-    {
-        const string adapter = "src/RedisLocking.MediatR/";
-        const string all = "src/";
-        return new[] { adapter, "src/Shared/Messages/", "src/Shared/Policies/", "src/Shared/SetUp/", "src/Shared/DetachedLeases/" }
-            .SelectMany(folder => RepositoryFiles.Find(folder, "*.cs"))
-            .Append("src/Shared/MultiLocks/JointLease.cs")
-            .Append("src/Shared/LeaseIdText.cs")
-            .ToDictionary(
-                file => file.StartsWith(adapter, StringComparison.Ordinal) ? file[adapter.Length..] : file[all.Length..],
-                RepositoryFiles.Read);
     }
 }

@@ -4,14 +4,13 @@ namespace RedisLocking.Repository.Tests.Layers;
 public sealed class OptimisticLayerTests
 {
     private static readonly LayerTable Table = new(
-        ["Shared"],
         ["Configuration", "Diagnostics", "Keys"],
         ["Calls"],
         ["History", "Lifetimes", "Listing", "Sequences", "Transactions"],
         [SourceFolders.Root],
         ["DependencyInjection"]);
 
-    private static readonly SourceFolders Store = new("RedisLocking.Optimistic", ReadStore());
+    private static readonly SourceFolders Store = SourceFolders.OfProject("RedisLocking.Optimistic");
 
     [Fact]
     public void The_store_keeps_the_order_of_its_folders() => Table.FindViolations(Store).ShouldBeEmpty();
@@ -21,16 +20,5 @@ public sealed class OptimisticLayerTests
     {
         Store.Errors.ShouldBeEmpty();
         Store.FindUses().ShouldContain(use => use.From == "Transactions" && use.To == "Calls");
-    }
-
-    private static Dictionary<string, string> ReadStore()
-    {
-        const string project = "src/RedisLocking.Optimistic/";
-        const string all = "src/";
-        return new[] { project, "src/Shared/Optimistic/" }
-            .SelectMany(folder => RepositoryFiles.Find(folder, "*.cs"))
-            .ToDictionary(
-                file => file.StartsWith(project, StringComparison.Ordinal) ? file[project.Length..] : file[all.Length..],
-                RepositoryFiles.Read);
     }
 }

@@ -3,8 +3,6 @@ namespace RedisLocking.Repository.Tests.Layers;
 /// <summary>The layers inside src/RedisLocking.Server.</summary>
 public sealed class ServerLayerTests
 {
-    private const string Project = "src/RedisLocking.Server/";
-
     private static readonly LayerTable Table = new(
         ["Diagnostics", "Json", "Problems", "Settings"],
         ["ApiKeys", "Bodies", "Configuration", "Names", "Streaming"],
@@ -18,8 +16,7 @@ public sealed class ServerLayerTests
         ["Elections"],
         [SourceFolders.Root]);
 
-    private static readonly SourceFolders Server = new(
-        "RedisLocking.Server", RepositoryFiles.Find(Project, "*.cs").ToDictionary(file => file[Project.Length..], RepositoryFiles.Read));
+    private static readonly SourceFolders Server = SourceFolders.OfProject("RedisLocking.Server");
 
     [Fact]
     public void The_service_keeps_the_order_of_its_folders() => Table.FindViolations(Server).ShouldBeEmpty();

@@ -1,6 +1,7 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
+using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.Layers;
 
@@ -46,6 +47,13 @@ internal sealed class SourceFolders
         _compilation.GetDiagnostics()
             .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error && diagnostic.Id != "CS8795")
             .Select(diagnostic => diagnostic.ToString());
+
+    /// <summary>Reads a project of src/ that links no files.</summary>
+    public static SourceFolders OfProject(string name)
+    {
+        var folder = $"src/{name}/";
+        return new(ProjectFile.Read($"{folder}{name}.csproj").Assembly, RepositoryFiles.Find(folder, "*.cs").ToDictionary(file => file[folder.Length..], RepositoryFiles.Read));
+    }
 
     public IReadOnlyList<FolderUse> FindUses() => [.. _compilation.SyntaxTrees.SelectMany(FindUses).Distinct()];
 

@@ -4,7 +4,6 @@ namespace RedisLocking.Repository.Tests.Layers;
 public sealed class TestingLayerTests
 {
     private static readonly LayerTable Table = new(
-        ["Shared"],
         ["Faults", "History"],
         ["Leases"],
         ["Administration", "Idempotency", "Locks"],
@@ -12,7 +11,7 @@ public sealed class TestingLayerTests
         [SourceFolders.Root],
         ["DependencyInjection"]);
 
-    private static readonly SourceFolders Testing = new("RedisLocking.Testing", ReadTesting());
+    private static readonly SourceFolders Testing = SourceFolders.OfProject("RedisLocking.Testing");
 
     [Fact]
     public void The_project_keeps_the_order_of_its_folders() => Table.FindViolations(Testing).ShouldBeEmpty();
@@ -22,18 +21,5 @@ public sealed class TestingLayerTests
     {
         Testing.Errors.ShouldBeEmpty();
         Testing.FindUses().ShouldContain(use => use.From == "Leases" && use.To == "Faults");
-    }
-
-    private static Dictionary<string, string> ReadTesting()
-    {
-        const string project = "src/RedisLocking.Testing/";
-        const string all = "src/";
-        return RepositoryFiles.Find(project, "*.cs")
-            .Concat(RepositoryFiles.Find("src/Shared/", "*.cs").Where(file => file.Split('/')[2] is not ("Messages" or "Optimistic" or "Policies" or "Providers" or "SetUp") && !file.EndsWith("/DevelopmentHost.cs", StringComparison.Ordinal)))
-            .ToDictionary(
-                file => file.StartsWith(project, StringComparison.Ordinal) ? file[project.Length..] : file[all.Length..],
-                RepositoryFiles.Read)
-            .Append(new("Shared/Alarm.cs", RepositoryFiles.Read("src/RedisLocking.InMemory/Leases/Alarm.cs")))
-            .ToDictionary();
     }
 }

@@ -10,8 +10,11 @@ public sealed class PackageReadmeTests
 
     public static TheoryData<string> Packages => [.. PackedProjects.All.Select(project => project.Name)];
 
+    // The core is installed only as a dependency.
+    public static TheoryData<string> InstalledByUsers => [.. PackedProjects.All.Select(project => project.Name).Where(name => name != "RedisLocking.Core")];
+
     [Theory]
-    [MemberData(nameof(Packages))]
+    [MemberData(nameof(InstalledByUsers))]
     public void A_package_has_a_short_readme_with_its_install_command(string package)
     {
         var lines = Read(package).TrimEnd().Split('\n');

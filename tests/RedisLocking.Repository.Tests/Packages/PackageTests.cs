@@ -105,7 +105,7 @@ public sealed class PackageTests(PackedClone clone)
     }
 
     private static bool ShowsInternalsTo(ProjectFile project, string package) =>
-        project.Items("InternalsVisibleTo").Any(friend => (string)friend.Attribute("Include")! == package);
+        project.Items("InternalsVisibleTo").Any(friend => ((string)friend.Attribute("Include")!).Split(';').Contains(package));
 
     private static ProjectFile Project(string package) => PackedProjects.All.Single(project => project.Name == package);
 

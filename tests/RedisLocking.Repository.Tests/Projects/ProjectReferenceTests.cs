@@ -6,20 +6,21 @@ public sealed class ProjectReferenceTests
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
         ["RedisLocking.Abstractions"] = [],
-        ["RedisLocking"] = ["RedisLocking.Abstractions"],
-        ["RedisLocking.InMemory"] = ["RedisLocking.Abstractions"],
-        ["RedisLocking.AspNetCore"] = ["RedisLocking.Abstractions"],
-        ["RedisLocking.MediatR"] = ["RedisLocking.Abstractions"],
+        ["RedisLocking.Core"] = ["RedisLocking.Abstractions"],
+        ["RedisLocking"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],
+        ["RedisLocking.InMemory"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],
+        ["RedisLocking.AspNetCore"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],
+        ["RedisLocking.MediatR"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],
         ["RedisLocking.Fencing"] = ["RedisLocking.Abstractions"],
-        ["RedisLocking.Hosting"] = ["RedisLocking.Abstractions"],
-        ["RedisLocking.DistributedLock"] = ["RedisLocking.Abstractions"],
-        ["RedisLocking.RedLock"] = ["RedisLocking.Abstractions"],
-        ["RedisLocking.Testing"] = ["RedisLocking.InMemory", "RedisLocking.Abstractions"],
+        ["RedisLocking.Hosting"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],
+        ["RedisLocking.DistributedLock"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],
+        ["RedisLocking.RedLock"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],
+        ["RedisLocking.Testing"] = ["RedisLocking.InMemory", "RedisLocking.Core", "RedisLocking.Abstractions"],
         ["RedisLocking.Analyzers"] = [],
         ["RedisLocking.Analyzers.CodeFixes"] = ["RedisLocking.Analyzers"],
-        ["RedisLocking.Optimistic"] = ["RedisLocking", "RedisLocking.Abstractions"],
-        ["RedisLocking.Server"] = ["RedisLocking", "RedisLocking.Optimistic", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.Abstractions"],
-        ["RedisLocking.Cli"] = ["RedisLocking", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.Abstractions"],
+        ["RedisLocking.Optimistic"] = ["RedisLocking", "RedisLocking.Core", "RedisLocking.Abstractions"],
+        ["RedisLocking.Server"] = ["RedisLocking", "RedisLocking.Optimistic", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.Core", "RedisLocking.Abstractions"],
+        ["RedisLocking.Cli"] = ["RedisLocking", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.Core", "RedisLocking.Abstractions"],
     };
 
     public static TheoryData<string> Projects => [.. ProjectFile.ReadAll("src").Select(project => project.Path)];
@@ -32,5 +33,21 @@ public sealed class ProjectReferenceTests
 
         Allowed.ShouldContainKey(project.Name, $"give {project.Name} a row in {nameof(ProjectReferenceTests)}");
         project.ReferencedProjects().Except(Allowed[project.Name]).ShouldBeEmpty();
+    }
+
+    // A copy has its own statics, and its types differ from those of the original.
+    [Fact]
+    public void Only_projects_that_cannot_reference_the_core_link_files() =>
+        ProjectFile.ReadAll("src").Where(project => project.Items("Compile").Any(file => file.Attribute("Include") is not null)).Select(project => project.Name)
+            .ShouldBe(["RedisLocking.Abstractions", "RedisLocking.Analyzers"]);
+
+    // Every adapter would get another dependency too.
+    [Fact]
+    public void The_core_needs_only_the_abstractions_of_hosting()
+    {
+        var core = ProjectFile.Read("src/RedisLocking.Core/RedisLocking.Core.csproj");
+
+        core.ReferencedPackages().ShouldBe(["Microsoft.Extensions.Hosting.Abstractions"]);
+        core.Items("FrameworkReference").ShouldBeEmpty();
     }
 }

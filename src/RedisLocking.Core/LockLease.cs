@@ -6,7 +6,7 @@ using RedisLocking.Flows;
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// The life of a lease, which is the same for all providers. (This file is compiled into each of them.) A lease is held until one of these happens: it
+/// The life of a lease, which is the same for all providers. A lease is held until one of these happens: it
 /// is released, lost, detached, closed with its session, or replaced by an upgrade or a downgrade. The provider adds its clock and the release in its
 /// store.
 /// </summary>

@@ -26,5 +26,5 @@ internal static class OwnReaders
 
     private static IEnumerable<Assembly> Assemblies() =>
         AppDomain.CurrentDomain.GetAssemblies().Where(static assembly =>
-            !assembly.IsDynamic && assembly.GetName().Name is not ("RedisLocking" or "RedisLocking.InMemory" or "RedisLocking.AspNetCore" or "RedisLocking.MediatR"));
+            !assembly.IsDynamic && assembly.GetName().Name is not ("RedisLocking" or "RedisLocking.Core" or "RedisLocking.InMemory" or "RedisLocking.AspNetCore" or "RedisLocking.MediatR"));
 }

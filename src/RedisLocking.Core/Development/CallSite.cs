@@ -8,7 +8,7 @@ internal static class CallSite
 {
     private static readonly string[] Ours =
     [
-        "RedisLocking", "RedisLocking.Abstractions", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.MediatR", "MediatR",
+        "RedisLocking", "RedisLocking.Abstractions", "RedisLocking.Core", "RedisLocking.InMemory", "RedisLocking.AspNetCore", "RedisLocking.MediatR", "MediatR",
         "RedisLocking.DistributedLock", "DistributedLock.Core", "RedisLocking.RedLock", "RedisLocking.Testing",
     ];
 

@@ -1,0 +1,69 @@
+using RedisLocking.Testing;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Migration.Tests;
+
+/// <summary>Providers of different packages, and those that they wrap, keep their leases in one list for each flow.</summary>
+public sealed class SharedFlowTests : IDisposable
+{
+    private static readonly TimeSpan Forever = Timeout.InfiniteTimeSpan;
+
+    private readonly InMemoryLockProvider _memory = new(new() { Deadlocks = { Recursion = LockRuleAction.Refuse, Order = { "a", "b" } } });
+    private readonly TestLocks _ours = new(timeProvider: null, new DeadlockOptions { QuickVictim = true });
+    private readonly TestLocks _old = new();
+    private readonly ILockProvider _both;
+
+    public SharedFlowTests() => _both = _ours.TogetherWith(new DistributedSynchronizationProvider(_old));
+
+    public void Dispose()
+    {
+        _memory.Dispose();
+        _ours.Dispose();
+        _old.Dispose();
+    }
+
+    [Fact]
+    public async Task The_rules_of_a_provider_apply_only_to_its_own_leases()
+    {
+        await using var first = await _both.Mutex("a").AcquireAsync(Forever);
+        await using var second = await _both.Mutex("b").AcquireAsync(Forever);
+        using var scope = new LockLeaseAccessor().Enter(first);
+
+        await using var own = await _memory.Mutex("a").AcquireAsync(Forever);
+
+        Should.Throw<LockHeldByFlowException>(() => _memory.Mutex("a").AcquireAsync(Forever).AsTask());
+    }
+
+    // Each request passes three providers. If each added an entry, the flow would forget its 63rd lease.
+    [Fact]
+    public async Task A_wrapped_lease_counts_once_towards_the_leases_that_a_flow_remembers()
+    {
+        for (var number = 1; number <= 62; number++)
+            await _both.Mutex($"wrapped:{number}").AcquireAsync(Forever);
+        await using var last = await _memory.Mutex("a").AcquireAsync(Forever);
+        await using var latest = await _memory.Mutex("b").AcquireAsync(Forever);
+        await using var beyond = await _memory.Mutex("c").AcquireAsync(Forever);
+
+        Should.Throw<LockHeldByFlowException>(() => _memory.Mutex("a").TryAcquireAsync().AsTask());
+    }
+
+    [Fact]
+    public async Task A_deadlock_is_found_although_a_flow_also_holds_a_lease_of_another_provider()
+    {
+        var first = await HoldingFlow.StartAsync(() => _both.Mutex("a").AcquireAsync(TimeSpan.Zero));
+        await using var second = await _both.Mutex("b").AcquireAsync(TimeSpan.Zero);
+        await using var other = await _memory.Mutex("a").AcquireAsync(TimeSpan.Zero);
+        var older = first.Start(() => _both.Mutex("b").AcquireAsync(Forever));
+
+        var victim = _both.Mutex("a").AcquireAsync(Forever);
+
+        await Should.ThrowAsync<LockDeadlockException>(victim.WithPatience());
+        await second.DisposeAsync();
+        await using var granted = await older.WithPatience();
+    }
+
+    [Fact]
+    public void AllOf_refuses_the_joint_lock_of_another_provider() =>
+        Should.Throw<ArgumentException>(() => _memory.AllOf(_memory.Mutex("a"), _both.AllOf("b", "c")))
+            .Message.ShouldStartWith("Lock 'b' belongs to another provider");
+}
