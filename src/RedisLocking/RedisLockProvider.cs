@@ -151,7 +151,7 @@ public sealed class RedisLockProvider : ILockProvider, IAsyncDisposable, IDispos
             return;
         try
         {
-            var firstUse = RedisScript.LoadGranting(holdOff, "Scripting/token.lua", "Scripting/firstuse.lua");
+            var firstUse = RedisScript.LoadGranting(holdOff, "Scripting/firstuse.lua");
             await _permits.RunAsync(firstUse, cluster => [_keys.TokenOfSlot(slot: 0, cluster)], []).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (StoreFailure failure)

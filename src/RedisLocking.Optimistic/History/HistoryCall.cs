@@ -12,19 +12,16 @@ internal sealed class HistoryCall(CallKind kind, IReadOnlyList<StoreKey> keys, P
 
     public static readonly CallKind ReadsRevision = KindOf(writes: false, "History/manage.lua");
 
-    public static readonly CallKind ReadsStates = KindOf(writes: false, "History/states.lua", "History/read.lua");
+    public static readonly CallKind ReadsStates = KindOf(writes: false, "History/read.lua");
 
     public static readonly CallKind FindsChanges = KindOf(writes: false, "History/known.lua");
 
-    public static readonly CallKind ReadsChanges = KindOf(writes: false, "History/states.lua", "History/changes.lua");
+    public static readonly CallKind ReadsChanges = KindOf(writes: false, "History/changes.lua");
 
     public override IReadOnlyList<StoreKey> Keys => keys;
 
     public override byte[] Arguments { get; } = part.ToArray();
 
-    private static CallKind KindOf(bool writes, params string[] scripts) => new(
-        RedisScript.LoadFrom(
-            Assembly.GetExecutingAssembly(),
-            ["Calls/parts.lua", "Calls/record.lua", "Transactions/revision.lua", "Transactions/index.lua", "History/keep.lua", "Lifetimes/ends.lua", "Transactions/entries.lua", "Lifetimes/find.lua", "Lifetimes/remove.lua", .. scripts]),
-        hasRevision: true, writes, maxCalls: 1);
+    private static CallKind KindOf(bool writes, string file) =>
+        new(RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), file), hasRevision: true, writes, maxCalls: 1);
 }

@@ -19,8 +19,8 @@
 --          revision
 --          3, revision  the history does not have the change with the id. Those after this revision are kept.
 -- Errors   LAYOUT, as the answer of a part: a key contains data that this version did not write.
--- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, Transactions/index.lua, History/keep.lua,
---          Lifetimes/ends.lua, Transactions/entries.lua, Lifetimes/find.lua, Lifetimes/remove.lua, History/states.lua
+-- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, Transactions/index.lua, History/keep.lua, Lifetimes/find.lua,
+--          Lifetimes/remove.lua, History/states.lua
 local function run()
   local after, to, limit, bytes, prefix, partition = take(), take(), take(), take(), take(), take()
   local is_change, is_watch = take() == 1, take() == 1

@@ -7,7 +7,7 @@
 -- ARGV     the call and its parts (see Calls/parts.lua). The arguments of a part are the number of ids, and the ids of changes, the
 --          last one first
 -- Returns  for each part the position of the first id that the history has, or 0
--- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, Transactions/index.lua, History/keep.lua
+-- Needs    Calls/parts.lua, Calls/record.lua, History/keep.lua
 local function run()
   for i = 1, take() do
     if has_change(KEYS[2], take()) then

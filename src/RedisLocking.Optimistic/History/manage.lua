@@ -15,8 +15,7 @@
 --          2  there is more to remove; ask again
 -- Errors   LAYOUT, as the answer of a part: the revision is not one.
 --          STALE: see Calls/record.lua. Nothing was changed.
--- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, Transactions/index.lua, History/keep.lua,
---          Lifetimes/ends.lua, Transactions/entries.lua, Lifetimes/find.lua, Lifetimes/remove.lua
+-- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, History/keep.lua, Lifetimes/remove.lua
 --
 -- A server without free memory refuses SET and HSET, unless the script has removed something before. So removing comes first.
 local MAX_REMOVED = 200

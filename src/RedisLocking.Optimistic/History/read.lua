@@ -13,8 +13,7 @@
 --                       be read.
 --          2, and for each entry 0, or version, value, create revision and modify revision
 -- Errors   LAYOUT, as the answer of a part: a key contains data that this version did not write.
--- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, Transactions/index.lua, History/keep.lua,
---          Lifetimes/ends.lua, Transactions/entries.lua, Lifetimes/find.lua, Lifetimes/remove.lua, History/states.lua
+-- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, History/keep.lua, Lifetimes/remove.lua, History/states.lua
 local function run()
   local last = last_revision(KEYS[2])
   if has_lifetimes then

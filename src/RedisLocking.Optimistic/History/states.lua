@@ -7,7 +7,7 @@
 --              value, create revision and modify revision, or false if there was none. The state did not change between since
 --              and that change. The third value is the time of its end, if it is known.
 --          tell_state(entry)         adds an entry to the answer: 0, or version, value, create revision, modify revision
--- Errors   LAYOUT: a key contains data that this version did not write.
+-- Errors   LAYOUT: a key contains data that this version did not write, or a state was deleted.
 -- Needs    Calls/record.lua, History/keep.lua, Lifetimes/ends.lua
 local function present_state(revision_key, entry_key, name)
   local found = redis.pcall('HMGET', entry_key, 'v1', 'value')
@@ -44,7 +44,11 @@ local function state_at(revision_key, entry_key, name, after)
   if not next_change then
     return present_state(revision_key, entry_key, name)
   end
-  local fields = redis.call('XRANGE', changes_of(revision_key), next_change, next_change)[1][2]
+  local change = redis.call('XRANGE', changes_of(revision_key), next_change, next_change)[1]
+  if not change then
+    error({ err = 'LAYOUT ' .. changes_of(revision_key) .. ' has lost the state ' .. next_change .. ' of ' .. entry_key })
+  end
+  local fields = change[2]
   local state, ended = fields[2], tonumber(fields[4])
   local version, create, modify, value = string.match(state, '^(%d+) (%d+) (%d+)\n(.*)$')
   if not version then

@@ -10,9 +10,7 @@ internal sealed class BuildCall(BuildStep step, string pattern, int slot, StoreK
 {
     private const int Restart = 0, Complete = 1;
 
-    private static readonly CallKind Builds = new(
-        RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Calls/parts.lua", "Calls/record.lua", "Transactions/revision.lua", "Transactions/index.lua", "Listing/build.lua"),
-        hasRevision: true, writes: false, maxCalls: 1);
+    private static readonly CallKind Builds = new(RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/build.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
     public override IReadOnlyList<StoreKey> Keys { get; } = [place];
 

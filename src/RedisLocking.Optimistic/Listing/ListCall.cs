@@ -15,9 +15,7 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey pl
     // Redis serves no other client during a script. This many entries take it about 2 ms.
     private const int MaxPageEntries = 250;
 
-    private static readonly CallKind Lists = new(
-        RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Calls/parts.lua", "Calls/record.lua", "Transactions/revision.lua", "Transactions/index.lua", "History/keep.lua", "Lifetimes/ends.lua", "Transactions/entries.lua", "Lifetimes/find.lua", "Lifetimes/remove.lua", "Listing/list.lua"),
-        hasRevision: true, writes: false, maxCalls: 1);
+    private static readonly CallKind Lists = new(RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/list.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
     public override IReadOnlyList<StoreKey> Keys { get; } = [place];
 

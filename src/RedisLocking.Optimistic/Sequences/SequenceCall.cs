@@ -11,8 +11,7 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string what, lon
 {
     private const int IsNotNamed = 2;
 
-    private static readonly RedisScript Sequence = RedisScript.LoadFrom(
-        Assembly.GetExecutingAssembly(), "Calls/parts.lua", "Calls/record.lua", "Sequences/numbers.lua", "Sequences/sequence.lua");
+    private static readonly RedisScript Sequence = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Sequences/sequence.lua");
 
     public static readonly CallKind Writes = new(Sequence, hasRevision: false, writes: true);
 

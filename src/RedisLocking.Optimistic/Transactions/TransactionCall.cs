@@ -11,9 +11,7 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
 {
     private const string NotComparable = "COMPARE ", LeaseHasEnded = "ENDED ";
 
-    private static readonly RedisScript Transact = RedisScript.LoadFrom(
-        Assembly.GetExecutingAssembly(),
-        "Calls/parts.lua", "Calls/record.lua", "Transactions/revision.lua", "Transactions/index.lua", "History/keep.lua", "Lifetimes/ends.lua", "Transactions/entries.lua", "Lifetimes/find.lua", "Lifetimes/remove.lua", "Transactions/values.lua", "Sequences/numbers.lua", "Transactions/transact.lua");
+    private static readonly RedisScript Transact = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Transactions/transact.lua");
 
     private static readonly CallKind Writes = new(Transact, hasRevision: true, writes: true);
 

@@ -47,9 +47,8 @@
 --          COMPARE, as the answer of a part: see Transactions/values.lua.
 --          ENDED and the position of a lock, as the answer of a part: an entry was to end with a lease that has ended.
 --          STALE: see Calls/record.lua. Nothing was changed.
--- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, Transactions/index.lua, History/keep.lua,
---          Lifetimes/ends.lua, Transactions/entries.lua, Lifetimes/find.lua, Lifetimes/remove.lua, Transactions/values.lua,
---          Sequences/numbers.lua
+-- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, History/keep.lua, Lifetimes/ends.lua, Transactions/entries.lua,
+--          Lifetimes/remove.lua, Transactions/values.lua, Sequences/numbers.lua
 local last, revision, stale, sequences, refused
 
 local function own_revision()

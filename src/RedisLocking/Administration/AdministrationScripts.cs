@@ -5,7 +5,7 @@ namespace RedisLocking.Administration;
 /// <summary>The scripts that read locks. The scripts that take a lock away belong to its kind.</summary>
 internal static class AdministrationScripts
 {
-    public static readonly RedisScript Inspect = RedisScript.Load("Scripting/layout.lua", "Scripting/session.lua", "Administration/inspect.lua");
+    public static readonly RedisScript Inspect = RedisScript.Load("Administration/inspect.lua");
 
     public static readonly RedisScript Scan = RedisScript.Load("Administration/scan.lua");
 }

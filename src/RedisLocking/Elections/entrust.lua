@@ -10,7 +10,8 @@
 -- ARGV[3]  the end of that id
 -- ARGV[4]  the TTL in ms
 -- Returns  keep_token(key, token)  as in Scripting/token.lua, but also gives the value to the detached lease with that token
--- Needs    Scripting/token.lua, Elections/told.lua
+-- Needs    Elections/told.lua
+-- Overrides Scripting/token.lua
 local keep_token_alone = keep_token
 local function keep_token(key, token)
   keep_token_alone(key, token)

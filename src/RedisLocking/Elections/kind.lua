@@ -4,7 +4,7 @@
 -- KEYS     none of its own
 -- ARGV     none
 -- Returns  layout_error(value, lock)  nil, or the error reply for a value that is not the id of a leader
--- Needs    Scripting/layout.lua
+-- Overrides Scripting/layout.lua
 local layout_error_of_mutex = layout_error
 local function layout_error(value, lock)
   if type(value) == 'string' and string.sub(value, 1, 3) == 'v1/' then

@@ -13,6 +13,7 @@
 --              { i, -1, text }  the i-th lock contains data that this version did not write, or is of another kind
 -- Errors       LAYOUT: the counter holds what this version did not write. None of the locks is taken then.
 -- Late         It is never repeated. A late one takes only free locks, for ids that their process sweeps.
+-- Needs        Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua, Permits/holders.lua, Permits/handoff.lua
 local FIXED = 3
 local claim, channels, since = unpack(ARGV, 1, FIXED)
 local n = (#ARGV - FIXED) / 2

@@ -16,7 +16,7 @@
 --            -2^53   an error; a call for this lock alone returns it
 -- Errors     LOCK, LAYOUT: a key holds what this version did not write. Nothing was changed.
 -- Late       It is never repeated. A late one takes only free locks, for ids that their process sweeps.
--- Needs      Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua
+-- Needs      Scripting/token.lua, Scripting/bytes.lua, Scripting/layout.lua, Scripting/session.lua
 local first, failure = next_token(KEYS[1])
 if failure then
   return failure

@@ -4,6 +4,7 @@
 -- ARGV[1]  the lease id
 -- Returns  the remaining TTL in ms; if the key was made persistent, a number greater than any TTL
 --          -1  the lease has ended
+-- Needs    Scripting/layout.lua
 local FOREVER = 9007199254740991
 
 -- MGET returns nothing for a key of another type.

@@ -13,6 +13,7 @@
 --          0    the lease has ended; nothing was changed
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
 -- Late     A late copy finds the detached lease or neither id. If no copy was answered, both ids are swept.
+-- Needs    Scripting/token.lua, Scripting/layout.lua
 local lock, before = KEYS[1], ARGV[2]
 -- MGET returns nothing for a key of another type.
 local holder = redis.call('MGET', lock)[1]

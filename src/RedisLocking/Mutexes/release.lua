@@ -13,7 +13,7 @@
 --               0  the lease had ended; nothing was changed
 -- Errors        TRYAGAIN: the lock has waiters, and its slot moves to another node of a Cluster, where one call serves one lock. Nothing was changed.
 -- Late          A released id is never used again, so a late one ends no other lease.
--- Needs         Scripting/token.lua, Scripting/refusals.lua, Mutexes/handoff.lua
+-- Needs         Scripting/refusals.lua, Mutexes/handoff.lua
 local n = #ARGV - 2
 local locks = {}
 for i = 1, n do

@@ -21,6 +21,7 @@
 --               Bit 62 is inverted if another provider uses a different number of permits for the semaphore.
 -- Errors        LOCK, LAYOUT: a key holds what this version did not write, or the lock is one of another kind.
 -- Late          It is never repeated. A late one takes only free locks, for ids that their process sweeps.
+-- Needs         Scripting/token.lua, Scripting/bytes.lua, Scripting/layout.lua, Scripting/outlast.lua, Permits/holders.lua, Permits/handoff.lua
 local FIXED = 6
 local REFUSED, QUEUED, HEARD = 0, 1, 2
 local MOST_IN_FRONT = 1048575

@@ -20,6 +20,7 @@
 --          other is 1 if another provider uses a different number of permits for the semaphore
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write, or the lock is one of another kind. Nothing was changed.
 -- Late     A late join is swept. Any other late ask only sets the full TTL of an id that has the lock.
+-- Needs    Scripting/token.lua, Scripting/layout.lua, Permits/holders.lua, Permits/handoff.lua
 local lock, queue, counter = KEYS[1], KEYS[2], KEYS[3]
 local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] ~= '0'
 local kind = kind_of(id)

@@ -4,6 +4,7 @@
 -- ARGV[1]  the lease id
 -- Returns  the remaining TTL in ms
 --          -1  the lease has ended
+-- Needs    Permits/holders.lua
 local lock, id = KEYS[1], ARGV[1]
 local only = stands_alone(lock)
 if only then

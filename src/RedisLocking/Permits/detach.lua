@@ -12,6 +12,7 @@
 --          0    the lease has ended; nothing was changed
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
 -- Late     A late copy finds the detached lease or neither id. If no copy was answered, both ids are swept.
+-- Needs    Scripting/token.lua, Scripting/refusals.lua, Permits/holders.lua
 local lock, id, before = KEYS[1], ARGV[1], ARGV[2]
 spread(lock)
 local ends = redis.pcall('ZSCORE', lock, id)

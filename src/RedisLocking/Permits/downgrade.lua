@@ -13,6 +13,7 @@
 --          0    the writer's lease has ended
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
 -- Late     A late copy only sets the reader's full TTL. If no copy was answered, the reader's id is swept.
+-- Needs    Scripting/token.lua, Permits/holders.lua, Permits/handoff.lua
 local lock, writer, reader = KEYS[1], ARGV[1], ARGV[2]
 spread(lock)
 local found = find(lock, reader)
@@ -20,7 +21,8 @@ if not find(lock, writer) and found ~= reader then
   return 0
 end
 
-local token, failure = next_token(KEYS[3])
+-- This token grants nothing new, so Scripting/heldoff.lua does not refuse it.
+local token, failure = next_token(KEYS[3], true)
 if failure then
   return failure
 end

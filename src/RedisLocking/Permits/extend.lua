@@ -12,6 +12,7 @@
 --          0    the lease does not hold the lock; an acquire may still arrive, so the caller sweeps the id
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
 -- Late     A late one never shortens the lease. Its tokens stay unused.
+-- Needs    Scripting/token.lua, Permits/holders.lua
 spread(KEYS[1])
 local found, ends = find(KEYS[1], ARGV[1])
 if not found then

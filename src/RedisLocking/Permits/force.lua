@@ -17,6 +17,7 @@
 --          { -2 }                                the deadline has passed
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write. TRYAGAIN: the lock's slot moves to another node of a Cluster. Nothing was changed.
 -- Late     It is never repeated, and does nothing after its deadline.
+-- Needs    Scripting/token.lua, Scripting/refusals.lua, Scripting/layout.lua, Waiting/forced.lua, Permits/holders.lua, Permits/handoff.lua
 if now() >= tonumber(ARGV[7]) then
   return { -2 }
 end
@@ -36,7 +37,8 @@ if not first or (ARGV[6] ~= '' and not find(lock, ARGV[6])) then
   return { 0 }
 end
 local token
-token, failure = next_token(KEYS[3])
+-- This token grants nothing new, so Scripting/heldoff.lua does not refuse it.
+token, failure = next_token(KEYS[3], true)
 if failure then
   return failure
 end

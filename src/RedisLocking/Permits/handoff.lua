@@ -22,7 +22,7 @@
 --          is_refused(lock, queue, id, channels)
 --                     whether waiting is useless: for an upgrade whose reader has ended, or while another upgrade waits, because
 --                     each of the two would wait for the other's reader
--- Needs    Scripting/token.lua, Scripting/refusals.lua, Waiting/wake.lua, Permits/holders.lua
+-- Needs    Scripting/token.lua, Scripting/refusals.lua, Scripting/layout.lua, Waiting/wake.lua, Permits/holders.lua
 local MOST_PLACES = 256
 
 local function hand_off(lock, queue, counter, claim, channels)

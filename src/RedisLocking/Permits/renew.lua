@@ -7,6 +7,7 @@
 --            1  renewed
 --            0  the lease has ended
 -- Late       A late or repeated one never shortens a TTL.
+-- Needs      Scripting/outlast.lua, Permits/holders.lua
 local ttl = ARGV[1]
 local alone = redis.call('MGET', unpack(KEYS))
 local replies, are_ones = {}, true

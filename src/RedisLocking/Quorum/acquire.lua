@@ -17,7 +17,7 @@
 --               -2^53   an error; a call for this lock alone returns it
 -- Errors        LOCK, LAYOUT: a key holds what this version did not write. Nothing was changed.
 -- Late          It is never repeated. A late vote is not counted, and ends by its TTL at the latest.
--- Needs         Scripting/token.lua, Scripting/layout.lua, Scripting/member.lua
+-- Needs         Scripting/token.lua, Scripting/bytes.lua, Scripting/layout.lua, Scripting/member.lua
 local NOT_MEMBER, FAILED = -4503599627370496, -9007199254740992
 local LONGEST = 268435455
 

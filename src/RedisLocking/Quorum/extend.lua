@@ -12,6 +12,7 @@
 --               0    the server does not have the lease
 -- Errors        LAYOUT: the counter holds what this version did not write. Nothing was changed.
 -- Late          A late one sets the full TTL, which shortens nothing.
+-- Needs         Scripting/token.lua, Scripting/bytes.lua
 local n = #ARGV - 1
 local last, failure = last_token(KEYS[1])
 if failure then

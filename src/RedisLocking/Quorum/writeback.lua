@@ -8,6 +8,7 @@
 -- ARGV[i]    the i-th lease id, a space, and its last token
 -- Returns    one string of signed big-endian numbers of 8 bytes, one for each lock: 1 if the lease holds the lock here, otherwise 0
 -- Errors     LAYOUT: the counter holds what this version did not write. Nothing was changed.
+-- Needs      Scripting/token.lua
 local last, failure = last_token(KEYS[1])
 if failure then
   return failure

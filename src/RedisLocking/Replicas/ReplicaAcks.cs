@@ -14,7 +14,7 @@ internal sealed class ReplicaAcks(int replicas, TimeSpan patience, ScriptRunner 
 {
     private const int MostGrants = 256;
 
-    private static readonly RedisScript Confirm = RedisScript.Load("Scripting/layout.lua", "Replicas/confirm.lua");
+    private static readonly RedisScript Confirm = RedisScript.Load("Replicas/confirm.lua");
     private static readonly RedisValue KeyTtl = LeaseClock.Milliseconds(TimeSpan.FromMinutes(1));
 
     private readonly long _milliseconds = LeaseClock.Milliseconds(patience);
@@ -90,7 +90,7 @@ internal sealed class ReplicaAcks(int replicas, TimeSpan patience, ScriptRunner 
         {
             try
             {
-                var answer = await runner.RunAsync((Acks: this, keys, arguments, deadline), static (multiplexer, call) => call.Acks.SendAsync(multiplexer, call.keys, call.arguments, call.deadline), deadline).ConfigureAwait(false);
+                var answer = await runner.RunAsync((Acks: this, keys, arguments, deadline), static (multiplexer, call) => call.Acks.SendAsync(multiplexer, call.keys, call.arguments, call.deadline), deadline, Confirm).ConfigureAwait(false);
                 if (answer.IsOfOneConnection)
                     return answer;
             }

@@ -124,7 +124,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled
         }
         catch (Exception error)
         {
-            failure = ServerErrors.ToFailure(error);
+            failure = ServerErrors.ToFailure(error, _script.Script);
             if (failure.MayHaveRun)
                 _runner.Connection.OnUnanswered();
         }

@@ -7,17 +7,20 @@ using System.Text;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>A Lua script, which is embedded from a <c>.lua</c> file in the folder of its feature.</summary>
+/// <summary>A Lua script, which is joined from an embedded <see cref="ScriptFile"/> and the files that it needs.</summary>
 internal sealed class RedisScript
 {
     private static readonly ConcurrentDictionary<string, RedisScript> All = new(StringComparer.Ordinal);
 
-    private RedisScript(string name, string text)
+    private readonly (string Name, int Lines)[] _files;
+
+    private RedisScript(List<ScriptFile> files)
     {
-        Name = name;
-        Operation = Path.GetFileNameWithoutExtension(name);
-        Text = text;
-        Hash = Digest(text);
+        _files = [.. files.Select(file => (file.Name, file.Text.AsSpan().Count('\n') + 1))];
+        Name = files[^1].Name;
+        Operation = Path.GetFileNameWithoutExtension(Name);
+        Text = string.Join('\n', files.Select(file => file.Text));
+        Hash = Digest(Text);
         All[Convert.ToHexString(Hash).ToLowerInvariant()] = this;
     }
 
@@ -38,48 +41,37 @@ internal sealed class RedisScript
     /// <summary>A line of the text, starting at 1. Empty if it does not exist.</summary>
     public string Line(int number) => Text.Split('\n').ElementAtOrDefault(number - 1) ?? "";
 
-    /// <summary>Joins the files to one script. The first files contain local functions that the last one uses.</summary>
-    public static RedisScript Load(params ReadOnlySpan<string> files) => LoadFrom(Assembly.GetExecutingAssembly(), files);
-
-    /// <summary>Same, for files of another assembly.</summary>
-    public static RedisScript LoadFrom(Assembly assembly, params ReadOnlySpan<string> files)
+    /// <summary>Where a line of the text comes from, such as <c>History/states.lua:47</c>. Null if it does not exist.</summary>
+    public string? SourceOf(int line)
     {
-        var text = new StringBuilder();
-        foreach (var file in files)
-            text.Append(Read(assembly, file)).Append('\n');
-        return new RedisScript(files[^1], text.ToString());
+        foreach (var (name, lines) in _files)
+        {
+            if (line > 0 && line <= lines)
+                return string.Create(CultureInfo.InvariantCulture, $"{name}:{line}");
+            line -= lines;
+        }
+
+        return null;
     }
 
-    /// <summary>Same, for a script that grants locks. With a hold-off, a server that was started, emptied or promoted grants nothing for this time.</summary>
-    /// <param name="holdOff">The hold-off. Null lets the server grant locks at once.</param>
-    /// <param name="files">
-    /// The files. The first must be <c>Scripting/token.lua</c>, because during the hold-off the server refuses to create tokens. If it is listed
-    /// again, tokens are available from there on. Without a hold-off, the second entry is ignored.
-    /// </param>
-    public static RedisScript LoadGranting(TimeSpan? holdOff, params ReadOnlySpan<string> files)
+    /// <summary>Loads a script of the engine. Its variants are files that come first: they override a function, or take a step of their own.</summary>
+    public static RedisScript Load(string file, params ReadOnlySpan<string> variants) => new(Resolve(typeof(RedisScript).Assembly, [.. variants, file]));
+
+    /// <summary>Loads a script of another assembly.</summary>
+    public static RedisScript LoadFrom(Assembly assembly, string file) => new(Resolve(assembly, [file]));
+
+    /// <summary>Loads a script that grants locks. With a hold-off, a server that was started, emptied or promoted grants nothing for this time.</summary>
+    public static RedisScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants) => holdOff is not { } longest
+        ? Load(file, variants)
+        : new([
+            new ScriptFile("HOLD_OFF", string.Create(CultureInfo.InvariantCulture, $"local HOLD_OFF = {(long)longest.TotalMilliseconds}")),
+            .. Resolve(typeof(RedisScript).Assembly, ["Scripting/heldoff.lua", .. variants, file])]);
+
+    private static List<ScriptFile> Resolve(Assembly assembly, ReadOnlySpan<string> files) => ScriptFile.Resolve(files, file =>
     {
-        if (holdOff is not { } longest)
-            return Load([.. files.ToArray().Distinct(StringComparer.Ordinal)]);
-
-        var text = new StringBuilder()
-            .Append(Read(files[0])).Append('\n')
-            .Append(Read("Scripting/member.lua")).Append('\n')
-            .Append(CultureInfo.InvariantCulture, $"local HOLD_OFF = {(long)longest.TotalMilliseconds}\n")
-            .Append(Read("Scripting/heldoff.lua")).Append('\n');
-        foreach (var file in files[1..])
-            text.Append(Read(file)).Append('\n');
-        return new RedisScript(files[^1], text.ToString());
-    }
-
-    private static string Read(string file) => Read(Assembly.GetExecutingAssembly(), file);
-
-    private static string Read(Assembly assembly, string file)
-    {
-        using var stream = assembly.GetManifestResourceStream(file)
-            ?? throw new InvalidOperationException($"The script '{file}' is not embedded in {assembly.GetName().Name}.");
-        using var reader = new StreamReader(stream, Encoding.UTF8);
-        return reader.ReadToEnd();
-    }
+        using var reader = assembly.GetManifestResourceStream(file) is { } stream ? new StreamReader(stream, Encoding.UTF8) : null;
+        return reader?.ReadToEnd();
+    });
 
     [SuppressMessage("Security", "CA5350", Justification = "Redis names cached scripts by their SHA-1.")]
     private static byte[] Digest(string text) => SHA1.HashData(Encoding.UTF8.GetBytes(text));

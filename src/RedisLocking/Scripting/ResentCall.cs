@@ -68,7 +68,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         try
         {
             return await _runner.RunAsync(
-                (Call: this, Arguments: arguments, Until: until), static (client, attempt) => attempt.Call.AskAsync(client, attempt.Arguments, attempt.Until), until).ConfigureAwait(false);
+                (Call: this, Arguments: arguments, Until: until), static (client, attempt) => attempt.Call.AskAsync(client, attempt.Arguments, attempt.Until), until, script).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {

@@ -42,11 +42,11 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
     public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> fill, RedisValue[] arguments, TimeSpan deadline) => RunAsync(
         (Runner: this, Script: script, Fill: fill, Arguments: arguments, Deadline: deadline),
         static (multiplexer, call) => call.Runner.SendAsync(multiplexer, call.Script, call.Fill(call.Runner.IsCluster(multiplexer)), call.Arguments, call.Deadline),
-        deadline);
+        deadline, script);
 
-    /// <summary>Same, for other calls than scripts. <paramref name="send"/> sends <paramref name="call"/> once per attempt.</summary>
+    /// <summary>Same, but <paramref name="send"/> sends <paramref name="call"/> once per attempt. Errors name the files of <paramref name="script"/>.</summary>
     /// <exception cref="StoreFailure">No answer until the deadline, or an error as the answer.</exception>
-    public async Task<TAnswer> RunAsync<TCall, TAnswer>(TCall call, Func<IConnectionMultiplexer, TCall, Task<TAnswer>> send, TimeSpan deadline)
+    public async Task<TAnswer> RunAsync<TCall, TAnswer>(TCall call, Func<IConnectionMultiplexer, TCall, Task<TAnswer>> send, TimeSpan deadline, RedisScript? script = null)
     {
         var began = clock.Now;
         string? passing = null;
@@ -64,11 +64,11 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
             }
             catch (Exception error) when (ServerErrors.IsPassing(error))
             {
-                WhyNoAnswer = passing = Passing(error);
+                WhyNoAnswer = passing = Passing(error, script);
             }
             catch (Exception error)
             {
-                var failure = ServerErrors.ToFailure(error);
+                var failure = ServerErrors.ToFailure(error, script);
                 if (failure.MayHaveRun)
                     connection.OnUnanswered();
 
@@ -173,11 +173,11 @@ internal sealed class ScriptRunner(RedisConnection connection, KeySpace keys, Mo
         }
     }
 
-    private string Passing(Exception error)
+    private string Passing(Exception error, RedisScript? script = null)
     {
         if (ServerErrors.IsElsewhere(error))
             connection.LookForPrimary();
-        return ServerErrors.Explain(error);
+        return ServerErrors.Explain(error, script);
     }
 
     private async Task PauseAsync(Task change, TimeSpan deadline)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using RedisLocking.Connections;
 using StackExchange.Redis;
 
@@ -7,7 +8,7 @@ namespace RedisLocking.Scripting;
 /// <summary>
 /// Classifies the failures of calls. If a script returned an error, it has changed nothing, because all scripts read before they write.
 /// </summary>
-internal static class ServerErrors
+internal static partial class ServerErrors
 {
     // The errors of our scripts if a key has an unexpected value. For the lock itself, the text continues a sentence after its name. For any
     // other key, it is a whole sentence.
@@ -54,30 +55,30 @@ internal static class ServerErrors
     /// The failure for any exception of a call. Only a refusal by the server or the client proves that the call has not run. When client
     /// 2.x is closed, it cancels calls that it has sent, or fails them with the exceptions of its pipes and sockets.
     /// </summary>
-    public static StoreFailure ToFailure(Exception error) => error switch
+    public static StoreFailure ToFailure(Exception error, RedisScript? script = null) => error switch
     {
         StoreFailure failure => failure,
         NoPrimaryException => new StoreFailure(error.Message, mayHaveRun: false, error),
-        RedisServerException => new StoreFailure(Explain(error), mayHaveRun: false, error) { OfLock = RestOfLock(error.Message), IsSessionOver = Begins(error, OfSession), IsLasting = !IsPassing(error) },
+        RedisServerException => new StoreFailure(Explain(error, script), mayHaveRun: false, error) { OfLock = RestOfLock(error.Message), IsSessionOver = Begins(error, OfSession), IsLasting = !IsPassing(error) },
         RedisCommandException => new StoreFailure(Explain(error), mayHaveRun: false, error) { IsLasting = !IsPassing(error) },
         TimeoutException => new StoreFailure("Redis did not answer in time", mayHaveRun: true, error),
         _ => new StoreFailure($"the connection to Redis broke before the answer ({error.Message})", mayHaveRun: true, error),
     };
 
     /// <summary>The failure for an error that a script has returned as a part of its answer.</summary>
-    public static StoreFailure OfLayout(string error) =>
-        new(Explain(error), mayHaveRun: false, innerException: null) { OfLock = RestOfLock(error), IsLasting = true };
+    public static StoreFailure OfLayout(string error, RedisScript? script = null) =>
+        new(Explain(error, script), mayHaveRun: false, innerException: null) { OfLock = RestOfLock(error), IsLasting = true };
 
-    /// <summary>The error for people, with advice if there is any.</summary>
-    public static string Explain(Exception error) => error switch
+    /// <summary>The error for people, with advice if there is any. Lines of the script are named by their files.</summary>
+    public static string Explain(Exception error, RedisScript? script = null) => error switch
     {
         NoPrimaryException => error.Message,
         RedisCommandException => $"the Redis client refused the call ({error.Message})",
         RedisConnectionException => $"there is no connection to Redis ({ExplainConnection(error.Message)})",
-        _ => Explain(error.Message),
+        _ => Explain(error.Message, script),
     };
 
-    private static string Explain(string error)
+    private static string Explain(string error, RedisScript? script = null)
     {
         if (error.StartsWith(Layout, StringComparison.Ordinal))
             return error[Layout.Length..];
@@ -99,7 +100,8 @@ internal static class ServerErrors
             : error.Contains("non deterministic commands", StringComparison.Ordinal) ? "Redis has the setting 'lua-replicate-commands no', with which no lock can be granted: set it to yes, the default"
             : error.Contains("MISCONF", StringComparison.Ordinal) ? "Redis cannot persist and refuses writes"
             : null;
-        return advice is null ? $"Redis answered '{error}'" : $"{advice}; Redis answered '{error}'";
+        var answer = ScriptLine().Replace(error, place => script?.SourceOf(int.Parse(place.Groups["line"].ValueSpan, CultureInfo.InvariantCulture)) ?? place.Value);
+        return advice is null ? $"Redis answered '{answer}'" : $"{advice}; Redis answered '{answer}'";
     }
 
     // The client's own text continues with lines about its buffers.
@@ -122,4 +124,8 @@ internal static class ServerErrors
     private static bool Says(Exception error, string code) =>
         Begins(error, code)
         || ((Begins(error, "ERR Error running script") || Begins(error, "@user_script: ")) && error.Message.Contains(": -" + code, StringComparison.Ordinal));
+
+    // Lua writes "user_script:12". Redis writes "@user_script:12", and before version 7 also "@user_script: 12".
+    [GeneratedRegex(@"@?user_script: ?(?<line>[0-9]{1,6})\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex ScriptLine();
 }

@@ -5,7 +5,7 @@
 -- KEYS[1]  the last token
 -- ARGV     none
 -- Returns  1
--- Needs    Scripting/token.lua, Scripting/member.lua, Scripting/heldoff.lua
+-- Needs    Scripting/member.lua, Scripting/heldoff.lua
 if not is_member(KEYS[1]) then
   become_member(KEYS[1])
 end

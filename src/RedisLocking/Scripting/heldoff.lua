@@ -1,8 +1,7 @@
 -- Lets a server that was started, emptied or promoted grant no locks for a while, because processes may still use leases that it does not
 -- know. It grants again when the longest TTL has passed since the first request.
 --
--- A grant takes a token, so such a server refuses to create tokens. If a script needs tokens for something else, Scripting/token.lua
--- follows again after the functions that grant.
+-- A grant takes a token, so such a server refuses to create tokens. A script still gets a token that grants nothing new.
 --
 -- A repeated or late call cannot shorten the time, because it counts from when a script runs, by the server's clock.
 --
@@ -10,8 +9,9 @@
 --          and when it ends, in ms on the server's clock
 -- ARGV     none; HOLD_OFF, the longest TTL in ms, is put before this text
 -- Returns  become_member(counter): the server grants from now on.
---          next_token(counter): as in Scripting/token.lua, or nil and the error HELDOFF with how many ms it lasts.
--- Needs    Scripting/token.lua, Scripting/member.lua
+--          next_token(counter, grants_nothing): as in Scripting/token.lua, or nil and the error HELDOFF with how many ms it lasts.
+-- Needs    Scripting/member.lua
+-- Overrides Scripting/token.lua
 local function become_member(counter)
   local time = redis.call('TIME')
   if redis.call('EXISTS', counter) == 0 then
@@ -33,8 +33,8 @@ local function held_off_for(counter)
 end
 
 local next_token_at_once = next_token
-local function next_token(counter)
-  if not is_member(counter) then
+local function next_token(counter, grants_nothing)
+  if not grants_nothing and not is_member(counter) then
     local left = held_off_for(counter)
     if left > 0 then
       return nil, { err = 'HELDOFF ' .. string.format('%.0f', left) }

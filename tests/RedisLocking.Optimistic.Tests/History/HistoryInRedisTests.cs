@@ -44,6 +44,32 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
+    public async Task A_deleted_state_is_reported_with_its_keys()
+    {
+        await _store.History.EnableAsync(new HistoryLimits());
+        var first = await _store.PutAsync("a", 1);
+        await _store.PutAsync("a", 2);
+        var id = (await _redis.SendAsync("LINDEX", "store:revision:of:a", "-1")).Text!;
+        await _redis.SendAsync("XDEL", "store:revision:changes", id);
+
+        var failure = await Should.ThrowAsync<StoreUnavailableException>(async () => await _store.GetAsOfAsync<int>("a", first.ModifyRevision));
+
+        failure.Message.ShouldContain($"store:revision:changes has lost the state {id} of store:");
+    }
+
+    [Fact]
+    public async Task A_Lua_error_that_the_script_has_caught_names_its_file_and_line()
+    {
+        await _store.History.EnableAsync(new HistoryLimits());
+        var first = await _store.PutAsync("a", 1);
+        await _redis.SendAsync("RPUSH", "store:revision:of:a", "no id");
+
+        var failure = await Should.ThrowAsync<StoreUnavailableException>(async () => await _store.GetAsOfAsync<int>("a", first.ModifyRevision));
+
+        failure.Message.ShouldMatch(@"History/keep\.lua:\d+: attempt to");
+    }
+
+    [Fact]
     public async Task States_beyond_the_greatest_age_are_removed_by_later_writes()
     {
         await _store.History.EnableAsync(new HistoryLimits { MaxAge = TimeSpan.FromHours(1) });

@@ -1,0 +1,50 @@
+using System.Text.RegularExpressions;
+
+namespace RedisLocking.Scripting;
+
+/// <summary>
+/// A <c>.lua</c> file. After <c>Needs</c>, its header names the files whose functions it calls. After <c>Overrides</c>, it names the
+/// files of which it redefines a function.
+/// </summary>
+internal sealed partial record ScriptFile(string Name, string Text)
+{
+    /// <summary>The named files and all that they need. Each comes once, after the files that it needs.</summary>
+    /// <param name="names">The files, in the order in which they run.</param>
+    /// <param name="read">Returns the text of a file, or null if it does not exist.</param>
+    /// <exception cref="InvalidOperationException">A file is missing, needs itself, or overrides a function too late.</exception>
+    public static List<ScriptFile> Resolve(ReadOnlySpan<string> names, Func<string, string?> read)
+    {
+        List<ScriptFile> files = [];
+        foreach (var name in names)
+            Add(name, neededBy: []);
+        return files;
+
+        void Add(string name, string[] neededBy)
+        {
+            if (files.Exists(file => file.Name == name))
+                return;
+            string[] path = [.. neededBy, name];
+            if (neededBy.Contains(name, StringComparer.Ordinal))
+                throw Invalid(path, "needs itself");
+
+            var added = new ScriptFile(name, read(name) ?? throw Invalid(path, "is not embedded"));
+            var overridden = added.Listed("Overrides");
+            foreach (var needed in overridden.Concat(added.Listed("Needs")))
+                Add(needed, path);
+
+            // A Lua function keeps calling the local that was visible where it was defined.
+            if (files.Find(file => overridden.Any(other => file.Listed("Needs").Contains(other, StringComparer.Ordinal))) is { } earlier)
+                throw Invalid(path, $"comes after {earlier.Name}, which would not see its override");
+            files.Add(added);
+        }
+    }
+
+    private string[] Listed(string keyword) =>
+        [.. Declaration().Matches(Text).Where(line => line.Groups["keyword"].Value == keyword).SelectMany(line => line.Groups["file"].Captures).Select(file => file.Value)];
+
+    private static InvalidOperationException Invalid(string[] path, string problem) => new($"The Lua file {path[^1]} {problem} ({string.Join(" -> ", path)}).");
+
+    // After a comma, the list may continue in the next line. No timeout, because a paused process would fail a static constructor.
+    [GeneratedRegex(@"^-- (?<keyword>Needs|Overrides) +(?<file>[^\s,]+)(,\s+(-- +)?(?<file>[^\s,]+))*", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex Declaration();
+}

@@ -1,0 +1,48 @@
+using System.Collections;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace RedisLocking.Repository.Tests.Scripts;
+
+/// <summary>The Lua scripts as the product's own loader joins them. It is internal, so this class uses reflection.</summary>
+internal static class JoinedScripts
+{
+    private const BindingFlags Statics = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
+
+    private static readonly Type Script = typeof(RedisLockProvider).Assembly.GetType("RedisLocking.Scripting.RedisScript", throwOnError: true)!;
+
+    /// <summary>Each script that the product declares, with and without a hold-off, and each file with only the files that it needs.</summary>
+    public static IReadOnlyList<(string Name, string Text)> All { get; } = Load();
+
+    private static List<(string, string)> Load()
+    {
+        var files = RepositoryFiles.Find("src", "*.lua").Select(path => path.Split('/', 3)).ToLookup(path => Assembly.Load(path[1]), path => path[2]);
+        foreach (var type in files.SelectMany(project => project.Key.GetTypes()))
+        {
+            if (type.GetFields(Statics).Any(field => HasScript(field.FieldType)))
+                RuntimeHelpers.RunClassConstructor(type.TypeHandle);
+            foreach (var method in type.GetMethods(Statics).Where(TakesHoldOff))
+            {
+                method.Invoke(null, [null]);
+                method.Invoke(null, [TimeSpan.FromSeconds(30)]);
+            }
+        }
+
+        var loaded = (IDictionary)Script.GetField("All", Statics)!.GetValue(null)!;
+        List<(string, string)> scripts = [.. loaded.Values.Cast<object>().Select(script => (Get(script, "Name"), Get(script, "Text")))];
+        foreach (var project in files)
+        {
+            foreach (var file in project)
+                scripts.Add((file, Get(Script.GetMethod("LoadFrom")!.Invoke(null, [project.Key, file])!, "Text")));
+        }
+
+        // Only LoadGranting defines the constant that this file reads.
+        return [.. scripts.Select(script => script.Item1 is "Scripting/heldoff.lua" or "Scripting/firstuse.lua" ? (script.Item1, "local HOLD_OFF = 0 " + script.Item2) : script).Distinct()];
+    }
+
+    private static bool TakesHoldOff(MethodInfo method) => HasScript(method.ReturnType) && method.GetParameters() is [{ Name: "holdOff" }];
+
+    private static bool HasScript(Type type) => type == Script || type.GetProperties().Any(property => property.PropertyType == Script);
+
+    private static string Get(object script, string property) => (string)Script.GetProperty(property)!.GetValue(script)!;
+}

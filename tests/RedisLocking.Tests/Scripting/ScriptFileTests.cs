@@ -1,0 +1,38 @@
+using RedisLocking.Scripting;
+
+namespace RedisLocking.Tests.Scripting;
+
+public sealed class ScriptFileTests
+{
+    private static readonly Dictionary<string, string> Files = new()
+    {
+        ["base"] = "local function f() end\n",
+        ["left"] = "-- Needs    base\n",
+        ["right"] = "-- Needs    base\n",
+        ["main"] = "-- Needs    left,\n--          right, base\n-- A comment, with commas.\n",
+        ["windows"] = "-- Needs    left,\r\n--          right\r\nreturn 1\r\n",
+        ["step"] = "return 1\n",
+        ["variant"] = "-- Overrides base\n",
+        ["broken"] = "-- Needs    left, lost\n",
+        ["hen"] = "-- Needs    egg\n",
+        ["egg"] = "-- Needs    base, hen\n",
+    };
+
+    [Theory]
+    [InlineData("main", "base left right main")]
+    [InlineData("windows", "base left right windows")]
+    [InlineData("step main", "step base left right main")]
+    [InlineData("variant main", "base variant left right main")]
+    [InlineData("left main", "base left right main")]
+    public void Each_file_comes_once_after_the_files_that_it_needs(string names, string joined) =>
+        Resolve(names).ShouldBe(joined);
+
+    [Theory]
+    [InlineData("broken", "The Lua file lost is not embedded (broken -> lost).")]
+    [InlineData("hen", "The Lua file hen needs itself (hen -> egg -> hen).")]
+    [InlineData("left variant main", "The Lua file variant comes after left, which would not see its override (variant).")]
+    public void Files_that_cannot_be_joined_are_named(string names, string message) =>
+        Should.Throw<InvalidOperationException>(() => Resolve(names)).Message.ShouldBe(message);
+
+    private static string Resolve(string names) => string.Join(' ', ScriptFile.Resolve(names.Split(' '), Files.GetValueOrDefault).Select(file => file.Name));
+}

@@ -1,0 +1,81 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Connections;
+using RedisLocking.Mutexes;
+using RedisLocking.Scripting;
+using RedisLocking.TestSupport;
+using RedisLocking.Timing;
+
+namespace RedisLocking.Tests.Scripting;
+
+/// <summary>Redis counts the lines of the joined script. Errors name the file and its line instead.</summary>
+public sealed class ScriptLineTests
+{
+    private static readonly RedisScript Force = MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Force;
+
+    [Theory]
+    [InlineData("ERR Error running script (call to f_db8d): @user_script:#: user_script:#: attempt to index", "ERR Error running script (call to f_db8d): #: #: attempt to index")] // 5 and 6
+    [InlineData("@user_script: #: Wrong number of args calling Redis command", "#: Wrong number of args calling Redis command")] // redis.pcall below 7
+    [InlineData("ERR user_script:#: attempt to index script: db8d, on @user_script:#.", "ERR #: attempt to index script: db8d, on #.")] // 7 and later, and Valkey
+    [InlineData("user_script:#: attempt to index", "#: attempt to index")] // returned by a script that has caught it
+    public void The_format_of_each_server_is_translated(string answer, string translated)
+    {
+        const string Code = "local head = redis.pcall('ZPOPMIN', queue)";
+
+        var failure = ServerErrors.OfLayout(answer.Replace("#", $"{LineOf(Code, Force.Text)}", StringComparison.Ordinal), Force);
+
+        failure.Message.ShouldBe($"Redis answered '{translated.Replace("#", PlaceOf(Code, "Mutexes/handoff.lua"), StringComparison.Ordinal)}'");
+    }
+
+    [Theory]
+    [InlineData("user_script:0: boom")]
+    [InlineData("user_script:99999: boom")]
+    [InlineData("user_script:99999999999: boom")]
+    public void A_line_that_the_script_lacks_stays_as_it_is(string answer) =>
+        ServerErrors.OfLayout(answer, Force).Message.ShouldBe($"Redis answered '{answer}'");
+
+    [Fact]
+    public void Each_line_is_found_in_its_file()
+    {
+        var lines = Force.Text.Split('\n');
+
+        // The first line defines HOLD_OFF and has no file.
+        for (var line = 2; line <= lines.Length; line++)
+        {
+            var place = Force.SourceOf(line)!.Split(':');
+            Read(place[0]).Split('\n')[int.Parse(place[1], provider: null) - 1].ShouldBe(lines[line - 1]);
+        }
+    }
+
+    [Fact]
+    public async Task A_Lua_error_of_a_server_names_the_file_and_line()
+    {
+        await using var server = await RedisServer.StartAsync();
+        var clock = new MonotonicClock(TimeProvider.System);
+        await using var connection = RedisConnection.To(server.ConnectionString, clock, NullLogger.Instance);
+        var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
+
+        var failure = await Should.ThrowAsync<StoreFailure>(() => runner.RunAsync(Force, _ => ["locks:{job}"], [0, 0, 0, 0, 0, 0, "no deadline"], clock.Now + TimeSpan.FromSeconds(30)));
+
+        failure.Message.ShouldContain($"{PlaceOf("tonumber(ARGV[7])", "Mutexes/force.lua")}: attempt to compare");
+        failure.Message.ShouldNotContain("user_script");
+    }
+
+    [Fact]
+    public async Task An_error_of_a_batch_names_the_file_and_line()
+    {
+        await using var server = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--rename-command", "PTTL", "RENAMED"] });
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await server.CliAsync("SCRIPT", "LOAD", MutexScripts.All.Acquire.Text);
+        await server.CliAsync("SET", "locks:{job}", "v1/other/1");
+
+        var failure = await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(TimeSpan.Zero).WithPatience());
+
+        failure.Message.ShouldContain(PlaceOf("redis.call('PTTL'", "Mutexes/acquire-single.lua"));
+    }
+
+    private static string PlaceOf(string code, string file) => $"{file}:{LineOf(code, Read(file))}";
+
+    private static int LineOf(string code, string text) => text.AsSpan(0, text.IndexOf(code, StringComparison.Ordinal)).Count('\n') + 1;
+
+    private static string Read(string file) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, "src/RedisLocking", file));
+}
