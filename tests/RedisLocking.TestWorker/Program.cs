@@ -10,7 +10,7 @@ using StackExchange.Redis;
 // A process that takes locks as it is told, so that a test can stop and kill one that is not its own.
 //   dotnet RedisLocking.TestWorker.dll HOST:PORT [POSTGRES]
 // Reads a command a line: acquire NAME WAIT_MS TTL_MS [KIND [TIMES]], session TTL_MS, for which the KIND session acquires then, register USER fenced|unfenced, release,
-// loop WHAT SEED TASKS LENGTH_MS HOLD_MS TTL_MS (see Loop.cs), elect NAME VALUE LIST TTL_MS, resign, exit. Writes a line for
+// loop WHAT SEED TASKS LENGTH_MS HOLD_MS TTL_MS (see Loop.cs), elect NAME VALUE LIST TTL_MS, resign TOKEN, exit. Writes a line for
 // whatever happens: ready, opened, granted TOKEN, refused, unavailable, lost, released true|false; and of a registration: looked, upon
 // which it waits for a line before it writes, then registered, found, or stale; of an election: leads TOKEN, resigned true|false. Ends with its standard input.
 // With "starved" as the second argument it blocks its thread pool while it holds locks: see Starvation/StarvedHolder.cs.
@@ -76,8 +76,8 @@ while (await Console.In.ReadLineAsync() is { } line)
             candidate = new Candidate(locks, await ConnectionMultiplexer.ConnectAsync(args[0] + ",abortConnect=false"), worker.Write);
             _ = candidate.RunAsync(name, value, list, Milliseconds(ttl));
             break;
-        case ["resign"]:
-            await candidate!.ResignAsync();
+        case ["resign", var token]:
+            _ = candidate!.ResignAsync(FencingToken.Parse(token, CultureInfo.InvariantCulture));
             break;
         case ["register", var user, var how]:
             worker.Write(await new Registration(args[1], worker.Lease, AfterTheLook).RunAsync(user, fenced: how == "fenced"));

@@ -41,7 +41,7 @@ internal sealed class CandidateProcess(RedisServer server, string value, string 
 
     public void Reconnect() => _network.AcceptConnections();
 
-    public Task ResignAsync() => _process!.SendAsync("resign");
+    public Task ResignAsync(FencingToken token) => _process!.SendAsync($"resign {token}");
 
     public async ValueTask DisposeAsync()
     {

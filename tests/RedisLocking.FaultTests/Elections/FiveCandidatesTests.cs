@@ -38,7 +38,7 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
             var fate = Fates[random.Next(Fates.Length)];
             var candidate = candidates[int.Parse(leader.Value, CultureInfo.InvariantCulture)];
             var began = TimeProvider.System.GetUtcNow();
-            await MeetAsync(candidate, fate);
+            await MeetAsync(candidate, leader, fate);
             if (round % 5 == 0)
                 flaky.DropConnections();
 
@@ -88,7 +88,7 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         return $"Held by '{held}', told {string.Join(' ', told)}, queued {string.Join(' ', queue)}.";
     }
 
-    private static async Task MeetAsync(CandidateProcess candidate, string fate)
+    private static async Task MeetAsync(CandidateProcess candidate, LeaderInfo leader, string fate)
     {
         switch (fate)
         {
@@ -102,7 +102,7 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
                 await candidate.CutOffAsync();
                 break;
             default:
-                await candidate.ResignAsync();
+                await candidate.ResignAsync(leader.FencingToken);
                 break;
         }
     }

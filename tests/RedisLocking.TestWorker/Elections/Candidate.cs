@@ -29,7 +29,15 @@ internal sealed class Candidate(ILockProvider locks, IConnectionMultiplexer conn
         }
     }
 
-    public async Task ResignAsync() => write($"resigned {(_leadership is { } leadership && await leadership.ResignAsync() ? "true" : "false")}");
+    /// <summary>Ends the leadership that has this token. Redis names a leader before its process has heard of the grant, so this waits for it.</summary>
+    public async Task ResignAsync(FencingToken token)
+    {
+        ILeadership? leadership;
+        while ((leadership = _leadership) is null || leadership.FencingToken < token)
+            await Task.Delay(Pause);
+
+        write($"resigned {(leadership.FencingToken == token && await leadership.ResignAsync() ? "true" : "false")}");
+    }
 
     private async Task CampaignAsync(string name, string value, string list, TimeSpan ttl)
     {
