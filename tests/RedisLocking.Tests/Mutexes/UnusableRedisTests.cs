@@ -90,8 +90,9 @@ public sealed class UnusableRedisTests
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { Password = "secret" });
 
-        // If its first attempt times out, version 2 of the client reports that timeout for good.
-        await using var locks = Open($"{server.Endpoint},connectTimeout=15000{given}");
+        // If its first attempt times out, version 2 of the client reports that timeout for good. On a busy machine, the client
+        // can miss the refusal and wait for the whole timeout, once for each of its first attempts.
+        await using var locks = Open($"{server.Endpoint},connectTimeout=15000,connectRetry=1{given}");
 
         // The client needs some attempts to find out. After a single one it may only know that it could not connect.
         var message = "";
