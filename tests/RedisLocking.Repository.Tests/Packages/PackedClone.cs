@@ -4,9 +4,13 @@ using System.Reflection;
 namespace RedisLocking.Repository.Tests.Packages;
 
 /// <summary>
-/// A fresh clone of this repository, packed by the README's command, and the applications outside it that install the packages. The
-/// tests of packages share one. Nothing is written to the machine's package caches or to the user's configuration.
+/// This repository, packed by the README's command, and the applications outside it that install the packages. The tests of packages
+/// share one. Nothing is written to the machine's package caches or to the user's configuration.
 /// </summary>
+/// <remarks>
+/// The packages contain the assemblies that were built with these tests. With <c>PACK_FRESH_CLONE=1</c>, the command builds a fresh clone
+/// instead, which takes minutes. <c>tests/run.sh full</c> does both.
+/// </remarks>
 public sealed class PackedClone : IAsyncLifetime
 {
     /// <summary>
@@ -44,10 +48,8 @@ public sealed class PackedClone : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await CloneAsync();
         var application = _folder.CreateSubdirectory("First").FullName;
-        // The analyzers have seen this code when the tests were built, and they take half of the time.
-        PackOutput = await RunAsync(application, QuickStart.Pack, new() { ["Version"] = Version, ["RunAnalyzers"] = "false" });
+        PackOutput = Environment.GetEnvironmentVariable("PACK_FRESH_CLONE") == "1" ? await PackFreshCloneAsync(application) : await PackBuildAsync(application);
     }
 
     /// <summary>Opens a package to read it.</summary>
@@ -95,13 +97,23 @@ public sealed class PackedClone : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
+    private Task<string> PackBuildAsync(string application)
+    {
+        var configuration = typeof(PackedClone).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
+        var pack = QuickStart.Pack.Replace("../RedisLocking", "\"$REPOSITORY\"", StringComparison.Ordinal);
+        return RunAsync(application, $"{pack} --no-build --configuration {configuration}", new() { ["Version"] = Version, ["REPOSITORY"] = RepositoryFiles.Root });
+    }
+
     // The clone has what this folder has now, committed or not, so a change is tested before its commit.
-    private async Task CloneAsync()
+    private async Task<string> PackFreshCloneAsync(string application)
     {
         var origin = Path.Combine(_folder.FullName, "origin.git");
         var git = $"git --git-dir={origin} --work-tree=.";
         await RunAsync(RepositoryFiles.Root, $"git init --quiet --bare {origin} && {git} add --all && {git} -c user.name=Tests -c user.email=tests@localhost commit --quiet --message Snapshot");
         await RunAsync(_folder.FullName, $"git clone --quiet file://{origin} RedisLocking");
+
+        // The analyzers have seen this code when the tests were built, and they take half of the time.
+        return await RunAsync(application, QuickStart.Pack, new() { ["Version"] = Version, ["RunAnalyzers"] = "false" });
     }
 
     private Task<string> RunAsync(string folder, string command, Dictionary<string, string> more) =>

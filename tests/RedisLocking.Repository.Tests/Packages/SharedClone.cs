@@ -1,5 +1,5 @@
 namespace RedisLocking.Repository.Tests.Packages;
 
-/// <summary>The tests that share one clone, because packing it takes most of their time.</summary>
+/// <summary>The tests that share one set of packages, because packing takes most of their time.</summary>
 [CollectionDefinition(nameof(SharedClone))]
 public sealed class SharedClone : ICollectionFixture<PackedClone>;
