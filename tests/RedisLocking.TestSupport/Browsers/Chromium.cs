@@ -8,7 +8,8 @@ namespace RedisLocking.TestSupport;
 /// </summary>
 internal static class Chromium
 {
-    private static readonly string[] Names = ["chromium", "chromium-browser", "google-chrome"];
+    // The headless shell comes first, because the whole browser needs several times its CPU time for each new profile.
+    private static readonly string[] Names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
 
     public static Task<IBrowser> LaunchAsync(IPlaywright playwright) => playwright.Chromium.LaunchAsync(new()
     {
@@ -18,10 +19,11 @@ internal static class Chromium
     });
 
     private static string Find() =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-            .SelectMany(folder => Names.Select(name => Path.Combine(folder, name)))
+        Names.SelectMany(name => (Environment.GetEnvironmentVariable("PATH") ?? "")
+                .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+                .Select(folder => Path.Combine(folder, name)))
             .FirstOrDefault(File.Exists)
         ?? throw new InvalidOperationException(
             "Pages are tested in a real browser, and neither chromium nor google-chrome was found in PATH. Install it: " +
-            "'apt-get install chromium' on Debian; or run tests/run.sh, which does.");
+            "'apt-get install chromium-headless-shell' on Debian; or run tests/run.sh, which does.");
 }
