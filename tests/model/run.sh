@@ -53,9 +53,9 @@ check() {
 holds() {
   local what=$1 rules=$2 kind=${3:-safety}
   if [ "$kind" = liveness ]; then
-    check "$rules" "-O2 -DNFAIR=4" "-a -f -w22"
+    check "$rules" "-O1 -DNFAIR=4" "-a -f -w22"
   else
-    check "$rules" "-O2 -DSAFETY -DNOCLAIM" "-w22"
+    check "$rules" "-O1 -DSAFETY -DNOCLAIM" "-w22"
   fi
   if grep -q 'errors: 0' "$work/log" && ! grep -qE 'Search not completed|max search depth too small' "$work/log"; then
     pass "$what ($(sed -nE 's/^ *([0-9.e+]+) states, stored.*/\1/p' "$work/log") states, $(sed -nE 's/.*elapsed time ([0-9.]+) seconds.*/\1/p' "$work/log") s)"
