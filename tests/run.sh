@@ -1,23 +1,29 @@
 #!/usr/bin/env bash
-# tests/run.sh          restores, builds and runs every test on the newest client of Redis that is supported, and the suites of the engine and
-#                       of the versioned store on the oldest one too
-# tests/run.sh quick    a part of it, in three minutes: the contracts of all locks on Redis and in memory, and the adapters
+# tests/run.sh            builds once, and runs the tests and the models. The contracts, connections and failovers also run on the least
+#                         StackExchange.Redis that is supported. Tests with the trait Category=Campaign are left out.
+# tests/run.sh quick      the contracts of all locks, on Redis and in memory, and the adapters; it builds without the analyzers
+# tests/run.sh full       what CI runs: also the campaigns, all tests of the locks and of the versioned values on the least client, and the
+#                         tests of the packages on a fresh clone
+# tests/run.sh [full] PART...    only these parts, as a run names them, for example: tests/run.sh Cli.Tests Tests:least models
 #
-# The last line is "N passed, N failed". Needs the .NET SDK. When redis-server, PostgreSQL, Chromium, node, Helm, openapi-typescript or Kiota are missing, it installs them
-# if it runs as root on Debian or Ubuntu. The tests start their own servers on free loopback ports and never touch another one.
+# The last line is "N passed, N failed". Needs the .NET SDK. When redis-server, luacheck, PostgreSQL, Chromium, node, Helm, openapi-typescript,
+# Kiota or spin are missing, it installs them if it runs as root on Debian or Ubuntu. The tests start their own servers on free loopback ports
+# and never touch another one.
 set -uo pipefail
+
+# In the background and under nohup, a shell has signals ignored. Children inherit that, but tests send these signals to the processes that they
+# start. A session of its own keeps the tests from a hangup. It is one session for all, because Linux compares nice values only within a session.
+if grep -qE '^SigIgn:.*[1-7]$' /proc/self/status 2>/dev/null; then
+  exec setsid --wait env --default-signal=HUP,INT,QUIT bash "$0" "$@"
+fi
 cd "$(dirname "$0")/.." || exit 1
 
 configuration=Release
-mode=${1:-all}
-[[ $# -le 1 && $mode =~ ^(all|quick)$ ]] || { echo "Usage: tests/run.sh [quick]" >&2; exit 64; }
 
-# In the background and under nohup, a shell has signals ignored. Children inherit that, but tests send these signals to the processes that they
-# start. A session of its own keeps the tests themselves from a hangup.
-own_signals=""
-if grep -qE '^SigIgn:.*[1-7]$' /proc/self/status 2>/dev/null; then
-  own_signals="setsid --wait env --default-signal=HUP,INT,QUIT"
-fi
+# The tests start many programs that live for seconds and mostly wait. These settings save the time that the runtime would spend on
+# optimizing them, on protecting the code that it generates, and on spinning threads. The threshold is hexadecimal.
+export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400 DOTNET_EnableWriteXorExecute=0 DOTNET_EnableDiagnostics=0
+export DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 
 passed=0
 failed=0
@@ -39,13 +45,14 @@ fail() {
   failed=$((failed + 1))
 }
 
-install_redis() {
-  command -v redis-server >/dev/null && return 0
+# install_program PROGRAM PACKAGE WHAT
+install_program() {
+  command -v "$1" >/dev/null && return 0
   if [ "$(id -u)" -eq 0 ] && command -v apt-get >/dev/null; then
-    step "Installing redis-server"
-    apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq redis-server >/dev/null && return 0
+    step "Installing $1"
+    apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$2" >/dev/null && return 0
   fi
-  echo "The tests need the program redis-server (5 or later). Install it, on Debian and Ubuntu with 'sudo apt-get install redis-server', and run this again." >&2
+  echo "The tests need $3. Install it, on Debian and Ubuntu with 'sudo apt-get install $2', and run this again." >&2
   return 1
 }
 
@@ -67,16 +74,18 @@ install_postgres() {
 }
 
 has_chromium() {
-  command -v chromium >/dev/null || command -v chromium-browser >/dev/null || command -v google-chrome >/dev/null
+  command -v chromium-headless-shell >/dev/null || command -v chromium >/dev/null || command -v chromium-browser >/dev/null || command -v google-chrome >/dev/null
 }
 
+# The tests prefer the headless shell, because the whole browser needs several times its CPU time for each new profile.
 install_chromium() {
-  has_chromium && return 0
+  command -v chromium-headless-shell >/dev/null && return 0
   if [ "$(id -u)" -eq 0 ] && command -v apt-get >/dev/null; then
-    step "Installing Chromium"
-    apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq chromium >/dev/null && has_chromium && return 0
+    step "Installing Chromium's headless shell"
+    apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq chromium-headless-shell >/dev/null
   fi
-  echo "The tests need a browser, Chromium or Chrome. Install it, on Debian with 'sudo apt-get install chromium', and run this again." >&2
+  has_chromium && return 0
+  echo "The tests need a browser, Chromium or Chrome. Install it, on Debian with 'sudo apt-get install chromium-headless-shell', and run this again." >&2
   return 1
 }
 
@@ -90,95 +99,253 @@ install_chart_tools() {
   tests/RedisLocking.Chart.Tests/Tools/install.sh
 }
 
-# One project, in the background: its output and its exit code go to files.
-run_tests() {
-  local name began=$SECONDS
-  name=$(basename "$1")
-  $own_signals dotnet test "$1" --configuration "$configuration" --no-build --nologo >"$results/$name.log" 2>&1 </dev/null
-  echo $? >"$results/$name.status"
-  echo "$name: $((SECONDS - began)) s"
-}
+# A part of the run is "models", or the name of a project without "RedisLocking.". After the name, ":least" means on the least client,
+# ":clone" means the tests of the packages on a fresh clone, and ":quick" leaves out the tests with processes, a browser or outages.
+projects=$(tr -s '\\' '/' <RedisLocking.sln | sed -nE 's|.*"tests/RedisLocking\.([A-Za-z.]*Tests)/.*|\1|p' | sort -u)
 
-count_tests() {
-  local name log status counts
-  name=$(basename "$1")
-  log=$results/$name.log
-  status=$(cat "$results/$name.status" 2>/dev/null || echo "none")
-  step "$name, $client"
-  cat "$log"
-  counts=$(sed -nE 's/.*Failed: *([0-9]+), *Passed: *([0-9]+), *Skipped: *([0-9]+), *Total: *([0-9]+).*/\1 \2 \3/p' "$log" | tail -n 1)
-  local f=0 p=0 s=0
-  [ -n "$counts" ] && read -r f p s <<<"$counts"
-  passed=$((passed + p))
-  failed=$((failed + f))
-  [ "$f" -gt 0 ] && broken+=("$name, $client: $f")
-  [ "$s" -gt 0 ] && fail "$name skipped $s tests; a test that cannot run must fail and say why"
-  # Repeated at the end, for readers who see only the last lines.
-  [ "$f" -gt 0 ] && told+=("$(grep -E -A 12 '^ +Failed .*\[[0-9]' "$log" | head -n 60)")
-  if [ "$f" -eq 0 ] && { [ "$status" != 0 ] || [ "$p" -eq 0 ]; }; then
-    fail "$name, $client, ended with exit code $status after $p tests"
-  fi
-}
+# These use short TTLs and mostly wait. They are built first and run beside the rest of the build, which has a low priority.
+engine_parts=(FaultTests Tests FaultTests:least Optimistic.Tests Tests:least ContractTests ContractTests:least Optimistic.Tests:least)
 
 # The long ones first, so that none of them is left alone at the end.
-test_projects_of() {
-  local all long=(Tests FaultTests Cli.Tests Samples.Tests Repository.Tests ContractTests Server.Tests)
-  all=$(tr -s '\\' '/' <"$1" | grep -oE 'tests/[A-Za-z.]+Tests/' | sed 's|/$||' | sort -u)
-  printf 'tests/RedisLocking.%s\n' "${long[@]}" | grep -xFf <(echo "$all")
-  grep -vxFf <(printf 'tests/RedisLocking.%s\n' "${long[@]}") <<<"$all"
+long_parts=(Server.Tests Cli.Tests Samples.Tests Repository.Tests Chart.Tests AspNetCore.Tests)
+
+# These only compute and have no deadline. They get the CPU time that the other parts leave.
+patient_parts=(Analyzers.Tests models)
+
+clone_part=Repository.Tests:clone
+quick_parts=(ContractTests AspNetCore.Tests:quick MediatR.Tests)
+
+# How many parts run at a time, besides the patient ones.
+lanes=2
+
+# How many test classes of a project run at a time. xunit's default is one for each core, and TestsMostlyWait makes it six.
+classes_at_once() {
+  case $1 in
+    Optimistic.Tests | Server.Tests | AspNetCore.Tests) echo 4 ;;
+    FaultTests | Cli.Tests | Migration.Tests) echo 3 ;;
+  esac
 }
 
-# Builds a solution and runs its tests, two projects at a time: test_on VERSION SOLUTION.
-test_on() {
-  client="client $1"
-  step "Build $2 with StackExchange.Redis $1"
-  # One compiler for all projects, because it is quick once it is warm. It must end: it would keep the output of this script open.
-  dotnet build "$2" --configuration "$configuration" --nologo -v quiet -p:StackExchangeRedisVersion="$1" -p:UseSharedCompilation=true || { fail "the build"; finish; }
+classes_on_least_client() {
+  case $1 in
+    ContractTests) printf '%s\n' '*.Redis*' '*.Quorum*' ;;
+    FaultTests) printf '%s\n' '*.Topologies.*' ;;
+    Optimistic.Tests) printf '%s\n' '*.Calls.*' '*.Values.*' '*.Transactions.*' '*.WatchFailoverTests' '*.WatchOutageTests' ;;
+    Tests) printf '%s\n' '*.Connections.*' '*.HoldOffs.*' '*.Replicas.*' '*.UnusableRedisTests' '*.Waiting.OutageTests' ;;
+  esac
+}
+
+is_among() {
+  grep -qxF -- "$1" < <(printf '%s\n' "${@:2}")
+}
+
+is_part() {
+  [ "$1" = models ] || is_among "$1" "${engine_parts[@]}" "$clone_part" "${quick_parts[@]}" || grep -qxF -- "$1" <<<"$projects"
+}
+
+all_parts() {
+  {
+    printf '%s\n' "${engine_parts[@]}"
+    $is_full && echo "$clone_part"
+    printf '%s\n' "${long_parts[@]}" "$projects" models
+  } | awk '!seen[$0]++'
+}
+
+# Builds a solution. The compiler stays for the next build, because it is quick once it is warm. It keeps the priority that it starts with.
+build() {
+  # The first generation of the heap is 64 MB, because the compiler allocates much that it soon drops.
+  DOTNET_GCgen0size=4000000 nice -n 19 dotnet build "$1" --configuration "$configuration" --nologo -v quiet -p:UseSharedCompilation=true "$build_option"
+}
+
+# Builds the projects of these parts and what they reference.
+build_parts() {
+  local list
+  list=$(printf '%s\n' "${@%%:*}" | grep -vx models | sort -u | sed 's|.*|"tests/RedisLocking.&/RedisLocking.&.csproj"|' | paste -sd, -)
+  [ -n "$list" ] || return 0
+  printf '{ "solution": { "path": "%s", "projects": [%s] } }\n' "$PWD/RedisLocking.sln" "$list" >"$results/parts.slnf"
+  build "$results/parts.slnf"
+}
+
+# The compiler must end, because it would keep the output of this script open.
+stop_compiler() {
   dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1
-
-  step "The tests"
-  results=$(mktemp -d)
-  export configuration results own_signals
-  export -f run_tests
-  test_projects_of "$2" | xargs -P 2 -I{} bash -c 'run_tests {}'
-  local project
-  for project in $(test_projects_of "$2"); do
-    count_tests "$project"
-  done
-  rm -rf "$results"
 }
 
-# The version of the Redis client that a property of Directory.Packages.props names.
-client_version() {
-  sed -nE "s|.*<$1[^>]*>([0-9.]+)</$1>.*|\1|p" Directory.Packages.props
+# Runs the executable of a test project: run_tests PROJECT VARIANT.
+run_tests() {
+  local project=$1 variant=$2 folder=net10.0 options=(-noLogo -noColor -noAutoReporters) threads class
+  threads=$(classes_at_once "$project")
+  [ -n "$threads" ] && options+=(-maxThreads "$threads")
+  $is_full || options+=(-trait- Category=Campaign)
+  case $variant in
+    clone)
+      options+=(-class '*.Packages.*')
+      export PACK_FRESH_CLONE=1
+      ;;
+    quick) options+=(-class- '*.Servers.*' -class- '*.Pages.*' -class- '*.StoreOutageTests') ;;
+    least)
+      folder=least-client
+      $is_full || while read -r class; do options+=(-class "$class"); done < <(classes_on_least_client "$project")
+      ;;
+  esac
+  cd "tests/RedisLocking.$project/bin/$configuration/$folder" && nice -n "$niceness" dotnet "RedisLocking.$project.dll" "${options[@]}"
 }
 
-check_model() {
+elapsed() {
+  echo $(($(date +%s) - started))
+}
+
+# Runs one part, and writes its output and its exit code to files: run_part PART NICENESS.
+run_part() {
+  local part=$1 niceness=$2 began variant=""
+  began=$(elapsed)
+  [[ $part == *:* ]] && variant=${part#*:}
+  if [ "$part" = models ]; then
+    nice -n "$niceness" tests/model/run.sh
+  else
+    (run_tests "${part%%:*}" "$variant")
+  fi >"$results/$part.log" 2>&1 </dev/null
+  echo $? >"$results/$part.status"
+  echo "$part: $(($(elapsed) - began)) s, from $began s"
+}
+
+# One line of the queue: "rest PART..." builds the solution and runs the patient parts, "later PART" waits for that build, "now PART" does not.
+run_job() {
+  local part
+  case $1 in
+    rest)
+      build RedisLocking.sln >"$results/build.log" 2>&1 </dev/null
+      echo $? >"$results/build.ended" && mv "$results/build.ended" "$results/build.status"
+      stop_compiler
+      echo "the build: until $(elapsed) s"
+      is_built || return 0
+      for part in "${@:2}"; do run_part "$part" 19; done
+      ;;
+    later)
+      until [ -e "$results/build.status" ]; do sleep 1; done
+      is_built && run_part "$2" 0
+      ;;
+    now) run_part "$2" 0 ;;
+  esac
+  return 0
+}
+
+is_built() {
+  [ "$(cat "$results/build.status")" = 0 ]
+}
+
+# Runs the jobs of the standard input, so many at a time. xargs starts them, because a shell ignores signals in its background jobs.
+run_queue() {
+  export configuration results build_option is_full started
+  export -f build classes_at_once classes_on_least_client elapsed is_built run_job run_part run_tests stop_compiler
+  xargs -P "$1" -L 1 bash -c 'run_job "$@"' job
+}
+
+count_models() {
+  local log=$results/models.log p=0 f=0
   step "The models of the protocols"
-  local log p f
-  log=$(mktemp)
-  tests/model/run.sh 2>&1 | tee "$log"
+  cat "$log"
   read -r p f < <(sed -nE '$s/^([0-9]+) passed, ([0-9]+) failed$/\1 \2/p' "$log") || { p=0 f=0; }
-  rm -f "$log"
   passed=$((passed + p))
   failed=$((failed + f))
   [ "$f" -gt 0 ] && broken+=("the models: $f")
   [ "$((p + f))" -eq 0 ] && fail "the models were not checked"
 }
 
-install_redis || { fail "redis-server is missing"; finish; }
-if [ "$mode" = quick ]; then
-  test_on "$(client_version StackExchangeRedisVersion)" tests/quick.slnf
-  finish
-fi
-install_postgres || { fail "PostgreSQL is missing"; finish; }
-install_chromium || { fail "Chromium is missing"; finish; }
-install_client_tools || { fail "the generators of clients are missing"; finish; }
-install_chart_tools || { fail "the tools of the chart's tests are missing"; finish; }
+count_tests() {
+  local part=$1 log=$results/$1.log status total=0 f=0 s=0 unrun=0 p
+  status=$(cat "$results/$part.status" 2>/dev/null || echo "none")
+  step "$part"
+  read -r total f s unrun < <(sed -nE 's/.* Total: ([0-9]+), Errors: [0-9]+, Failed: ([0-9]+), Skipped: ([0-9]+), Not Run: ([0-9]+),.*/\1 \2 \3 \4/p' "$log" | tail -n 1) ||
+    { total=0 f=0 s=0 unrun=0; }
+  s=$((s + unrun))
+  p=$((total - f - s))
+  passed=$((passed + p))
+  failed=$((failed + f))
 
-test_on "$(client_version LeastStackExchangeRedisVersion)" tests/redis-client.slnf
-test_on "$(client_version StackExchangeRedisVersion)" RedisLocking.sln
-check_model
+  # The log also has what the applications under test write. xunit indents the details of a failure by six spaces.
+  awk '/^    [^ ].*\[(FAIL|SKIP)\]$|^ +\[.*(Failure|FATAL).*\]/ { shown = 1; print; next } shown && /^(      |$)/ { print; next } { shown = 0 }' "$log"
+  echo "$p passed, $f failed, $s skipped"
+  [ "$f" -gt 0 ] && broken+=("$part: $f")
+  [ "$s" -gt 0 ] && fail "$part skipped $s tests; a test that cannot run must fail and say why"
+  # Repeated at the end, for readers who see only the last lines.
+  [ "$f" -gt 0 ] && told+=("$(grep -E -A 12 '\[FAIL\]$' "$log" | head -n 60)")
+  if [ "$f" -eq 0 ] && { [ "$status" != 0 ] || [ "$p" -eq 0 ]; }; then
+    tail -n 60 "$log"
+    fail "$part ended with exit code $status after $p tests"
+  fi
+}
 
+install_tools() {
+  install_program luacheck lua-check "the program luacheck" || { fail "luacheck is missing"; finish; }
+  install_postgres || { fail "PostgreSQL is missing"; finish; }
+  install_chromium || { fail "Chromium is missing"; finish; }
+  install_client_tools || { fail "the generators of clients are missing"; finish; }
+  install_chart_tools || { fail "the tools of the chart's tests are missing"; finish; }
+}
+
+# Builds the engine's projects, and then the rest of the solution while their tests run.
+run_solution() {
+  local part
+  step "The build of the engine"
+  build_parts "${engine_parts[@]}" || { stop_compiler; fail "the build"; finish; }
+
+  step "The tests, and the rest of the build"
+  {
+    echo rest "${patient_parts[@]}"
+    for part in "${parts[@]}"; do
+      if is_among "$part" "${engine_parts[@]}"; then
+        echo now "$part"
+      elif ! is_among "$part" "${patient_parts[@]}"; then
+        echo later "$part"
+      fi
+    done
+  } | run_queue $((lanes + 1))
+
+  step "The rest of the build"
+  cat "$results/build.log"
+  is_built || { fail "the build"; parts=("${engine_parts[@]}"); }
+}
+
+run_parts() {
+  step "The build"
+  build_parts "${parts[@]}" || { stop_compiler; fail "the build"; finish; }
+  stop_compiler
+  step "The tests"
+  printf 'now %s\n' "${parts[@]}" | run_queue "$lanes"
+}
+
+is_full=false
+[ "${1:-}" = full ] && is_full=true && shift
+mode=${*:-all}
+build_option=-p:Precompile=true
+parts=()
+case $mode in
+  all)
+    while read -r part; do parts+=("$part"); done < <(all_parts)
+    ;;
+  quick)
+    parts=("${quick_parts[@]}")
+    build_option=-p:RunAnalyzers=false
+    ;;
+  *)
+    for part in "$@"; do
+      is_part "$part" || { echo "Usage: tests/run.sh [quick | [full] PART...]. The parts: $(all_parts | xargs)" >&2; exit 64; }
+    done
+    parts=("$@")
+    ;;
+esac
+
+install_program redis-server redis-server "the program redis-server (5 or later)" || { fail "redis-server is missing"; finish; }
+[ "$mode" = quick ] || install_tools
+
+results=$(mktemp -d)
+trap 'rm -rf "$results"' EXIT
+started=$(date +%s)
+if [ "$mode" = all ]; then run_solution; else run_parts; fi
+
+for part in "${parts[@]}"; do
+  if [ "$part" = models ]; then count_models; else count_tests "$part"; fi
+done
 echo
 finish

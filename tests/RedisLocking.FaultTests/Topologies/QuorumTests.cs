@@ -14,6 +14,7 @@ public sealed class QuorumTests(ITestOutputHelper output)
     private static readonly string[] Names = ["a", "b", "c"];
 
     [Fact]
+    [Trait("Category", "Campaign")]
     public async Task Tokens_rise_over_ten_thousand_acquisitions_while_any_two_servers_are_down_or_restart_empty()
     {
         var servers = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => RedisServer.StartAsync()));

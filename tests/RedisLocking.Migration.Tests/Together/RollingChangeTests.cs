@@ -20,6 +20,7 @@ public sealed class RollingChangeTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Category", "Campaign")]
     public async Task There_is_never_a_second_holder_nor_a_deadlock_nor_a_lock_left_behind()
     {
         await using var redis = await RedisServer.StartAsync();

@@ -14,7 +14,12 @@ internal sealed class WorkerProcess : IAsyncDisposable
     private const string Launcher =
         """test="$1"; shift; (trap '' HUP; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
 
-    private static readonly string Assembly = typeof(WorkerProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "TestWorker").Value!;
+    private static readonly string Built = typeof(WorkerProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "TestWorker").Value!;
+
+    // The worker runs on the same client as the tests; see LeastClient.targets.
+    private static readonly string Assembly = new DirectoryInfo(AppContext.BaseDirectory).Name is "least-client" and var folder
+        ? Path.GetFullPath(Path.Combine(Built, "..", "..", folder, Path.GetFileName(Built)))
+        : Built;
 
     private readonly Process _process;
 
