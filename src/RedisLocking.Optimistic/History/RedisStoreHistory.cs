@@ -187,7 +187,7 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
     private async Task<long> ReadLastRevisionAsync(CancellationToken cancellationToken) =>
         await ManageAsync(HistoryCall.ReadsRevision, "last", 0, 0, cancellationToken).ConfigureAwait(false) is var revision and > 0 ? revision : throw HistoryRules.NoHistory();
 
-    // Returns null if the store does not answer for now. The signal then says when to ask again.
+    // Returns null if the store does not answer for now, or was closed during the read. The next read then tries again, or throws.
     private async Task<ChangePage?> TryReadAsync(ChangeCursor cursor, CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(_closed.Task.IsCompleted, this);
@@ -195,7 +195,7 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
         {
             return await cursor.ReadAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (StoreUnavailableException error) when (error.InnerException is not StoreFailure { IsLasting: true })
+        catch (StoreUnavailableException error) when (_closed.Task.IsCompleted || error.InnerException is not StoreFailure { IsLasting: true })
         {
             return null;
         }

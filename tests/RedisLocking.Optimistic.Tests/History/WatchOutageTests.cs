@@ -70,5 +70,20 @@ public sealed class WatchOutageTests : IAsyncLifetime
         await Should.ThrowAsync<ObjectDisposedException>(() => waiting.WithPatience());
     }
 
+    [Fact]
+    public async Task A_watch_ends_with_its_store_while_a_read_is_unanswered()
+    {
+        var began = (await _writer.PutAsync("a", 0)).ModifyRevision;
+        await _writer.PutAsync("a", 1);
+        await using var watch = _watcher.WatchAsync<int>(KeyRange.All, began).GetAsyncEnumerator();
+        (await watch.MoveNextAsync().WithPatience()).ShouldBeTrue();
+        await _server.CliAsync("CLIENT", "PAUSE", "2000");
+        var waiting = watch.MoveNextAsync().AsTask();
+
+        await _watcher.DisposeAsync();
+
+        await Should.ThrowAsync<ObjectDisposedException>(() => waiting.WithPatience());
+    }
+
     private static RedisVersionedStore Open(string connection) => new(new RedisStoreOptions { ConnectionString = connection, OperationDeadline = TimeSpan.FromSeconds(30) });
 }
