@@ -37,7 +37,7 @@ public interface ILockProvider
     /// <summary>A lock that up to <paramref name="permits"/> callers can hold at a time, for example five senders to one mail server.</summary>
     /// <param name="name">The name. Semaphores with the same name are the same lock, in every process.</param>
     /// <param name="permits">
-    /// 1 to <see cref="MaxPermits"/>. If callers use different numbers while the semaphore is held, the newest number
+    /// 1 to <see cref="MaxPermits"/>. If callers use different numbers while the semaphore is held, the number of the newest provider
     /// applies to later grants. Existing holders keep their permits.
     /// </param>
     /// <param name="options">TTL, longest hold and owner of its leases. Null uses the provider's options.</param>

@@ -2,15 +2,21 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The answer of <c>ask.lua</c>, or of <c>acquire.lua</c> to a caller that is willing to wait.</summary>
+/// <summary>The answer of <c>ask.lua</c> or <c>acquire.lua</c>.</summary>
 internal readonly record struct AskReply(AskResult Result, long Number, int InFront, bool HasOtherPermitCount)
 {
     private const int MillisecondBits = 28;
     private const int HowBits = 2;
 
+    // acquire.lua inverts this bit if another provider uses a different number of permits.
+    private const long OtherPermitCount = 1L << 62;
+
     /// <summary>Parses the answer of <c>acquire.lua</c>, which is one number.</summary>
-    public static AskReply From(long reply, bool hasOtherPermitCount)
+    public static AskReply From(long reply)
     {
+        var hasOtherPermitCount = (reply < 0) != ((reply & OtherPermitCount) != 0);
+        if (hasOtherPermitCount)
+            reply ^= OtherPermitCount;
         if (reply > 0)
             return new AskReply(AskResult.Granted, reply, InFront: 0, hasOtherPermitCount);
         var milliseconds = -reply & ((1L << MillisecondBits) - 1);
@@ -46,6 +52,6 @@ internal enum AskResult
     /// <summary>The id is in the queue, but this process is not subscribed to its wake channel.</summary>
     QueuedNotSubscribed = 3,
 
-    /// <summary>The lock cannot be granted, even after a wait.</summary>
+    /// <summary>The lock was not granted, and the id is not in the queue: it was not willing to wait, or a wait would not help.</summary>
     Refused = 4,
 }

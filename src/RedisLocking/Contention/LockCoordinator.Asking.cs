@@ -57,7 +57,7 @@ internal sealed partial class LockCoordinator : IWakeable
 
     private Step JoinQueue_NeedsGate(bool inFront = false)
     {
-        _terms = _waiters.First!.Terms;
+        _terms = Waiters.First!.Terms;
         _id = _kind.NextId(_terms.Owner);
         TakePlace_NeedsGate(inFront);
         return IsShared || inFront ? Step.Ask(_id, joins: true) : Step.JoinInBatch(_id);
@@ -65,7 +65,7 @@ internal sealed partial class LockCoordinator : IWakeable
 
     private QueuePlace TakePlace_NeedsGate(bool inFront)
     {
-        _stage = Stage.Asking;
+        MoveTo_NeedsGate(Stage.Asking);
         DropPlace_NeedsGate();
 
         // Register before the id is sent, because the grant may arrive before the answer.
@@ -162,10 +162,10 @@ internal sealed partial class LockCoordinator : IWakeable
             case AskResult.Queued or AskResult.QueuedNotSubscribed:
                 return StayQueued_NeedsGate(sent, reply.Number);
             case AskResult.Refused:
-                _until = Now + TimeSpan.FromMilliseconds(reply.Number);
+                _holderUntil = Now + TimeSpan.FromMilliseconds(reply.Number);
                 _kind.Wake.Remove(id);
                 Forget_NeedsGate();
-                return Step.Nothing with { Ended = _waiters.RemoveAll(static _ => true), ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+                return Step.Nothing with { Ended = Waiters.RemoveAll(static _ => true), ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
             default:
                 _kind.Wake.Remove(id);
                 return JoinQueue_NeedsGate(inFront: _place.KeepsTurn);
@@ -174,10 +174,10 @@ internal sealed partial class LockCoordinator : IWakeable
 
     private Step StayQueued_NeedsGate(TimeSpan sent, long holderMilliseconds)
     {
-        _until = Now + TimeSpan.FromMilliseconds(holderMilliseconds);
+        _holderUntil = Now + TimeSpan.FromMilliseconds(holderMilliseconds);
         _outage = null;
         _place!.OnQueued(sent, Now);
-        var refused = _waiters.RemoveAll(static waiter => waiter.AsksOnce);
+        var refused = Waiters.RemoveAll(static waiter => waiter.AsksOnce);
         return LeaveIfUnused_NeedsGate() with { Ended = refused, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
     }
 

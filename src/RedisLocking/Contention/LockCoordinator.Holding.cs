@@ -20,7 +20,7 @@ internal sealed partial class LockCoordinator : IHoldOwner
         lock (_stripe.Gate)
         {
             _id = leaseId;
-            _stage = Stage.Held;
+            MoveTo_NeedsGate(Stage.Held);
             _hold = hold = new Hold(this, leaseId, _terms, until);
             lease = NewLease_NeedsGate(hold, token, Now);
         }
@@ -48,7 +48,7 @@ internal sealed partial class LockCoordinator : IHoldOwner
 
             // Ends the budget, so that the hold gets its full TTL before the next holder starts.
             if (passes && hold.IsShortAt(now))
-                _until = now;
+                _passUntil = now;
             step = passes ? GiveToNext_NeedsGate(hold, LockResults.Local, now)
                 : _hold == hold ? BeginRelease_NeedsGate(hold, answer)
                 : Step.Release(hold, answer); // The hold was lost, but its id may still be in Redis and must be deleted.
@@ -91,8 +91,8 @@ internal sealed partial class LockCoordinator : IHoldOwner
     /// process may have waited for too long.
     /// </summary>
     private bool CanPass_NeedsGate(Hold hold, TimeSpan now) =>
-        _stage == Stage.Held && _waiters.First is { } next && hold.HasTermsOf(next.Terms) && !hold.IsOverAt(now) && !hold.IsPinned
-        && _kind.LocalPassBudget > TimeSpan.Zero && (!_othersWait || now < _until);
+        _stage == Stage.Held && Waiters.First is { } next && hold.HasTermsOf(next.Terms) && !hold.IsOverAt(now) && !hold.IsPinned
+        && _kind.LocalPassBudget > TimeSpan.Zero && (!_othersWait || now < _passUntil);
 
     private Step StartHold_NeedsGate(string id, TimeSpan until, long token, int tokens, string? how)
     {
@@ -105,10 +105,11 @@ internal sealed partial class LockCoordinator : IHoldOwner
         _hold.Tokens = new HoldTokens(token, tokens);
         _grants.Begin();
         _othersWait = false;
+        _holderUntil = TimeSpan.Zero;
         if (_kind.Acks is null)
             return StartTurn_NeedsGate(hold, how);
 
-        _stage = Stage.Acknowledging;
+        MoveTo_NeedsGate(Stage.Acknowledging);
         return Step.Acknowledge(hold, how);
     }
 
@@ -116,30 +117,30 @@ internal sealed partial class LockCoordinator : IHoldOwner
     {
         var now = Now;
         _outage = null;
-        _until = now + _kind.LocalPassBudget;
+        _passUntil = now + _kind.LocalPassBudget;
         var step = GiveToNext_NeedsGate(hold, how, now);
-        var refused = _waiters.RemoveAll(static waiter => waiter.AsksOnce);
+        var refused = Waiters.RemoveAll(static waiter => waiter.AsksOnce);
 
         // If the holds are short, fetch tokens for the next callers while the first one holds the lock.
-        if (_waiters.Count > 0 && _grants.PassedOnInLastTurn && hold.Tokens.Left == 0)
+        if (Waiters.Count > 0 && _grants.PassedOnInLastTurn && hold.Tokens.Left == 0)
             step = step with { Tokens = ExpectTokens_NeedsGate(hold) };
         return step with { Ended = refused, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
     }
 
     private Step GiveToNext_NeedsGate(Hold hold, string? how, TimeSpan now)
     {
-        if (_waiters.First is not { } next || !hold.HasTermsOf(next.Terms))
+        if (Waiters.First is not { } next || !hold.HasTermsOf(next.Terms))
             return GiveBack_NeedsGate(hold);
 
-        if (hold.Tokens.Left == 0 || (_grants.Any && now >= _until))
+        if (hold.Tokens.Left == 0 || (_grants.Any && now >= _passUntil))
         {
             // The call also tells whether another process waits. Only then must this process give up the lock.
-            _stage = Stage.ToppingUp;
+            MoveTo_NeedsGate(Stage.ToppingUp);
             return hold.Tokens.AreExpected ? Step.Nothing : Step.FetchTokens(hold, ExpectTokens_NeedsGate(hold));
         }
 
-        _waiters.Remove(next);
-        _stage = Stage.Held;
+        Waiters.Remove(next);
+        MoveTo_NeedsGate(Stage.Held);
         return Step.Give(hold, NewLease_NeedsGate(hold, hold.Tokens.Take(), now), next, how);
     }
 
@@ -157,7 +158,7 @@ internal sealed partial class LockCoordinator : IHoldOwner
         return wanted;
     }
 
-    private Step ApplyFetchedTokens_NeedsGate(Hold hold, long token, int tokens, TimeSpan sent, StoreFailure? failure)
+    private Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, int tokens, TimeSpan sent, StoreFailure? failure)
     {
         hold.Tokens.Expect(0);
         if (_hold != hold)
@@ -167,28 +168,28 @@ internal sealed partial class LockCoordinator : IHoldOwner
             return Step.Sweep(hold.Id);
         }
 
-        _othersWait = token < 0;
+        _othersWait = reply.OthersWait;
         var now = Now;
-        if (token != 0)
+        if (reply.IsHeld)
         {
             hold.Extended(sent);
-            hold.Tokens = new HoldTokens(Math.Abs(token), tokens);
-            _until = _othersWait ? _until : now + _kind.LocalPassBudget;
+            hold.Tokens = new HoldTokens(reply.Token, tokens);
+            _passUntil = _othersWait ? _passUntil : now + _kind.LocalPassBudget;
         }
 
         if (_stage != Stage.ToppingUp)
             return Step.Nothing;
-        var step = token > 0 || (token < 0 && now < _until) ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
+        var step = reply.IsHeld && (!_othersWait || now < _passUntil) ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
 
         // If Redis has lost the hold, the lock may be free. The next attempt then decides the waits that have ended.
-        if (token == 0 && failure is null)
+        if (!reply.IsHeld && failure is null)
             return step;
-        return step with { Ended = _waiters.RemoveAll(static waiter => waiter.AsksOnce), Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(now) };
+        return step with { Ended = Waiters.RemoveAll(static waiter => waiter.AsksOnce), Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(now) };
     }
 
     private Step BeginRelease_NeedsGate(Hold hold, TaskCompletionSource<bool>? answer)
     {
-        _stage = Stage.Releasing;
+        MoveTo_NeedsGate(Stage.Releasing);
         return Step.Release(hold, answer);
     }
 

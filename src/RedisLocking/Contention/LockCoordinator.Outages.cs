@@ -43,7 +43,7 @@ internal sealed partial class LockCoordinator
     private Step FailAttempt_NeedsGate(StoreFailure failure)
     {
         _hold = null;
-        if (WaitsOut_NeedsGate(failure) && _waiters.Any(static waiter => !waiter.AsksOnce))
+        if (WaitsOut_NeedsGate(failure) && Waiters.Any(static waiter => !waiter.AsksOnce))
         {
             TakePlace_NeedsGate(inFront: false).JoinMayBeLate = failure.MayHaveRun;
             return WaitOut_NeedsGate(failure);
@@ -63,7 +63,7 @@ internal sealed partial class LockCoordinator
 
         _outage = new Outage(_outage?.Since ?? Now, failure);
         _place!.AskLater(Now);
-        var failed = _waiters.RemoveAll(static waiter => waiter.AsksOnce);
+        var failed = Waiters.RemoveAll(static waiter => waiter.AsksOnce);
         return LeaveIfUnused_NeedsGate() with { Ended = failed, Failure = failure };
     }
 

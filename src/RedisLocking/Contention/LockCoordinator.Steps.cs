@@ -22,8 +22,8 @@ internal sealed partial class LockCoordinator
     {
         var sent = Now;
         var deadline = Deadline;
-        var token = await LostAnswer.FindTokenAsync(() => _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline), Host.Clock, deadline).ConfigureAwait(false);
-        if (token == 0)
+        var reply = await LostAnswer.FindTokenAsync(() => _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline), Host.Clock, deadline).ConfigureAwait(false);
+        if (!reply.IsHeld)
         {
             FailAttempt(failure);
             return;
@@ -31,18 +31,18 @@ internal sealed partial class LockCoordinator
 
         Step step;
         lock (_stripe.Gate)
-            step = StartHold_NeedsGate(id, LeaseClock.Deadline(sent, _terms.Ttl), Math.Abs(token), tokens: 1, how: null);
+            step = StartHold_NeedsGate(id, LeaseClock.Deadline(sent, _terms.Ttl), reply.Token, tokens: 1, how: null);
         Do(step);
     }
 
     private async Task FetchTokensAsync(Hold hold, int tokens)
     {
         var sent = Now;
-        long token = 0;
+        ExtendReply reply = default;
         StoreFailure? failure = null;
         try
         {
-            token = await _kind.Store.ExtendAsync(Keys, hold.Id, hold.Ttl, tokens, sent + _kind.Store.OperationDeadline).ConfigureAwait(false);
+            reply = await _kind.Store.ExtendAsync(Keys, hold.Id, hold.Ttl, tokens, sent + _kind.Store.OperationDeadline).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -52,7 +52,7 @@ internal sealed partial class LockCoordinator
 
         Step step;
         lock (_stripe.Gate)
-            step = ApplyFetchedTokens_NeedsGate(hold, token, tokens, sent, failure);
+            step = ApplyFetchedTokens_NeedsGate(hold, reply, tokens, sent, failure);
         Do(step);
     }
 
@@ -82,6 +82,7 @@ internal sealed partial class LockCoordinator
 
     public void Do(Step step)
     {
+        AssertGate(isHeld: false);
         if (step.Tokens > 0)
             _ = FetchTokensAsync(step.Hold!, step.Tokens);
 

@@ -9,46 +9,20 @@ namespace RedisLocking.Contention;
 /// <summary>
 /// Represents this process for one lock. It has the queue of the local waiters, and calls Redis on their behalf. (If several
 /// callers can hold the lock at once, each caller has its own coordinator.) This file has the attempts and the ends of waits,
-/// <c>LockCoordinator.Asking.cs</c> the place in the queue in Redis, <c>LockCoordinator.Holding.cs</c> the held lock,
-/// <c>LockCoordinator.Outages.cs</c> failed calls, and <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
+/// <c>LockCoordinator.Stages.cs</c> the stages, <c>LockCoordinator.Asking.cs</c> the place in the queue in Redis,
+/// <c>LockCoordinator.Holding.cs</c> the held lock, <c>LockCoordinator.Outages.cs</c> failed calls, and
+/// <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
 /// </summary>
 /// <remarks>
-/// <code>
-///                granted                    released, with a local waiter
-///   Attempting ──────────► Held ─► Releasing ────────────► Attempting or Asking
-///       │ conflict         ▲  ▲ │      │ no local waiter
-///       ▼        granted   │  │ └ next local waiter, without a round trip
-///     Asking ──────────────┘  │        ▼
-///     (queued in Redis)   ToppingUp   Gone
-///                         (fetches tokens for more local waiters)
-///
-///   If replicas must acknowledge a grant:
-///                              enough replicas have it
-///   granted ──► Acknowledging ─────────────────────────► Held
-///                     │ too few replicas: all local waiters get the failure
-///                     └──► Releasing (for an upgrade, Gone: it becomes the reader again)
-/// </code>
-/// <para>
-/// Acknowledging is a part of the call that was granted. Callers that join in the meantime, or whose wait ends, share its
-/// outcome. Cancelled callers leave. If the TTL of the grant ends before the acknowledgement, the attempt has failed.
-/// After a failed attempt, callers with time left go on in the stage Asking.
-/// </para>
-/// <para>
 /// Each transition (<c>…_NeedsGate</c>) runs under the stripe's gate and returns a <see cref="Step"/>, which runs after the
 /// gate was released. No call is sent and no wait is ended under the gate, so a call that fails at once never finds a half-finished transition. A
 /// late answer, message or timer finds another stage, hold or id, and does nothing. Nothing is logged or measured under the gate,
 /// because the timer needs it too.
-/// </para>
 /// </remarks>
-internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
+internal sealed partial class LockCoordinator : AcquireCall, ILocalQueue
 {
-    // acquire.lua inverts this bit of its answer if another provider uses a different number of permits.
-    private const long OtherPermitCount = 1L << 62;
-
     private readonly LockKind _kind;
     private readonly LockTable.Stripe _stripe;
-    private WaiterList _waiters;
-    private Stage _stage = Stage.Attempting;
     private LeaseTerms _terms;
     private string _id;
     private TimeSpan _sent;
@@ -56,11 +30,11 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
     private Hold? _hold;
     private TokenEstimator _grants;
 
-    /// <summary>
-    /// While the lock is held, this is the time until which it may pass inside the process although other processes wait.
-    /// Otherwise it is the end of the holder's lease, as far as it is known.
-    /// </summary>
-    private TimeSpan _until;
+    /// <summary>The end of another holder's lease, as far as it is known.</summary>
+    private TimeSpan _holderUntil;
+
+    /// <summary>Until when the held lock may pass inside the process although other processes wait.</summary>
+    private TimeSpan _passUntil;
     private bool _othersWait;
 
     public LockCoordinator(LockKind kind, LockTable.Stripe stripe, LockKeys keys, LeaseTerms terms)
@@ -70,17 +44,6 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
         _terms = terms;
         _id = kind.NextId(terms.Owner);
         Keys = keys;
-    }
-
-    private enum Stage : byte
-    {
-        Attempting,
-        Asking,
-        Acknowledging,
-        Held,
-        ToppingUp,
-        Releasing,
-        Gone,
     }
 
     public override LockKeys Keys { get; }
@@ -115,6 +78,7 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
     /// <summary>Whether a caller that does not wait can be refused without a call to Redis.</summary>
     public bool IsTaken_NeedsGate(TimeSpan now, out TimeSpan? expiresIn)
     {
+        AssertGate();
         expiresIn = HolderExpiresIn_NeedsGate(now);
         return _stage switch
         {
@@ -138,13 +102,13 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
     public Step Join_NeedsGate(Waiter waiter, LeaseTerms terms, bool asksOnce)
     {
         waiter.Enter_NeedsGate(this, terms, asksOnce);
-        var step = _stage != Stage.Attempting || _waiters.Count > 0 ? Step.CountWaiter(_waiters.Count) : Step.Nothing;
-        _waiters.Add(waiter);
+        var step = _stage != Stage.Attempting || Waiters.Count > 0 ? Step.CountWaiter(Waiters.Count) : Step.Nothing;
+        Waiters.Add(waiter);
         return step;
     }
 
     /// <summary>The first step, for the first waiter.</summary>
-    public Step Begin_NeedsGate() => IsShared || _waiters.First!.AsksOnce ? Step.Attempt() : JoinQueue_NeedsGate();
+    public Step Begin_NeedsGate() => IsShared || Waiters.First!.AsksOnce ? Step.Attempt() : JoinQueue_NeedsGate();
 
     private void Attempt()
     {
@@ -170,25 +134,22 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
             _id = _kind.NextId(_terms.Owner);
     }
 
-    public override void OnReply(long reply)
+    protected override void OnReply(AskReply reply)
     {
-        var hasOtherPermitCount = (reply < 0) != ((reply & OtherPermitCount) != 0);
-        if (hasOtherPermitCount)
-            reply ^= OtherPermitCount;
         if (_stage != Stage.Attempting)
         {
-            HandleAskReply(_id, joins: true, _sent, tokens: 1, AskReply.From(reply, hasOtherPermitCount));
+            HandleAskReply(_id, joins: true, _sent, tokens: 1, reply);
             return;
         }
 
-        if (hasOtherPermitCount)
+        if (reply.HasOtherPermitCount)
             _kind.OnPermitCountMismatch(Name);
         Step step;
         lock (_stripe.Gate)
         {
-            step = reply > 0
-                ? StartHold_NeedsGate(_id, LeaseClock.Deadline(_sent, _terms.Ttl), reply, _reserved, how: null)
-                : HandleConflict_NeedsGate(Now + TimeSpan.FromMilliseconds(-reply));
+            step = reply.Result == AskResult.Granted
+                ? StartHold_NeedsGate(_id, LeaseClock.Deadline(_sent, _terms.Ttl), reply.Number, _reserved, how: null)
+                : HandleConflict_NeedsGate(Now + TimeSpan.FromMilliseconds(reply.Number));
         }
 
         Do(step);
@@ -210,7 +171,7 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
         bool waited;
         lock (_stripe.Gate)
         {
-            waited = _waiters.Remove(waiter);
+            waited = Waiters.Remove(waiter);
             step = ContinueOrForget_NeedsGate();
         }
 
@@ -252,7 +213,7 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
                 return;
             }
 
-            _waiters.Remove(waiter);
+            Waiters.Remove(waiter);
             step = LeaveIfUnused_NeedsGate() with { Ended = [waiter], Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
         }
 
@@ -282,7 +243,7 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
         {
             if (!waiter.IsIn_NeedsGate(this))
                 return false;
-            _waiters.Remove(waiter);
+            Waiters.Remove(waiter);
             step = LeaveIfUnused_NeedsGate();
         }
 
@@ -290,33 +251,34 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
         return true;
     }
 
+    // Only an estimate, so an attempt reads it without the gate.
     private ushort TokensWanted() => _grants.TokensWanted(here: Math.Max(_waiters.Count, 1 + (_waiters.First?.Followers ?? 0)));
 
-    private TimeSpan? HolderExpiresIn_NeedsGate(TimeSpan now) => (_hold?.Until ?? _until) is var until && until > now ? until - now : null;
+    private TimeSpan? HolderExpiresIn_NeedsGate(TimeSpan now) => (_hold?.Until ?? _holderUntil) is var until && until > now ? until - now : null;
 
     private Step HandleConflict_NeedsGate(TimeSpan holderUntil)
     {
         _outage = null;
-        _until = holderUntil;
-        var refused = _waiters.RemoveAll(static waiter => waiter.AsksOnce);
-        var step = _waiters.Count > 0 ? JoinQueue_NeedsGate() : Forget_NeedsGate();
+        _holderUntil = holderUntil;
+        var refused = Waiters.RemoveAll(static waiter => waiter.AsksOnce);
+        var step = Waiters.Count > 0 ? JoinQueue_NeedsGate() : Forget_NeedsGate();
         return step with { Ended = refused, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
     }
 
     private Step ContinueOrForget_NeedsGate()
     {
-        if (_waiters.First is not { } next)
+        if (Waiters.First is not { } next)
             return Forget_NeedsGate();
         if (!next.AsksOnce)
             return JoinQueue_NeedsGate();
 
-        _stage = Stage.Attempting;
+        MoveTo_NeedsGate(Stage.Attempting);
         _terms = next.Terms;
         _id = _kind.NextId(_terms.Owner);
         return Step.Attempt();
     }
 
-    private Step LeaveIfUnused_NeedsGate() => _waiters.Count == 0 ? LeaveQueue_NeedsGate() : Step.Nothing;
+    private Step LeaveIfUnused_NeedsGate() => Waiters.Count == 0 ? LeaveQueue_NeedsGate() : Step.Nothing;
 
     /// <summary>No caller in this process waits any more. A call in progress or a held lock ends on its own.</summary>
     private Step LeaveQueue_NeedsGate()
@@ -330,11 +292,11 @@ internal sealed partial class LockCoordinator : BatchedCall, ILocalQueue
 
     private Step Forget_NeedsGate()
     {
-        _stage = Stage.Gone;
+        MoveTo_NeedsGate(Stage.Gone);
         DropPlace_NeedsGate();
         _stripe.Remove_NeedsGate(this);
         return Step.Nothing;
     }
 
-    private Step FailWaiters_NeedsGate(StoreFailure failure, Step step) => step with { Ended = _waiters.RemoveAll(static _ => true), Failure = failure };
+    private Step FailWaiters_NeedsGate(StoreFailure failure, Step step) => step with { Ended = Waiters.RemoveAll(static _ => true), Failure = failure };
 }

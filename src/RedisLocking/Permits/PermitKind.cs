@@ -12,7 +12,7 @@ internal class PermitKind(string name, string idSuffix, LockStore store, Content
 
     /// <summary>Checks whether Redis still has the lease, and renews it.</summary>
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
-        await Store.ExtendAsync(keys, leaseId, ttl, tokens: 1, Host.Clock.Now + Store.OperationDeadline).ConfigureAwait(false) != 0;
+        (await Store.ExtendAsync(keys, leaseId, ttl, tokens: 1, Host.Clock.Now + Store.OperationDeadline).ConfigureAwait(false)).IsHeld;
 
     /// <summary>Whether the lease id belongs to such a lock.</summary>
     public static bool IsOne(string leaseId) => KindSuffix.TypeOf(leaseId) is LockType.ReadWrite or LockType.Semaphore;

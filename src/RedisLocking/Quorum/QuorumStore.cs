@@ -68,14 +68,14 @@ internal sealed class QuorumStore : ILockStore
         };
     }
 
-    public async Task<long> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline)
+    public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline)
     {
         var outcome = await GrantAsync(new Answer(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens)), extends: true, deadline).ConfigureAwait(false);
         return outcome.What switch
         {
-            GrantOutcome.Kind.Granted => outcome.OthersWait ? -outcome.Token.Value : outcome.Token.Value,
+            GrantOutcome.Kind.Granted => new ExtendReply(outcome.Token.Value, outcome.OthersWait),
             GrantOutcome.Kind.Unavailable => throw outcome.Failure!,
-            _ => 0, // Too few servers have the lease, even if the others do not answer.
+            _ => default, // Too few servers have the lease, even if the others do not answer.
         };
     }
 

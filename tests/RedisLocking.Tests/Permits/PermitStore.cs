@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Connections;
 using RedisLocking.Contention;
@@ -8,6 +9,7 @@ using RedisLocking.Scripting;
 using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
 using RedisLocking.Timing;
+using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Permits;
 
@@ -46,8 +48,15 @@ internal sealed class PermitStore : IAsyncDisposable
     /// <summary>The token, or less than 0: it is held for so many ms. Does not join the queue.</summary>
     public Task<long> AcquireAsync(string id, int ttl = 60_000) => SendAsync(_store.Acquires, id, new BatchedTerms(ttl, Tokens: 1));
 
-    /// <summary>The same of who is ready to wait, in a call that others may share.</summary>
-    public async Task<AskReply> JoinAsync(string id) => AskReply.From(await SendAsync(_store.Acquires, id, new BatchedTerms(60_000, Tokens: 1), "?"), hasOtherPermitCount: false);
+    /// <summary>Same, for callers that are willing to wait. Separate calls could reach Redis in any order.</summary>
+    public async Task<AskReply[]> JoinInOneCallAsync(params string[] ids)
+    {
+        var replies = await _store.RunAsync(
+            PermitScripts.All.Acquire,
+            _ => [Counter, .. ids.Select(_ => (RedisKey)Keys.Lock), .. ids.Select(_ => (RedisKey)Keys.Queue)],
+            [60_000, 1, 1000, _store.Channels, 0, 30_000, .. ids.Select(id => (RedisValue)(id + "?"))]);
+        return [.. ((byte[])replies!).Chunk(sizeof(long)).Select(reply => AskReply.From(BinaryPrimitives.ReadInt64BigEndian(reply)))];
+    }
 
     public Task<long> ReleaseAsync(string id) => SendAsync(_store.Releases, id, default);
 
@@ -58,7 +67,7 @@ internal sealed class PermitStore : IAsyncDisposable
 
     public Task<bool> LeaveAsync(string id) => _store.LeaveAsync(Keys, id);
 
-    public Task<long> ExtendAsync(string id) => _store.ExtendAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, _clock.Now + Deadline);
+    public async Task<long> ExtendAsync(string id) => (await _store.ExtendAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, _clock.Now + Deadline)).Token;
 
     /// <summary>Who holds it, the one whose lease ends first in front.</summary>
     public async Task<string[]> HoldersAsync() =>
@@ -84,14 +93,14 @@ internal sealed class PermitStore : IAsyncDisposable
         _metrics.Dispose();
     }
 
-    private async Task<long> SendAsync(ICallQueue calls, string id, BatchedTerms terms, string mark = "")
+    private async Task<long> SendAsync(ICallQueue calls, string id, BatchedTerms terms)
     {
-        var call = new OneCall(Keys, id, mark, terms);
+        var call = new OneCall(Keys, id, terms);
         calls.Send(call);
         return await call.Answer.WithPatience();
     }
 
-    private sealed class OneCall(LockKeys keys, string id, string mark, BatchedTerms terms) : BatchedCall
+    private sealed class OneCall(LockKeys keys, string id, BatchedTerms terms) : BatchedCall
     {
         private readonly TaskCompletionSource<long> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -100,8 +109,6 @@ internal sealed class PermitStore : IAsyncDisposable
         public override LockKeys Keys => keys;
 
         public override string Id => id;
-
-        public override string Argument => id + mark;
 
         public override BatchedTerms Terms => terms;
 

@@ -190,7 +190,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     public async Task Join_InOneCall_QueuesInOrderAndSaysHowManyAreInFront()
     {
         await using var listening = await _store.ListenAsync("bbb");
-        var replies = await Task.WhenAll(_store.JoinAsync(WriterA), _store.JoinAsync(ReaderA), _store.JoinAsync(WriterB), _store.JoinAsync(ReaderC));
+        var replies = await _store.JoinInOneCallAsync(WriterA, ReaderA, WriterB, ReaderC);
 
         replies.Select(reply => reply.Result).ShouldBe([AskResult.Granted, AskResult.QueuedNotSubscribed, AskResult.Queued, AskResult.QueuedNotSubscribed]);
         replies.Select(reply => reply.InFront).ShouldBe([0, 0, 1, 2]);

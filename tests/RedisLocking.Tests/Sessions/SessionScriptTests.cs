@@ -170,5 +170,5 @@ public sealed class SessionScriptTests : IAsyncLifetime
     private Task<AskReply> AskAsync(LockStore store, string id, bool joins = true) =>
         store.AskAsync(_keys, id, Ttl, tokens: 1, joins, _clock.Now + TimeSpan.FromSeconds(20));
 
-    private Task<long> ExtendAsync() => _ofMine.ExtendAsync(_keys, Mine, Ttl, tokens: 1, _clock.Now + TimeSpan.FromSeconds(20));
+    private async Task<long> ExtendAsync() => (await _ofMine.ExtendAsync(_keys, Mine, Ttl, tokens: 1, _clock.Now + TimeSpan.FromSeconds(20))).Token;
 }
