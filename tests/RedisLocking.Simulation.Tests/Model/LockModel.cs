@@ -1,0 +1,111 @@
+using RedisLocking.Contention;
+
+namespace RedisLocking.Simulation.Tests.Model;
+
+/// <summary>
+/// One lock in Redis, with a method for each script. Times are milliseconds, and numbers are those that the scripts return.
+/// <see cref="ModelTests"/> holds it against the scripts.
+/// </summary>
+internal abstract class LockModel(IServer server)
+{
+    private readonly List<Place> _queue = [];
+    private long _queueEnds;
+
+    public long LastToken { get; set; }
+
+    /// <summary>The ids that have the lock, and when their leases end.</summary>
+    public abstract IEnumerable<(string Id, long Ends)> Holders { get; }
+
+    public IEnumerable<string> Waiters => Queue.Select(place => place.Id);
+
+    protected long Now => server.Microseconds / 1000;
+
+    protected long Claim => server.Claim;
+
+    protected bool HasWaiters => Queue.Count > 0;
+
+    private List<Place> Queue
+    {
+        get
+        {
+            if (Now >= _queueEnds)
+                _queue.Clear();
+            return _queue;
+        }
+    }
+
+    /// <summary>When the lease of this id ends. Null if it does not have the lock.</summary>
+    public abstract long? EndOf(string id);
+
+    public abstract long Acquire(string id, long ttl, int tokens, bool joins);
+
+    public abstract AskReply Ask(string id, long ttl, int tokens, bool joins, bool inFront);
+
+    public abstract long Renew(string id, long ttl);
+
+    public abstract long Extend(string id, long ttl, int tokens);
+
+    public abstract long Release(string id);
+
+    public abstract long Leave(string id);
+
+    /// <summary>Deletes the lock's key, as an eviction does.</summary>
+    public abstract void Evict();
+
+    public void EvictQueue() => _queue.Clear();
+
+    protected static AskReply Granted(long token) => new(AskResult.Granted, token, InFront: 0, HasOtherPermitCount: false);
+
+    protected AskReply Queued(string id, long holderLeft) =>
+        new(server.IsHeard(id) ? AskResult.Queued : AskResult.QueuedNotSubscribed, holderLeft, Math.Max(Queue.FindIndex(place => place.Id == id), 0), HasOtherPermitCount: false);
+
+    /// <summary>Returns the first token.</summary>
+    protected long Reserve(int tokens)
+    {
+        var first = Math.Max(LastToken + 1, server.Microseconds);
+        LastToken = first + tokens - 1;
+        return first;
+    }
+
+    /// <summary>Adds an id to the queue, or keeps its place there. Returns false if it does not join and has no place.</summary>
+    /// <param name="id">The id.</param>
+    /// <param name="joins">Whether it is new.</param>
+    /// <param name="inFront">Whether it joins in front.</param>
+    /// <param name="front">The number of a place in front.</param>
+    protected bool Enqueue(string id, bool joins, bool inFront, long front)
+    {
+        var number = !joins ? Queue.Find(place => place.Id == id)?.Number
+            : inFront ? front
+            : Math.Max(HasWaiters ? Queue[^1].Number : 0, front) + 1;
+        if (number is null)
+            return false;
+
+        Dequeue(id);
+        _queue.Add(new Place(id, number.Value, server.IsHeard(id)));
+        _queue.Sort();
+        _queueEnds = Now + server.QueueTtl;
+        return true;
+    }
+
+    protected void Dequeue(string id) => Queue.RemoveAll(place => place.Id == id);
+
+    /// <summary>The head of the queue, after the places of dead processes were dropped.</summary>
+    protected string? Head()
+    {
+        while (Queue is [{ WasHeard: true } head, ..] && !server.IsHeard(head.Id))
+            _queue.RemoveAt(0);
+        return HasWaiters ? _queue[0].Id : null;
+    }
+
+    protected void HandTo(string id)
+    {
+        Dequeue(id);
+        server.Tell(id, Reserve(tokens: 1));
+    }
+
+    private sealed record Place(string Id, long Number, bool WasHeard) : IComparable<Place>
+    {
+        public int CompareTo(Place? other) =>
+            (Number, WasHeard).CompareTo((other!.Number, other.WasHeard)) is var order and not 0 ? order : string.CompareOrdinal(Id, other.Id);
+    }
+}

@@ -1,0 +1,109 @@
+using RedisLocking.Contention;
+
+namespace RedisLocking.Simulation.Tests.Model;
+
+/// <summary>The scripts of <c>Permits/</c>, for a semaphore whose providers agree on its size.</summary>
+internal sealed class SemaphoreModel(IServer server, int permits) : LockModel(server)
+{
+    private readonly Dictionary<string, long> _members = [];
+    private long _keyEnds;
+
+    public override IEnumerable<(string Id, long Ends)> Holders => Members.Where(member => member.Value > Now).Select(member => (member.Key, member.Value));
+
+    /// <summary>An expired lease stays in the set, and can be renewed, until a script looks for room.</summary>
+    private Dictionary<string, long> Members
+    {
+        get
+        {
+            if (Now >= _keyEnds)
+                _members.Clear();
+            return _members;
+        }
+    }
+
+    private long FirstLeft => Members.Count == 0 ? 0 : _members.Values.Min() - Now;
+
+    public override long? EndOf(string id) => Members.TryGetValue(id, out var ends) && ends > Now ? ends : null;
+
+    public override long Acquire(string id, long ttl, int tokens, bool joins)
+    {
+        HandOff();
+        if (HasRoom() && !HasWaiters)
+            return Grant(id, ttl, tokens).Number;
+
+        var left = Math.Max(FirstLeft, 1);
+        if (!joins)
+            return -left;
+        Enqueue(id, joins: true, inFront: false, front: 1);
+        var queued = Queued(id, left);
+        return -(left + ((1L << 28) * ((queued.Result == AskResult.Queued ? 2 : 1) + (4 * queued.InFront))));
+    }
+
+    public override AskReply Ask(string id, long ttl, int tokens, bool joins, bool inFront)
+    {
+        if ((HasRoom() && joins && !HasWaiters) || Members.ContainsKey(id))
+            return Grant(id, ttl, tokens);
+        if (!Enqueue(id, joins, inFront, front: 1))
+            return default;
+
+        HandOff();
+        return Members.ContainsKey(id) ? Grant(id, ttl, tokens) : Queued(id, FirstLeft);
+    }
+
+    public override long Renew(string id, long ttl)
+    {
+        if (!Members.TryGetValue(id, out var ends))
+            return 0;
+        Hold(id, Math.Max(ends, Now + ttl));
+        return 1;
+    }
+
+    public override long Extend(string id, long ttl, int tokens) => Renew(id, ttl) == 0 ? 0 : HasWaiters ? -Reserve(tokens) : Reserve(tokens);
+
+    public override long Release(string id) => !Members.Remove(id) ? 0 : HandOff() ? 2 : 1;
+
+    public override long Leave(string id)
+    {
+        Dequeue(id);
+        var held = Members.Remove(id);
+        HandOff();
+        return held ? 1 : 0;
+    }
+
+    public override void Evict() => _members.Clear();
+
+    private bool HasRoom()
+    {
+        foreach (var (id, ends) in Members)
+        {
+            if (ends <= Now)
+                _members.Remove(id);
+        }
+
+        return _members.Count < permits;
+    }
+
+    private AskReply Grant(string id, long ttl, int tokens)
+    {
+        Hold(id, Now + ttl);
+        return Granted(Reserve(tokens));
+    }
+
+    private void Hold(string id, long ends)
+    {
+        _keyEnds = Members.Count == 0 ? ends : Math.Max(_keyEnds, ends);
+        _members[id] = ends;
+    }
+
+    private bool HandOff()
+    {
+        var before = LastToken;
+        while (Head() is { } head && HasRoom())
+        {
+            HandTo(head);
+            Hold(head, Now + Claim);
+        }
+
+        return LastToken != before;
+    }
+}

@@ -1,0 +1,4 @@
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>Ends a run. The message begins with the promise.</summary>
+internal sealed class BrokenPromiseException(string message) : Exception(message);

@@ -1,0 +1,128 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Contention;
+using RedisLocking.Deadlocks;
+using RedisLocking.DetachedLeases;
+using RedisLocking.Diagnostics;
+using RedisLocking.Leases;
+using RedisLocking.Locks;
+using RedisLocking.Scripting;
+using RedisLocking.Timing;
+
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>One provider: the real table, coordinators, holds, sweeper and timing wheel, on a simulated store and wake channel.</summary>
+internal sealed class Process
+{
+    // After a pause, the events that are overdue run in any order within this time.
+    private static readonly TimeSpan Waking = TimeSpan.FromMilliseconds(1);
+
+    private static readonly LockMetrics Metrics = new(null);
+
+    private readonly Dictionary<string, string> _shortIds = [];
+    private readonly Dictionary<string, string> _leaseIds = [];
+    private readonly Run _run;
+    private readonly LockKeys _keys = new KeySpace("locks").Of("order:42");
+    private readonly LeaseHost _host;
+    private readonly LockTable _table;
+    private readonly Kind _kind;
+    private TimeSpan _pausedUntil = -Waking * 2;
+
+    public Process(Run run, char name)
+    {
+        (_run, Name) = (run, name);
+        var (scenario, time) = (run.Scenario, new ProcessTime(run, this));
+        _host = new LeaseHost(new MonotonicClock(time), Metrics, NullLogger.Instance);
+        Network = new Network(run, this);
+        Wake = new SimulatedWakeChannel(run, this, onUnknown: id => _ = _kind!.LeaveAsync(_keys, id));
+        var services = new ContentionServices(_host, new LeaseIds(time), Wake, new Sweeper(_host), scenario.LocalPassBudget)
+        {
+            MaxOutage = scenario.MaxOutage,
+            Deadlocks = new DeadlockDetector([], _host, $"{name}"),
+        };
+        _table = new LockTable(services);
+        _kind = new Kind(scenario.Permits, new SimulatedStore(run, this), services);
+    }
+
+    public char Name { get; }
+
+    public Network Network { get; }
+
+    public SimulatedWakeChannel Wake { get; }
+
+    public bool HasCrashed { get; private set; }
+
+    public bool IsClosed { get; private set; }
+
+    /// <summary>Whether its timer may be overdue.</summary>
+    public bool IsPaused => _run.Now <= _pausedUntil + Waking;
+
+    /// <summary>The sum of its pauses, with the whole of a current one.</summary>
+    public TimeSpan Paused { get; private set; }
+
+    /// <summary>What the provider still has. Null if there is nothing.</summary>
+    public string? Leftover =>
+        !_table.EmptiedAsync().IsCompleted ? "a coordinator"
+        : _host.Unreleased != 0 ? "a lease"
+        : Wake.HasWaiters ? "an id in its wake channel"
+        : _host.Wheel.Entries() is [var entry, ..] ? $"a timer of {entry.GetType().Name}"
+        : null;
+
+    public ValueTask<ILockLease?> AcquireAsync(LeaseTerms terms, TimeSpan wait, CancellationToken cancellationToken) =>
+        _table.AcquireAsync(_kind, _keys, terms, wait, OnConflict.ReturnNull, cancellationToken);
+
+    /// <summary>Runs the action in this process: later if it is paused, and never if it has crashed.</summary>
+    public void After(TimeSpan delay, Action action) => _run.Timeline.After(delay, () =>
+    {
+        if (HasCrashed)
+            return;
+        if (_run.Now < _pausedUntil)
+            After(_pausedUntil - _run.Now + _run.Dice.UpTo(Waking), action);
+        else
+            action();
+    });
+
+    /// <summary>The id that the model knows, such as <c>A3</c>. A real id has a random part, which must not decide anything.</summary>
+    public string ShortId(string leaseId)
+    {
+        if (_shortIds.TryGetValue(leaseId, out var id))
+            return id;
+        id = _shortIds[leaseId] = $"{Name}{_shortIds.Count + 1}";
+        _leaseIds[id] = leaseId;
+        return id;
+    }
+
+    public string LeaseId(string shortId) => _leaseIds[shortId];
+
+    public void Pause(TimeSpan duration)
+    {
+        if (IsPaused)
+            return;
+        _run.Trace?.Invoke($"{Name} pauses for {duration.TotalMilliseconds:0} ms");
+        _pausedUntil = _run.Now + duration;
+        Paused += duration + Waking;
+    }
+
+    public void Crash()
+    {
+        _run.Trace?.Invoke($"{Name} crashes");
+        HasCrashed = true;
+        Wake.IsSubscribed = false;
+    }
+
+    public void Close()
+    {
+        _run.Trace?.Invoke($"{Name} closes its provider");
+        IsClosed = true;
+        _table.Close();
+        _ = _host.CloseAsync();
+    }
+
+    private sealed class Kind(int? permits, ILockStore store, ContentionServices services) : LockKind(permits is null ? "mutex" : "semaphore", idSuffix: "", store, services)
+    {
+        public override bool IsSharedInProcess => permits is null;
+
+        public override bool ExcludesItself => permits is null;
+
+        public override Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl) => throw new NotSupportedException("No worker detaches its lease.");
+    }
+}

@@ -1,0 +1,45 @@
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>The clock of a process. Its timers are events of that process, so a pause makes them late.</summary>
+internal sealed class ProcessTime(Run run, Process process) : TimeProvider
+{
+    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+    public override long GetTimestamp() => run.Now.Ticks;
+
+    public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch + run.Now;
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    {
+        var timer = new OneShotTimer(process, () => callback(state));
+        timer.Change(dueTime, period);
+        return timer;
+    }
+
+    private sealed class OneShotTimer(Process process, Action ring) : ITimer
+    {
+        private int _changes;
+
+        public bool Change(TimeSpan dueTime, TimeSpan period)
+        {
+            var change = ++_changes;
+            if (dueTime != Timeout.InfiniteTimeSpan)
+                process.After(dueTime, () => RingUnlessChanged(change));
+            return true;
+        }
+
+        public void Dispose() => _changes++;
+
+        public ValueTask DisposeAsync()
+        {
+            Dispose();
+            return ValueTask.CompletedTask;
+        }
+
+        private void RingUnlessChanged(int change)
+        {
+            if (change == _changes)
+                ring();
+        }
+    }
+}

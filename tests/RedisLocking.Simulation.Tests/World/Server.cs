@@ -1,0 +1,50 @@
+using RedisLocking.Simulation.Tests.Model;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>Redis: the model of the lock, with a clock and the wake channels.</summary>
+internal sealed class Server : IServer
+{
+    private readonly Run _run;
+    private readonly Dictionary<string, TimeSpan> _evicted = [];
+
+    public Server(Run run)
+    {
+        _run = run;
+        Lock = run.Scenario.Permits is { } permits ? new SemaphoreModel(this, permits) : new MutexModel(this);
+    }
+
+    public LockModel Lock { get; }
+
+    public long Microseconds => (long)(_run.Now.TotalMicroseconds * _run.Scenario.ServerSpeed);
+
+    public long Claim => (long)WaitTimes.Claim.TotalMilliseconds;
+
+    public long QueueTtl => (long)WaitTimes.QueueTtl.TotalMilliseconds;
+
+    public bool IsHeard(string id) => _run.ProcessOf(id).Wake.IsSubscribed;
+
+    public void Tell(string id, long token) => _run.ProcessOf(id).Wake.Publish(id, token);
+
+    /// <summary>When the lease of this id ends, in the time of the processes. Null if it does not have the lock.</summary>
+    public TimeSpan? EndOf(string id) => Lock.EndOf(id) is { } ends ? TimeSpan.FromMilliseconds(ends / _run.Scenario.ServerSpeed) : null;
+
+    /// <summary>When the lock was evicted under this id. Null if it was not.</summary>
+    public TimeSpan? EvictedAt(string id) => _evicted.TryGetValue(id, out var at) ? at : null;
+
+    public void Evict()
+    {
+        if (_run.Dice.Chance(0.5))
+        {
+            _run.Trace?.Invoke("Redis evicts the queue");
+            Lock.EvictQueue();
+            return;
+        }
+
+        _run.Trace?.Invoke("Redis evicts the lock");
+        foreach (var (id, _) in Lock.Holders)
+            _evicted[id] = _run.Now;
+        Lock.Evict();
+    }
+}

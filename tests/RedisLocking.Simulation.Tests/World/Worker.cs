@@ -1,0 +1,145 @@
+using RedisLocking.Leases;
+
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>Application code: it acquires the lock, holds it and releases it, a few times. It checks that each of its calls ends as promised.</summary>
+internal sealed class Worker(Run run, Process process, string name)
+{
+    private static readonly TimeSpan Moment = TimeSpan.FromMicroseconds(10);
+
+    // The timing wheel is up to 6 ms late, for each call of a chain.
+    private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(30);
+
+    private int _turns = run.Dice.Between(1, 4);
+    private Acquire? _acquire;
+    private Release? _release;
+
+    public Process Process => process;
+
+    public string Name => name;
+
+    public bool IsDone { get => field || process.HasCrashed; private set; }
+
+    /// <summary>The lease from its grant until the worker releases it.</summary>
+    public RedisLease? Lease { get; private set; }
+
+    private Scenario Scenario => run.Scenario;
+
+    private Dice Dice => run.Dice;
+
+    /// <summary>The time for which the process has run.</summary>
+    private TimeSpan RunningTime => run.Now - process.Paused;
+
+    public void NextTurn()
+    {
+        if (_turns-- == 0)
+            IsDone = true;
+        else
+            process.After(Dice.Chance(0.5) ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2)), BeginAcquire);
+    }
+
+    /// <summary>Called after each step, in place of a continuation on the thread pool.</summary>
+    public void Look()
+    {
+        if (process.HasCrashed)
+            return;
+        if (_acquire is { } acquire)
+            LookAt(acquire);
+        if (_release is { } release)
+            LookAt(release);
+    }
+
+    private void BeginAcquire()
+    {
+        if (process.IsClosed)
+        {
+            IsDone = true;
+            return;
+        }
+
+        var wait = Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan);
+        var terms = Dice.Chance(0.1) ? Scenario.Terms with { Owner = name } : Scenario.Terms;
+        var cancellation = Dice.Chance(0.2) ? new CancellationTokenSource() : null;
+        var token = cancellation?.Token ?? CancellationToken.None;
+        run.Trace?.Invoke($"{name} requests the lock, and waits {(wait < TimeSpan.Zero ? "without end" : $"{wait.TotalMilliseconds:0.###} ms")}");
+        _acquire = new Acquire(wait, run.Now, RunningTime, run.Referee.LastToken, process.AcquireAsync(terms, wait, token), token);
+        if (cancellation is not null)
+            process.After(Dice.Scale(Moment, TimeSpan.FromSeconds(3)), cancellation.Cancel);
+    }
+
+    private void LookAt(Acquire acquire)
+    {
+        if (!acquire.Call.IsCompleted)
+        {
+            if (acquire.Cancellation.IsCancellationRequested || process.IsClosed)
+                throw new BrokenPromiseException($"every wait ends: {name} was cancelled or closed, and still waits");
+
+            // A wait that ends during a call gets its result. The longest chain is an extension, a release and an attempt.
+            if (acquire.Wait >= TimeSpan.Zero && RunningTime > acquire.RunningTime + acquire.Wait + (3 * Scenario.OperationDeadline) + Slack)
+                throw new BrokenPromiseException($"every wait ends: {name} still waits, long after its timeout");
+            return;
+        }
+
+        _acquire = null;
+        Lease = LeaseOf(acquire);
+        if (Lease is null)
+        {
+            NextTurn();
+            return;
+        }
+
+        run.Trace?.Invoke($"{name} has the lock as {process.ShortId(Lease.Hold.Id)}, with token {Lease.FencingToken}");
+        run.Referee.OnGranted(this, acquire.TokenBefore);
+        var longest = Scenario.Terms.Ttl.TotalSeconds < 10 ? 2.2 * Scenario.Terms.Ttl : TimeSpan.FromSeconds(1);
+        process.After(Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, longest), Dice.UpTo(longest)), BeginRelease);
+    }
+
+    private RedisLease? LeaseOf(Acquire acquire)
+    {
+        try
+        {
+            if (acquire.Call.Result is RedisLease lease)
+                return lease;
+            run.Trace?.Invoke($"{name} gets a conflict");
+            if (acquire.Wait < TimeSpan.Zero || run.Now - acquire.Began < acquire.Wait)
+                throw new BrokenPromiseException($"a caller waits as long as it is willing to: {name} was refused before");
+        }
+        catch (OperationCanceledException) when (acquire.Cancellation.IsCancellationRequested)
+        {
+            run.Trace?.Invoke($"{name} is cancelled");
+        }
+        catch (LockUnavailableException) when (Scenario.HasFaults)
+        {
+            run.Trace?.Invoke($"{name} finds the lock unavailable");
+        }
+
+        return null;
+    }
+
+    private void BeginRelease()
+    {
+        var lease = Lease!;
+        Lease = null;
+        run.Trace?.Invoke($"{name} releases its {(lease.IsHeld ? "" : "lost ")}lease");
+        if (!lease.IsHeld && !Scenario.HasFaults && lease.Hold.Loss != LossCause.MaxHold)
+            throw new BrokenPromiseException($"without a fault, no lease is lost: {name} lost its lease, because {lease.Hold.Loss.Why}");
+        _release = new Release(RunningTime, lease.ReleaseAsync().AsTask());
+    }
+
+    private void LookAt(Release release)
+    {
+        if (release.Call.IsCompleted)
+        {
+            _release = null;
+            NextTurn();
+        }
+        else if (RunningTime > release.RunningTime + Scenario.OperationDeadline + Slack)
+        {
+            throw new BrokenPromiseException($"every wait ends: the release of {name} has no result");
+        }
+    }
+
+    private sealed record Acquire(TimeSpan Wait, TimeSpan Began, TimeSpan RunningTime, long TokenBefore, ValueTask<ILockLease?> Call, CancellationToken Cancellation);
+
+    private sealed record Release(TimeSpan RunningTime, Task<bool> Call);
+}

@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# The simulation of the engine, with other seeds than those of the suite:
+#
+#   tests/simulate.sh [--first S] [--seeds N] [--lines L]   runs N seeds from S on. A failure prints its seed and the last L lines of its trace.
+#   tests/simulate.sh bugs                                  plants each bug of RedisLocking.Simulation.Tests/Bugs in a copy, where it must be found
+#
+# Default: a million seeds from 1 on, and 40 lines. Needs the .NET SDK and git.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+project=tests/RedisLocking.Simulation.Tests
+
+usage() {
+  echo "Usage: tests/simulate.sh [--first S] [--seeds N] [--lines L] | bugs, with whole numbers from 1 to 999999999" >&2
+  exit 64
+}
+
+build() {
+  dotnet build $project --configuration Release --nologo --verbosity quiet -p:RunAnalyzers=false -consoleLoggerParameters:NoSummary
+}
+
+simulate() {
+  dotnet $project/bin/Release/net10.0/RedisLocking.Simulation.Tests.dll -noLogo -noColor -method '*.Every_seed_keeps_the_promises'
+}
+
+find_bugs() {
+  local bug missed=0
+  copy=$(mktemp -d)
+  trap 'rm -rf "$copy"' EXIT
+  git ls-files -z --cached --others --exclude-standard | tar --null --files-from=- --ignore-failed-read -c | tar -x -C "$copy"
+  cd "$copy"
+  for bug in "$project"/Bugs/*.patch; do
+    git apply "$bug"
+    build
+    printf '%s: ' "$(basename "$bug" .patch)"
+    { simulate || true; } | grep -oE 'Seed [0-9]+ breaks.*' || { echo "NOT FOUND"; missed=1; }
+    git apply --reverse "$bug"
+  done
+  return $missed
+}
+
+if [[ $* == bugs ]]; then
+  find_bugs
+  exit
+fi
+
+export SIMULATION_SEEDS=1000000
+while (($#)); do
+  [[ ${2:-} =~ ^[1-9][0-9]{0,8}$ ]] || usage
+  case $1 in
+    --first) export SIMULATION_FIRST=$2 ;;
+    --seeds) export SIMULATION_SEEDS=$2 ;;
+    --lines) export SIMULATION_LINES=$2 ;;
+    *) usage ;;
+  esac
+  shift 2
+done
+build
+simulate
