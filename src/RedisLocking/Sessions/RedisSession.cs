@@ -18,9 +18,9 @@ namespace RedisLocking.Sessions;
 /// </remarks>
 internal sealed class RedisSession : ILockSession
 {
-    // This TTL matters only if the session's process has crashed and no other process asks for the lock. It is also how
-    // long older versions without sessions wait for such a lock. A running process renews each lock every third of it, to
-    // find out whether a single lock is missing. For 100,000 leases, this takes one call every three seconds.
+    // This TTL matters only if the session's process has crashed and no other process asks for the lock. A running
+    // process renews each lock every third of it, to find out whether a single lock is missing. For 100,000 leases, this
+    // takes one call every three seconds.
     private static readonly TimeSpan LeastLockTtl = TimeSpan.FromHours(1);
 
     // This many releases complete well within the timeout of a call.

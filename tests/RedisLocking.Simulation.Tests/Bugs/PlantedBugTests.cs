@@ -1,0 +1,22 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Simulation.Tests.Bugs;
+
+/// <summary><c>tests/simulate.sh bugs</c> builds the engine once for each patch, so the suite only checks that the patches still fit.</summary>
+public sealed class PlantedBugTests
+{
+    private const string Folder = "tests/RedisLocking.Simulation.Tests/Bugs";
+
+    public static TheoryData<string> Patches => [.. Directory.GetFiles(Path.Combine(RepositoryRoot.Path, Folder), "*.patch").Select(path => Path.GetFileName(path))];
+
+    [Theory]
+    [MemberData(nameof(Patches))]
+    public void The_code_that_a_patch_changes_still_exists(string patch)
+    {
+        var files = RepositoryRoot.Read($"{Folder}/{patch}").Split("\n+++ b/")[1..];
+
+        files.ShouldNotBeEmpty();
+        foreach (var lines in files.Select(file => file.Split("\ndiff ")[0].Split('\n')))
+            RepositoryRoot.Read(lines[0]).ShouldContain(string.Join('\n', lines[1..].Where(line => line is [' ' or '-', ..]).Select(line => line[1..])), Case.Sensitive);
+    }
+}
