@@ -16,7 +16,8 @@ usage() {
 }
 
 build() {
-  dotnet build $project --configuration Release --nologo --verbosity quiet -p:RunAnalyzers=false -consoleLoggerParameters:NoSummary
+  local log
+  log=$(dotnet build $project --configuration Release --nologo --verbosity quiet -p:RunAnalyzers=false) || { echo "$log" >&2; exit 1; }
 }
 
 simulate() {

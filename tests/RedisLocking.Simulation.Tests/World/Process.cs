@@ -23,6 +23,7 @@ internal sealed class Process
     private readonly Run _run;
     private readonly LockKeys _keys = new KeySpace("locks").Of("order:42");
     private readonly LeaseHost _host;
+    private readonly Sweeper _sweeper;
     private readonly LockTable _table;
     private readonly Kind _kind;
     private TimeSpan _pausedUntil = -Waking * 2;
@@ -32,9 +33,10 @@ internal sealed class Process
         (_run, Name) = (run, name);
         var (scenario, time) = (run.Scenario, new ProcessTime(run, this));
         _host = new LeaseHost(new MonotonicClock(time), Metrics, NullLogger.Instance);
+        _sweeper = new Sweeper(_host);
         Network = new Network(run, this);
         Wake = new SimulatedWakeChannel(run, this, onUnknown: id => _ = _kind!.LeaveAsync(_keys, id));
-        var services = new ContentionServices(_host, new LeaseIds(time), Wake, new Sweeper(_host), scenario.LocalPassBudget)
+        var services = new ContentionServices(_host, new LeaseIds(time), Wake, _sweeper, scenario.LocalPassBudget)
         {
             MaxOutage = scenario.MaxOutage,
             Deadlocks = new DeadlockDetector([], _host, $"{name}"),
@@ -59,12 +61,14 @@ internal sealed class Process
     /// <summary>The sum of its pauses, with the whole of a current one.</summary>
     public TimeSpan Paused { get; private set; }
 
-    /// <summary>What the provider still has. Null if there is nothing.</summary>
+    public bool IsSweeping => _sweeper.Count > 0;
+
+    /// <summary>What the provider still has, apart from ids that it sweeps. Null if there is nothing.</summary>
     public string? Leftover =>
         !_table.EmptiedAsync().IsCompleted ? "a coordinator"
         : _host.Unreleased != 0 ? "a lease"
         : Wake.HasWaiters ? "an id in its wake channel"
-        : _host.Wheel.Entries() is [var entry, ..] ? $"a timer of {entry.GetType().Name}"
+        : _host.Wheel.Entries().FirstOrDefault(entry => entry.GetType().DeclaringType != typeof(Sweeper)) is { } entry ? $"a timer of {entry.GetType().Name}"
         : null;
 
     public ValueTask<ILockLease?> AcquireAsync(LeaseTerms terms, TimeSpan wait, CancellationToken cancellationToken) =>

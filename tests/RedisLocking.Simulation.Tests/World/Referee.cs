@@ -40,20 +40,22 @@ internal sealed class Referee(Run run)
     }
 
     /// <summary>Called when the last late packet has arrived and was swept. A long TTL has not passed yet.</summary>
-    public void CheckRedisIsEmpty()
+    public void CheckNothingIsLeft()
     {
         var ids = run.Server.Lock.Holders.Select(holder => holder.Id).Concat(run.Server.Lock.Waiters);
         if (ids.FirstOrDefault(id => !run.ProcessOf(id).HasCrashed) is { } left)
             throw new BrokenPromiseException($"nothing is left: Redis still has {left}");
-    }
-
-    public void CheckProcessesAreEmpty()
-    {
         foreach (var process in run.Processes)
         {
             if (process is { HasCrashed: false, Leftover: { } leftover })
                 throw new BrokenPromiseException($"nothing is left: {process.Name} still has {leftover}");
         }
+    }
+
+    public void CheckSweepsHaveEnded()
+    {
+        if (Array.Find(run.Processes, process => process is { HasCrashed: false, IsSweeping: true }) is { } sweeping)
+            throw new BrokenPromiseException($"nothing is left: {sweeping.Name} still sweeps an id");
     }
 
     // A running holder may only watch its token, so the engine must tell it. A paused one can only look at the clock when it wakes.

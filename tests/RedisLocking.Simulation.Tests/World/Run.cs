@@ -18,7 +18,7 @@ internal sealed class Run
     private static readonly TimeSpan Settling = Network.Latest + TimeSpan.FromSeconds(8);
 
     // Longer than an id is swept.
-    private static readonly TimeSpan Resting = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Sweeping = TimeSpan.FromMinutes(3);
 
     [ThreadStatic]
     private static Exception? _unexpected;
@@ -93,13 +93,23 @@ internal sealed class Run
     private void Rest()
     {
         Scenario.IsHealed = true;
-        Timeline.After(Settling, Referee.CheckRedisIsEmpty);
-        var end = Now + Resting;
-        while (Now < end && Step())
-        {
-        }
+        Pass(Settling);
+        Referee.CheckNothingIsLeft();
 
-        Referee.CheckProcessesAreEmpty();
+        // The sweeps would take more steps than the rest of the run.
+        if (Dice.Chance(0.05))
+        {
+            Pass(Sweeping);
+            Referee.CheckSweepsHaveEnded();
+        }
+    }
+
+    private void Pass(TimeSpan duration)
+    {
+        var hasPassed = false;
+        Timeline.After(duration, () => hasPassed = true);
+        while (!hasPassed)
+            Step();
     }
 
     private bool Step()

@@ -13,6 +13,9 @@ internal sealed class Server : IServer
     {
         _run = run;
         Lock = run.Scenario.Permits is { } permits ? new SemaphoreModel(this, permits) : new MutexModel(this);
+
+        // Tokens that follow the clock have gaps, which would hide a token that nobody has reserved.
+        Lock.LastToken = run.Dice.OneOf(0, 1L << 50);
     }
 
     public LockModel Lock { get; }

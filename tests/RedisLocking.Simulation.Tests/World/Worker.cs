@@ -90,8 +90,15 @@ internal sealed class Worker(Run run, Process process, string name)
 
         run.Trace?.Invoke($"{name} has the lock as {process.ShortId(Lease.Hold.Id)}, with token {Lease.FencingToken}");
         run.Referee.OnGranted(this, acquire.TokenBefore);
-        var longest = Scenario.Terms.Ttl.TotalSeconds < 10 ? 2.2 * Scenario.Terms.Ttl : TimeSpan.FromSeconds(1);
-        process.After(Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, longest), Dice.UpTo(longest)), BeginRelease);
+        process.After(HoldingTime(), BeginRelease);
+    }
+
+    // Often near the longest hold, where renewals get shorter. A long TTL is there to show leftovers, and would only cost steps here.
+    private TimeSpan HoldingTime()
+    {
+        var (ttl, maxHold) = (Scenario.Terms.Ttl, Scenario.Terms.MaxHold);
+        var longest = ttl.TotalSeconds > 10 ? TimeSpan.FromSeconds(1) : 1.1 * (maxHold ?? (1.5 * ttl));
+        return Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, longest), longest - Dice.UpTo(longest / 2));
     }
 
     private RedisLease? LeaseOf(Acquire acquire)
