@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Contention;
 using RedisLocking.Deadlocks;
@@ -11,6 +12,7 @@ using RedisLocking.Timing;
 namespace RedisLocking.Simulation.Tests.World;
 
 /// <summary>One provider: the real table, coordinators, holds, sweeper and timing wheel, on a simulated store and wake channel.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Its only timer is virtual, and ends with the run.")]
 internal sealed class Process
 {
     // After a pause, the events that are overdue run in any order within this time.
