@@ -179,10 +179,13 @@ internal sealed partial class LockCoordinator : IHoldOwner
 
         if (_stage != Stage.ToppingUp)
             return Step.Nothing;
-        var step = reply.IsHeld && (!_othersWait || now < _passUntil) ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
 
-        // If Redis has lost the hold, the lock may be free. The next attempt then decides the waits that have ended.
-        if (!reply.IsHeld && failure is null)
+        // The answer may be older than the TTL, for example after a pause of this process.
+        var isHeld = reply.IsHeld && !hold.IsOverAt(now);
+        var step = isHeld && (!_othersWait || now < _passUntil) ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
+
+        // If the hold is over, the lock may be free. The next attempt then decides the waits that have ended.
+        if (!isHeld && failure is null)
             return step;
         return step with { Ended = Waiters.RemoveAll(static waiter => waiter.AsksOnce), Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(now) };
     }

@@ -47,6 +47,8 @@ internal sealed class Network(Run run, Process process)
             ToRedis(LateWay());
         if (Scenario.Happens(Fault.Cut))
             process.After(Scenario.Latency + run.Dice.UpTo(Scenario.Latency), () => Fail("the connection broke", mayHaveRun: true));
+        if (Scenario.Happens(Fault.Pause) && run.Dice.Chance(0.2))
+            process.After(TimeSpan.Zero, () => process.Pause(LateWay()));
         process.After(deadline - run.Now, () => Fail("no answer in time", mayHaveRun: true));
 
         void ToRedis(TimeSpan? way)

@@ -14,7 +14,9 @@ internal sealed class Referee(Run run)
     /// <param name="tokenBefore">The last token when it requested the lock. The grants of a semaphore that overlap have no order.</param>
     public void OnGranted(Worker worker, long tokenBefore)
     {
-        var token = worker.Lease!.FencingToken.Value;
+        if (worker.Lease!.Hold.IsOver)
+            throw new BrokenPromiseException($"one holder: {worker.Name} got a lease that had already ended");
+        var token = worker.Lease.FencingToken.Value;
         if (!_tokens.Add(token))
             throw new BrokenPromiseException($"tokens rise: {worker.Name} got {token}, which another lease has had");
         var least = run.Scenario.Permits > 1 ? tokenBefore : LastToken;
