@@ -5,11 +5,11 @@ using RedisLocking.Cli.Output;
 namespace RedisLocking.Cli.Commands;
 
 /// <summary>What all commands share: the connection, the report, and the handling of failures.</summary>
-internal sealed class CommandHost(TimeProvider clock, Action? onAnswered = null)
+internal sealed class CommandHost(TimeProvider clock)
 {
     private readonly Option<bool> _json = new("--json") { Description = "Results as JSON on standard output, failures as JSON on standard error", Recursive = true };
 
-    public Connection Connection { get; } = new(onAnswered ?? (static () => { }));
+    public Connection Connection { get; } = new();
 
     public TimeProvider Clock => clock;
 

@@ -8,7 +8,7 @@ using RedisLocking.Typing;
 namespace RedisLocking.Cli.Commands;
 
 /// <summary>The options for the store. Each has an environment variable, which the command line overrides.</summary>
-internal sealed class Connection(Action onAnswered)
+internal sealed class Connection
 {
     private const string DefaultRedis = "localhost:6379";
 
@@ -59,7 +59,7 @@ internal sealed class Connection(Action onAnswered)
         var timeout = Timeout(parsed);
         return Choose(parsed) switch
         {
-            (_, { } server) => new ServiceBackend(Address(server), Value(parsed, _apiKey, "REDISLOCK_API_KEY"), timeout, clock, onAnswered),
+            (_, { } server) => new ServiceBackend(Address(server), Value(parsed, _apiKey, "REDISLOCK_API_KEY"), timeout, clock),
             (var redis, _) => new RedisBackend(
                 new RedisLockOptions
                 {
@@ -67,8 +67,7 @@ internal sealed class Connection(Action onAnswered)
                     KeyPrefix = Value(parsed, _prefix, "REDISLOCK_PREFIX") ?? new RedisLockOptions().KeyPrefix,
                     OperationDeadline = timeout,
                 },
-                clock,
-                onAnswered),
+                clock),
         };
     }
 

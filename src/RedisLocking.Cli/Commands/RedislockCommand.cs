@@ -19,11 +19,10 @@ internal static class RedislockCommand
 
     /// <param name="arguments">The words of the command line.</param>
     /// <param name="clock">The clock.</param>
-    /// <param name="onAnswered">Called after the first answer or failure of the store, or when a waiting request was sent.</param>
     /// <returns>The exit code of the process.</returns>
-    public static async Task<int> InvokeAsync(IReadOnlyList<string> arguments, TimeProvider clock, Action onAnswered)
+    public static async Task<int> InvokeAsync(IReadOnlyList<string> arguments, TimeProvider clock)
     {
-        var host = new CommandHost(clock, onAnswered);
+        var host = new CommandHost(clock);
         var parsed = Create(host).Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors is [var error, ..])
             return host.ReportFor(parsed).Fail(Failure.Of(FailedException.Usage($"{error.Message} See '{HelpOf(parsed.CommandResult)}'.")));

@@ -4,7 +4,7 @@ using RedisLocking.Cli.Backends;
 namespace RedisLocking.Cli.Redis;
 
 /// <summary>Locks in Redis, through the library.</summary>
-internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock, Action onAnswered) : ILockBackend
+internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock) : ILockBackend
 {
     private const int MostLost = 10;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -34,10 +34,6 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock,
             {
                 // Redis answered when the wait began, so this is a restart or a failover.
                 await Task.Delay(Pause, clock, cancellationToken).ConfigureAwait(false);
-            }
-            finally
-            {
-                onAnswered();
             }
 
             left = request.Wait < TimeSpan.Zero ? Timeout.InfiniteTimeSpan : request.Wait - clock.GetElapsedTime(began);

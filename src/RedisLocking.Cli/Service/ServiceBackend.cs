@@ -8,20 +8,14 @@ using RedisLocking.Cli.Backends;
 namespace RedisLocking.Cli.Service;
 
 /// <summary>Locks of the lock service.</summary>
-internal sealed class ServiceBackend(Uri address, string? apiKey, TimeSpan timeout, TimeProvider clock, Action onAnswered) : ILockBackend
+internal sealed class ServiceBackend(Uri address, string? apiKey, TimeSpan timeout, TimeProvider clock) : ILockBackend
 {
     private const int PageSize = 1000;
 
     private readonly ServiceClient _client = new(address, apiKey, clock);
 
-    public Task<GrantedLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken)
-    {
-        var acquiring = new ServiceAcquisition(_client, timeout, clock).AcquireAsync(request, cancellationToken);
-
-        // The service answers only after the wait. A waiting process has finished its start.
-        onAnswered();
-        return acquiring;
-    }
+    public Task<GrantedLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken) =>
+        new ServiceAcquisition(_client, timeout, clock).AcquireAsync(request, cancellationToken);
 
     public async Task<bool> RenewAsync(string handle, CancellationToken cancellationToken) =>
         await SeenAsync(HttpMethod.Put, handle, cancellationToken).ConfigureAwait(false) is not null;
