@@ -10,9 +10,9 @@ namespace RedisLocking.Server.Idempotency;
 /// </summary>
 internal sealed class IdempotencyKey
 {
-    public const string Header = "Idempotency-Key";
+    public const string Header = KeyHeader.Name;
 
-    private const int MaxLength = 255;
+    private const string TwoQuotes = "\"\"";
 
     private readonly RecordKey _record;
 
@@ -29,7 +29,7 @@ internal sealed class IdempotencyKey
             return null;
         return Find(context) is { } key
             ? new IdempotencyKey(CallerOf(context), key)
-            : throw ProblemException.BadRequest($"{Header} must be one value of 1 to {MaxLength} visible ASCII characters, for example a UUID.");
+            : throw ProblemException.BadRequest($"{Header} must be one value of 1 to {KeyHeader.MaxLength} visible ASCII characters, for example a UUID.");
     }
 
     /// <summary>The key of the request for one action. Each action has its own key, so a client may send the same header with every request. Null if there is no valid key.</summary>
@@ -41,16 +41,8 @@ internal sealed class IdempotencyKey
 
     private static string CallerOf(HttpContext context) => context.User.Identity?.Name ?? "";
 
-    // A key has no line breaks, so a line break separates it from the action. Some clients write it in quotes, as a structured field (RFC 9651).
-    private static string? Find(HttpContext context)
-    {
-        var values = context.Request.Headers[Header];
-        var key = values.ToString() is ['"', _, .., '"'] quoted ? quoted[1..^1] : values.ToString();
-        return values.Count == 1 && key.Length is > 0 and <= MaxLength && key.All(character => character is > ' ' and <= '~') ? key : null;
-    }
-
-    /// <summary>Creates the note of a request that begins.</summary>
-    public RequestNote CreateNote(ReadOnlySpan<byte> plain) => new(Place, Encrypt(plain));
+    // A key has no line breaks, so a line break separates it from the action. The service takes "" as a key of two characters, not as an empty one.
+    private static string? Find(HttpContext context) => context.Request.Headers[Header] == TwoQuotes ? TwoQuotes : KeyHeader.Find(context.Request);
 
     public byte[] Encrypt(ReadOnlySpan<byte> plain) => _record.Encrypt(plain);
 

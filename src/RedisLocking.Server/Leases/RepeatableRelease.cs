@@ -1,5 +1,4 @@
 using RedisLocking.Server.Idempotency;
-using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Leases;
 
@@ -17,33 +16,12 @@ internal sealed class RepeatableRelease(IIdempotencyRecords records)
     {
         if (IdempotencyKey.Of(context, lease.LeaseId) is not { } key)
             return await lease.ReleaseAsync(context.RequestAborted) ? (true, true) : (false, false);
+        var record = new RequestRecord(records, key, lease.Name, begun: []);
         if (await lease.CheckAsync(context.RequestAborted) is null)
-            return (await IsNotedAsync(lease, key, context.RequestAborted), false);
-        await NoteAsync(key, context.RequestAborted);
+            return (await record.ExistsAsync($"The lease of lock '{lease.Name}' has ended, and it is unknown whether an earlier request released it.", context.RequestAborted), false);
+
+        // The release is more important than the record.
+        await record.TryBeginAsync(Remembered, context.RequestAborted);
         return (true, await lease.ReleaseAsync(context.RequestAborted));
-    }
-
-    private async Task<bool> IsNotedAsync(IDetachedLease lease, IdempotencyKey key, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await records.FindAsync(key.Place, cancellationToken) is not null;
-        }
-        catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
-        {
-            throw new LockUnavailableException(lease.Name, $"The lease of lock '{lease.Name}' has ended, and it is unknown whether an earlier request released it.", failure);
-        }
-    }
-
-    private async Task NoteAsync(IdempotencyKey key, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await records.BeginAsync(key.CreateNote([]), Remembered, cancellationToken);
-        }
-        catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
-        {
-            // The release is more important than the record.
-        }
     }
 }

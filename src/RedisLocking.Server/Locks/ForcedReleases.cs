@@ -1,10 +1,7 @@
-using System.Security.Cryptography;
-using System.Text.Json;
 using RedisLocking.Server.Diagnostics;
 using RedisLocking.Server.Events;
 using RedisLocking.Server.Idempotency;
 using RedisLocking.Server.Problems;
-using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Locks;
 
@@ -27,9 +24,13 @@ internal sealed class ForcedReleases(ILockAdministration administration, IIdempo
     public async Task<ForcedAnswer?> ForceAsync(HttpContext context, LockName name, string? leaseId)
     {
         var key = IdempotencyKey.OfSame(context, $"force {name.Value.Length}:{name.Value}{leaseId}");
-        var note = key.CreateNote([]);
-        if (await BeginAsync(note, name, context.RequestAborted) is { } noted)
-            return Read(key, noted) ?? throw new ProblemException(StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The same request is in progress. Check who holds the lock before you try again.");
+        var record = new RequestRecord(records, key, name, begun: []);
+        var (isRepeated, earlier) = await record.BeginAsync(
+            LocksJson.Default.ForcedAnswer, Remembered, $"Lock '{name}' was not taken away: the request could not be recorded.", context.RequestAborted);
+        if (earlier is not null)
+            return earlier with { Repeated = true };
+        if (isRepeated)
+            throw new ProblemException(StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The same request is in progress. Check who holds the lock before you try again.");
 
         ForcedAnswer? answer = null;
         try
@@ -48,46 +49,7 @@ internal sealed class ForcedReleases(ILockAdministration administration, IIdempo
         }
         finally
         {
-            await EndAsync(key, note, answer);
-        }
-    }
-
-    private async Task<byte[]?> BeginAsync(RequestNote note, LockName name, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await records.BeginAsync(note, Remembered, cancellationToken);
-        }
-        catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
-        {
-            throw new LockUnavailableException(name, $"Lock '{name}' was not taken away: the request could not be recorded.", failure);
-        }
-    }
-
-    private async Task EndAsync(IdempotencyKey key, RequestNote note, ForcedAnswer? answer)
-    {
-        try
-        {
-            await (answer is null
-                ? records.ForgetAsync(note)
-                : records.FinishAsync(note, key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(answer, LocksJson.Default.ForcedAnswer)), Remembered));
-        }
-        catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
-        {
-            // The record expires by itself.
-        }
-    }
-
-    /// <summary>Returns null if the first request has no answer yet.</summary>
-    private static ForcedAnswer? Read(IdempotencyKey key, byte[] noted)
-    {
-        try
-        {
-            return key.Decrypt(noted) is { Length: > 0 } text ? JsonSerializer.Deserialize(text, LocksJson.Default.ForcedAnswer)! with { Repeated = true } : null;
-        }
-        catch (Exception failure) when (failure is CryptographicException or JsonException)
-        {
-            return null;
+            await (answer is null ? record.TryForgetAsync() : record.TryFinishAsync(answer, LocksJson.Default.ForcedAnswer, Remembered));
         }
     }
 }

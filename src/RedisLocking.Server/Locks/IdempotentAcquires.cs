@@ -4,7 +4,6 @@ using System.Text.Json;
 using RedisLocking.Server.Idempotency;
 using RedisLocking.Server.Leases;
 using RedisLocking.Server.Problems;
-using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Locks;
 
@@ -36,17 +35,14 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
         IdempotencyKey key, LockName name, string terms, TimeSpan wait, HttpContext context, Func<Task<(LeaseAnswer? Granted, IResult Answer)>> acquire)
     {
         var asked = Fingerprint(name, terms);
-        var note = key.CreateNote(Write(new Record(asked, Granted: null)));
-        try
-        {
-            var noted = await records.BeginAsync(note, wait + Allowance, context.RequestAborted);
-            if (noted is not null)
-                return await RepeatAsync(Read(key, noted), asked, context);
-        }
-        catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
-        {
-            throw new LockUnavailableException(name, $"Lock '{name}' was not requested: the {IdempotencyKey.Header} could not be recorded.", failure);
-        }
+        var json = IdempotencyJson.Default.Record;
+        var record = new RequestRecord(records, key, name, JsonSerializer.SerializeToUtf8Bytes(new Record(asked, Granted: null), json));
+        var (isRepeated, earlier) = await record.BeginAsync(
+            json, wait + Allowance, $"Lock '{name}' was not requested: the {IdempotencyKey.Header} could not be recorded.", context.RequestAborted);
+        if (earlier is not null)
+            return await RepeatAsync(earlier, asked, context);
+        if (isRepeated)
+            throw new ProblemException(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, $"The record of this {IdempotencyKey.Header} cannot be read. Try again with another key.");
 
         LeaseAnswer? granted = null;
         try
@@ -54,11 +50,8 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
             (granted, var answer) = await acquire();
             if (granted is null)
                 return answer;
-            await records.FinishAsync(note, key.Encrypt(Write(new Record(asked, granted))), Longest(Remembered, TimeSpan.FromSeconds(granted.ExpiresIn)));
-            return answer;
-        }
-        catch (Exception failure) when (granted is not null && StoreConnection.IsUnavailable(failure))
-        {
+            if (await record.TryFinishAsync(new Record(asked, granted), json, Longest(Remembered, TimeSpan.FromSeconds(granted.ExpiresIn))) is not { } failure)
+                return answer;
             await GiveBackAsync(granted);
             granted = null;
             throw new LockUnavailableException(name, $"Lock '{name}' was granted and released again: the outcome of the request could not be recorded.", failure);
@@ -66,7 +59,7 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
         finally
         {
             if (granted is null)
-                await ForgetAsync(note);
+                await record.TryForgetAsync();
         }
     }
 
@@ -97,36 +90,10 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
         }
     }
 
-    private async Task ForgetAsync(RequestNote note)
-    {
-        try
-        {
-            await records.ForgetAsync(note);
-        }
-        catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
-        {
-            // The record expires by itself. Until then, a repeated request gets the answer that the first is in progress.
-        }
-    }
-
     private static TimeSpan Longest(TimeSpan one, TimeSpan other) => other > one ? other : one;
 
     // The length comes first, so that the name and the terms cannot be confused.
     private static string Fingerprint(LockName name, string terms) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name.Value.Length}:{name.Value}{terms}")));
-
-    private static byte[] Write(Record record) => JsonSerializer.SerializeToUtf8Bytes(record, IdempotencyJson.Default.Record);
-
-    private static Record Read(IdempotencyKey key, byte[] noted)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(key.Decrypt(noted), IdempotencyJson.Default.Record)!;
-        }
-        catch (Exception failure) when (failure is CryptographicException or JsonException)
-        {
-            throw new ProblemException(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, $"The record of this {IdempotencyKey.Header} cannot be read. Try again with another key.");
-        }
-    }
 
     /// <summary>The record of a request.</summary>
     /// <param name="Asked">A digest of the request.</param>

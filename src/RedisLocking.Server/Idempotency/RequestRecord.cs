@@ -1,0 +1,63 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using RedisLocking.Server.Stores;
+
+namespace RedisLocking.Server.Idempotency;
+
+/// <summary>
+/// The encrypted record of one request for a lock. If the store is unavailable, a method that begins with <c>Try</c> returns the
+/// failure. The others throw a <see cref="LockUnavailableException"/> with the message <c>ifUnavailable</c>.
+/// </summary>
+/// <param name="records">The store.</param>
+/// <param name="key">The key of the request.</param>
+/// <param name="name">The lock.</param>
+/// <param name="begun">What the record contains until the request has an outcome.</param>
+internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey key, LockName name, byte[] begun)
+{
+    private readonly RequestNote _note = new(key.Place, key.Encrypt(begun));
+
+    /// <summary>Records that the request begins, unless one with the same key has begun.</summary>
+    /// <returns>Whether one has, and its record. The record is null if it is empty or cannot be read.</returns>
+    public async Task<(bool IsRepeated, T? Earlier)> BeginAsync<T>(JsonTypeInfo<T> json, TimeSpan lasts, string ifUnavailable, CancellationToken cancellationToken)
+        where T : class
+    {
+        if (await RequireAsync(records.BeginAsync(_note, lasts, cancellationToken), ifUnavailable) is not { } noted)
+            return (false, null);
+        try
+        {
+            return (true, key.Decrypt(noted) is { Length: > 0 } text ? JsonSerializer.Deserialize(text, json) : null);
+        }
+        catch (Exception failure) when (failure is CryptographicException or JsonException)
+        {
+            return (true, null);
+        }
+    }
+
+    public async Task<bool> ExistsAsync(string ifUnavailable, CancellationToken cancellationToken) =>
+        await RequireAsync(records.FindAsync(key.Place, cancellationToken), ifUnavailable) is not null;
+
+    public Task<Exception?> TryBeginAsync(TimeSpan lasts, CancellationToken cancellationToken) => TryAsync(records.BeginAsync(_note, lasts, cancellationToken));
+
+    public Task<Exception?> TryFinishAsync<T>(T outcome, JsonTypeInfo<T> json, TimeSpan lasts) =>
+        TryAsync(records.FinishAsync(_note, key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(outcome, json)), lasts));
+
+    /// <summary>Removes the record. If that fails, it expires by itself. Until then, a repeated request finds the first one in progress.</summary>
+    public Task<Exception?> TryForgetAsync() => TryAsync(records.ForgetAsync(_note));
+
+    private async Task<byte[]?> RequireAsync(Task<byte[]?> call, string ifUnavailable) =>
+        await TryAsync(call) is { } failure ? throw new LockUnavailableException(name, ifUnavailable, failure) : await call;
+
+    private static async Task<Exception?> TryAsync(Task call)
+    {
+        try
+        {
+            await call;
+            return null;
+        }
+        catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
+        {
+            return failure;
+        }
+    }
+}
