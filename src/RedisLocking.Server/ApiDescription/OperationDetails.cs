@@ -1,17 +1,14 @@
 using System.Collections.Frozen;
+using System.Globalization;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
-using RedisLocking.Server.Changes;
-using RedisLocking.Server.Idempotency;
-using RedisLocking.Server.Values;
+using RedisLocking.Server.Names;
 
 namespace RedisLocking.Server.ApiDescription;
 
 /// <summary>Describes what the framework does not see of operations: names in paths, and headers.</summary>
 internal static class OperationDetails
 {
-    private const string Ifs = "The ETag of the value that was read, or an asterisk for any value.";
-
     /// <summary>Parameters mean the same in all operations.</summary>
     private static readonly FrozenDictionary<string, string> Parameters = new Dictionary<string, string>(StringComparer.Ordinal)
     {
@@ -38,45 +35,24 @@ internal static class OperationDetails
 
     public static Task Add(OpenApiOperation operation, OpenApiOperationTransformerContext context, CancellationToken cancellationToken)
     {
-        var path = "/" + context.Description.RelativePath?.Replace("*", "", StringComparison.Ordinal).TrimEnd('/');
-        var method = context.Description.HttpMethod ?? "";
-        (operation.OperationId, operation.Description) = OperationTexts.Of(method, path);
-        AddParameters(operation, method, path);
+        var metadata = context.Description.ActionDescriptor.EndpointMetadata;
+        AddParameters(operation, context.Description.RelativePath?.Replace("*", "", StringComparison.Ordinal).TrimEnd('/') ?? "", metadata.OfType<RequestHeader>());
         foreach (var (status, response) in operation.Responses ?? [])
-            ResponseDetails.Add((OpenApiResponse)response, status, method, path);
+            ResponseDetails.Add((OpenApiResponse)response, int.Parse(status, CultureInfo.InvariantCulture), metadata);
         return Task.CompletedTask;
     }
 
-    private static void AddParameters(OpenApiOperation operation, string method, string path)
+    private static void AddParameters(OpenApiOperation operation, string path, IEnumerable<RequestHeader> headers)
     {
         operation.Parameters ??= [];
         if (NameIn(path) is { } name && operation.Parameters.All(parameter => parameter.Name != name))
             operation.Parameters.Insert(0, new OpenApiParameter { Name = name, In = ParameterLocation.Path, Required = true, Schema = new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1 } });
         foreach (var parameter in operation.Parameters.OfType<OpenApiParameter>())
             parameter.Description ??= parameter is { Name: "lease", In: ParameterLocation.Query } ? LeaseId : Parameters.GetValueOrDefault(parameter.Name ?? "");
-
-        if (method == "POST" && (path.StartsWith("/v1/locks", StringComparison.Ordinal) || path.StartsWith("/v1/elections", StringComparison.Ordinal)))
-            operation.Parameters.Add(Header(IdempotencyKey.Header, "1 to 255 visible ASCII characters, for example a UUID. A request that is sent again with it gets the lease of the first one.", 255));
-        if (method is "PUT" or "DELETE" && path.StartsWith("/v1/kv", StringComparison.Ordinal))
-            operation.Parameters.Add(Header("If-Match", Ifs));
-        if (method is "PUT" && path.StartsWith("/v1/kv", StringComparison.Ordinal))
-        {
-            operation.Parameters.Add(Header("If-None-Match", "Instead of If-Match: an asterisk, if there must be no value yet."));
-            operation.Parameters.Add(Header(RequestedLifetime.LeaseHeader, "Instead of ttl: the handle of a lease, with which the value ends."));
-        }
-
-        if (method is "GET" && path == "/v1/changes")
-            operation.Parameters.Add(Header(ChangeEndpoints.LastEventId, "The id of the last event. Browsers send it when they connect again."));
+        foreach (var (header, description, maxLength) in headers)
+            operation.Parameters.Add(new OpenApiParameter { Name = header, In = ParameterLocation.Header, Description = description, Schema = new OpenApiSchema { Type = JsonSchemaType.String, MaxLength = maxLength } });
     }
 
     // The last segment. Endpoints read it from the path as it was sent.
     private static string? NameIn(string path) => path.EndsWith('}') ? path[(path.LastIndexOf('{') + 1)..^1] : null;
-
-    private static OpenApiParameter Header(string name, string description, int? maxLength = null) => new()
-    {
-        Name = name,
-        In = ParameterLocation.Header,
-        Description = description,
-        Schema = new OpenApiSchema { Type = JsonSchemaType.String, MaxLength = maxLength },
-    };
 }

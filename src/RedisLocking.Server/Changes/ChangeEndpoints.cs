@@ -12,7 +12,7 @@ namespace RedisLocking.Server.Changes;
 /// <summary><c>/v1/changes</c>: the history of the values.</summary>
 internal static class ChangeEndpoints
 {
-    public const string LastEventId = "Last-Event-ID";
+    private const string LastEventId = "Last-Event-ID";
 
     private const string Allowed = "a JSON object, optionally with maxAge as a text such as \"24h\" and maxVersions as a whole number";
 
@@ -21,15 +21,17 @@ internal static class ChangeEndpoints
 
     public static void MapChanges(this IEndpointRouteBuilder api)
     {
-        var routes = api.MapGroup("").WithTags("Values");
-        routes.MapGet("/changes", FindAsync).RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("prefix", "group", "key", "after", "last", "size"))
+        var routes = api.MapGroup("").WithTags("Values").WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText);
+        routes.MapGet("/changes", FindAsync).WithName("followChanges").RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("prefix", "group", "key", "after", "last", "size"))
             .WithSummary("Lists the changes of values. With Accept: text/event-stream, sends each change as a server-sent event: put, or delete.")
+            .WithDescription("An event stream begins after `Last-Event-ID`, after `after`, or now. If it falls behind the history, it ends with the event `compacted`.")
+            .WithMetadata(new RequestHeader(LastEventId, "The id of the last event. Browsers send it when they connect again."))
             .Produces<ChangePageAnswer>(StatusCodes.Status200OK, "application/json", ServerSentEvents.ContentType)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
-        routes.MapPut("/changes", EnableAsync).RequireAuthorization(Scopes.Admin)
+        routes.MapPut("/changes", EnableAsync).WithName("keepHistory").RequireAuthorization(Scopes.Admin)
             .WithSummary("Begins the history of the values, or changes its limits.").Accepts<HistoryBody>(isOptional: true, "application/json").Produces(StatusCodes.Status204NoContent)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
-        routes.MapDelete("/changes", RemoveAsync).RequireAuthorization(Scopes.Admin).WithMetadata(new QueryNames("before"))
+        routes.MapDelete("/changes", RemoveAsync).WithName("removeHistory").RequireAuthorization(Scopes.Admin).WithMetadata(new QueryNames("before"))
             .WithSummary("Removes the history before a revision, or ends it.").Produces(StatusCodes.Status204NoContent)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
     }

@@ -9,7 +9,7 @@ internal static class ContentionEndpoints
 {
     private const int MostContended = 50;
 
-    public static void MapContention(this IEndpointRouteBuilder routes) => routes.MapGet("/contention", WorstAsync)
+    public static void MapContention(this IEndpointRouteBuilder routes) => routes.MapGet("/contention", WorstAsync).WithName("getContention")
         .WithTags("Operators").RequireAuthorization(Scopes.Read).WithSummary("Returns the locks with the longest waits.").Produces<ContentionAnswer>().Problems();
 
     private static async Task<IResult> WorstAsync(HttpContext context, ContentionTable contention, LockSurvey survey, LockIndex index, string? prefix = null)

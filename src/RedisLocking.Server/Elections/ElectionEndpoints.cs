@@ -24,14 +24,16 @@ internal static class ElectionEndpoints
     public static void MapElections(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Elections");
-        routes.MapPost("/elections/{**name}", CampaignAsync).RequireAuthorization(Scopes.Lock).WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
+        routes.MapPost("/elections/{**name}", CampaignAsync).WithName("campaign").RequireAuthorization(Scopes.Lock).WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
             .WithSummary("Campaigns, and returns the handle of the leadership.")
+            .WithDescription(Acquiring.Description)
+            .WithMetadata(Acquiring.KeyHeader, Acquiring.Location)
             .Accepts<CampaignRequest>("application/json").Produces<LeaseAnswer>(StatusCodes.Status201Created)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
-        routes.MapGet("/elections/{**name}", FindAsync).RequireAuthorization(Scopes.Read)
+        routes.MapGet("/elections/{**name}", FindAsync).WithName("getLeader").RequireAuthorization(Scopes.Read)
             .WithSummary("Returns the leader. With Accept: text/event-stream, also sends each change as a server-sent event: leader, or nobody.")
             .Produces<LeaderAnswer>(StatusCodes.Status200OK, "application/json", ServerSentEvents.ContentType).Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
-        routes.MapPut("/leases/{lease}/value", ProclaimAsync).RequireAuthorization(Scopes.Lock).WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
+        routes.MapPut("/leases/{lease}/value", ProclaimAsync).WithName("proclaimValue").RequireAuthorization(Scopes.Lock).WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
             .WithSummary("Changes the value of a leader. It does not renew the lease.")
             .Accepts<ProclaimRequest>("application/json").Produces(StatusCodes.Status204NoContent)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);

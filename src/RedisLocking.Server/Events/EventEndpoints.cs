@@ -13,9 +13,12 @@ internal static class EventEndpoints
     public static void MapEvents(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Operators");
-        routes.MapGet("/events", StreamAsync).RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix")).WithSummary("Sends the events of locks from now on, as server-sent events.")
+        routes.MapGet("/events", StreamAsync).WithName("followEvents").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix"))
+            .WithSummary("Sends the events of locks from now on, as server-sent events.")
+            .WithDescription("Events are for people and dashboards. No lock depends on them.")
             .Produces<LockEvent>(contentType: "text/event-stream").Problems();
-        routes.MapGet("/history/{**name}", HistoryOf).RequireAuthorization(Scopes.Read).WithSummary("Returns the past events of a lock that this replica remembers.")
+        routes.MapGet("/history/{**name}", HistoryOf).WithName("getHistory").RequireAuthorization(Scopes.Read)
+            .WithSummary("Returns the past events of a lock that this replica remembers.")
             .Produces<HistoryAnswer>().Problems(StatusCodes.Status400BadRequest);
     }
 

@@ -10,9 +10,11 @@ internal static class LeaseEndpoints
     public static void MapLeases(this IEndpointRouteBuilder routes)
     {
         var leases = routes.MapGroup("/leases/{lease}").WithTags("Leases").RequireAuthorization(Scopes.Lock).Problems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone);
-        leases.MapGet("", CheckAsync).WithSummary("Returns how long a lease lasts.").Produces<LeaseAnswer>();
-        leases.MapPut("", RenewAsync).WithSummary("Renews a lease: sets its full TTL again.").Produces<LeaseAnswer>();
-        leases.MapDelete("", ReleaseAsync).WithSummary("Releases a lease.").Produces(StatusCodes.Status204NoContent);
+        leases.MapGet("", CheckAsync).WithName("getLease").WithSummary("Returns how long a lease lasts.").Produces<LeaseAnswer>();
+        leases.MapPut("", RenewAsync).WithName("renewLease").WithSummary("Renews a lease: sets its full TTL again.")
+            .WithDescription("`410` is final: stop working, because somebody else may hold the lock. After a `503`, try again until the TTL is over.")
+            .Produces<LeaseAnswer>();
+        leases.MapDelete("", ReleaseAsync).WithName("releaseLease").WithSummary("Releases a lease.").Produces(StatusCodes.Status204NoContent);
     }
 
     private static async Task<IResult> CheckAsync(HttpContext context, string lease, ILockProvider locks)

@@ -2,6 +2,7 @@ using RedisLocking.Server.Events;
 using RedisLocking.Server.Idempotency;
 using RedisLocking.Server.Leases;
 using RedisLocking.Server.Limits;
+using RedisLocking.Server.Names;
 using RedisLocking.Server.Overview;
 using RedisLocking.Server.Problems;
 
@@ -11,6 +12,13 @@ namespace RedisLocking.Server.Locks;
 internal sealed class Acquiring(
     ILockProvider locks, IdempotentAcquires idempotent, WaiterLimit waiting, WaitingRequests requests, LockEvents events, NameNotices names, TimeProvider time)
 {
+    public const string Description = "Renew the lease every third of its TTL. The answer `410` to a repeated request means that the lease of the first one has ended.";
+
+    public static readonly RequestHeader KeyHeader = new(
+        IdempotencyKey.Header, "1 to 255 visible ASCII characters, for example a UUID. A request that is sent again with it gets the lease of the first one.", MaxLength: 255);
+
+    public static readonly ResponseHeader Location = new("Location", "The path of the lease, to renew and release it.", StatusCodes.Status201Created);
+
     public async Task<IResult> ServeAsync(HttpContext context, LockName name, AcquireTerms terms)
     {
         names.PointOut(context, name);

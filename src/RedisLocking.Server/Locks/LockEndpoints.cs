@@ -17,17 +17,23 @@ internal static class LockEndpoints
     public static void MapLocks(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Locks");
-        routes.MapPost("/locks/{**name}", AcquireAsync).RequireAuthorization(Scopes.Lock)
+        routes.MapPost("/locks/{**name}", AcquireAsync).WithName("acquireLock").RequireAuthorization(Scopes.Lock)
             .WithSummary("Takes a lock, and returns the handle of its lease.")
+            .WithDescription(Acquiring.Description)
+            .WithMetadata(Acquiring.KeyHeader, Acquiring.Location)
             .Accepts<AcquireRequest>(isOptional: true, "application/json").Produces<LeaseAnswer>(StatusCodes.Status201Created)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
-        routes.MapGet("/locks", ListAsync).RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix", "cursor", "size"))
-            .WithSummary("Lists the held locks.").Produces<LockPageAnswer>().Problems(StatusCodes.Status400BadRequest);
-        routes.MapGet("/locks/{**name}", FindAsync).RequireAuthorization(Scopes.Read)
+        routes.MapGet("/locks", ListAsync).WithName("listLocks").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix", "cursor", "size"))
+            .WithSummary("Lists the held locks.")
+            .WithDescription("The listing has no order. A page may be empty although more follow: go on until `next` is null.")
+            .Produces<LockPageAnswer>().Problems(StatusCodes.Status400BadRequest);
+        routes.MapGet("/locks/{**name}", FindAsync).WithName("getLock").RequireAuthorization(Scopes.Read)
             .WithSummary("Returns the holders of a lock.").Produces<LockAnswer>().Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
-        routes.MapDelete("/locks/{**name}", ForceAsync).RequireAuthorization(Scopes.Admin)
+        routes.MapDelete("/locks/{**name}", ForceAsync).WithName("forceReleaseLock").RequireAuthorization(Scopes.Admin)
             .WithMetadata(new QueryNames("lease"))
-            .WithSummary("Takes a lock away from all of its holders. With lease, only if that lease is one of them.").Produces<ForcedAnswer>()
+            .WithSummary("Takes a lock away from all of its holders. With lease, only if that lease is one of them.")
+            .WithDescription("The code of the holders goes on. Only a resource that compares fencing tokens refuses their later writes.")
+            .Produces<ForcedAnswer>()
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
     }
 

@@ -9,8 +9,9 @@ namespace RedisLocking.Server.Locks;
 /// <summary><c>/v1/waits</c>: who waits for whom.</summary>
 internal static class WaitEndpoints
 {
-    public static void MapWaits(this IEndpointRouteBuilder api) => api.MapGet("/waits", ListAsync)
+    public static void MapWaits(this IEndpointRouteBuilder api) => api.MapGet("/waits", ListAsync).WithName("listWaits")
         .WithTags("Operators").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix")).WithSummary("Lists the callers that wait for a lock while they hold others.")
+        .WithDescription("Lists callers of the .NET library on the same Redis, and no clients of this service. `prefix` applies to the lock that a caller waits for.")
         .Produces<WaitsAnswer>().Problems();
 
     private static async Task<IResult> ListAsync(HttpContext context, WaitSurvey survey, string? prefix = null)

@@ -1,5 +1,8 @@
 namespace RedisLocking.Server.Problems;
 
+/// <summary>What a status means at an endpoint, if it differs from its usual meaning. For the OpenAPI document.</summary>
+internal sealed record ProblemText(int Status, string Text);
+
 /// <summary>Adds the problems of an endpoint to the OpenAPI document.</summary>
 internal static class ProblemMetadata
 {

@@ -14,16 +14,19 @@ internal static class SequenceEndpoints
 
     public static void MapSequences(this IEndpointRouteBuilder api)
     {
-        var routes = api.MapGroup("").WithTags("Sequences").WithMetadata(new QueryNames("minimum", "maximum", "cycle")).AddEndpointFilter(RefuseOtherRangesAsync);
-        routes.MapGet("/sequences/{**name}", PeekAsync).RequireAuthorization(Scopes.StoreRead)
+        var routes = api.MapGroup("").WithTags("Sequences").WithMetadata(new QueryNames("minimum", "maximum", "cycle")).AddEndpointFilter(RefuseOtherRangesAsync)
+            .WithMetadata(new ProblemText(StatusCodes.Status409Conflict, "`exhausted`: the sequence has fewer numbers left. `out-of-range`: it would leave its range."));
+        routes.MapGet("/sequences/{**name}", PeekAsync).WithName("peekSequence").RequireAuthorization(Scopes.StoreRead)
             .WithSummary("Returns the next number without taking it.").Produces<SequenceAnswer>().Problems(StatusCodes.Status400BadRequest);
-        routes.MapPost("/sequences/{**name}", NextAsync).RequireAuthorization(Scopes.Store)
-            .WithSummary("Takes the next numbers.").Accepts<NextBody>(isOptional: true, "application/json").Produces<RangeAnswer>()
+        routes.MapPost("/sequences/{**name}", NextAsync).WithName("takeNumbers").RequireAuthorization(Scopes.Store)
+            .WithSummary("Takes the next numbers.")
+            .WithDescription("A request that is sent again takes other numbers.")
+            .Accepts<NextBody>(isOptional: true, "application/json").Produces<RangeAnswer>()
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
-        routes.MapPut("/sequences/{**name}", SetAsync).RequireAuthorization(Scopes.Store)
+        routes.MapPut("/sequences/{**name}", SetAsync).WithName("setSequence").RequireAuthorization(Scopes.Store)
             .WithSummary("Sets the next number or the range.").Accepts<SetBody>("application/json").Produces<SequenceAnswer>()
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
-        routes.MapPatch("/sequences/{**name}", AddAsync).RequireAuthorization(Scopes.Store)
+        routes.MapPatch("/sequences/{**name}", AddAsync).WithName("moveSequence").RequireAuthorization(Scopes.Store)
             .WithSummary("Moves a sequence forwards or backwards, or returns unused numbers.").Accepts<AddBody>("application/json").Produces<SequenceAnswer>()
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
     }

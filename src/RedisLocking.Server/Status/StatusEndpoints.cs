@@ -17,7 +17,8 @@ internal static class StatusEndpoints
     private static readonly string Version = typeof(StatusEndpoints).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "";
 
     public static void MapStatus(this IEndpointRouteBuilder routes) =>
-        routes.MapGet("/service", DescribeAsync).WithTags("Operators").RequireAuthorization().WithSummary("Describes this service, and what the caller may do.").Produces<ServiceAnswer>().Problems();
+        routes.MapGet("/service", DescribeAsync).WithName("getService").WithTags("Operators").RequireAuthorization()
+            .WithSummary("Describes this service, and what the caller may do.").Produces<ServiceAnswer>().Problems();
 
     public static void MapProbes(this IEndpointRouteBuilder routes)
     {

@@ -15,9 +15,13 @@ internal static class TransactionEndpoint
 
     private const string Allowed = "a JSON object, optionally with the arrays compare, then and else";
 
+    private static readonly ProblemText NotComparable = new(StatusCodes.Status422UnprocessableEntity, "`not-comparable`: the operand is of another type than the value. Nothing was changed.");
+
     public static void MapTransactions(this IEndpointRouteBuilder api) =>
-        api.MapPost("/kv", ExecuteAsync).WithTags("Values").RequireAuthorization(Scopes.Store).WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
+        api.MapPost("/kv", ExecuteAsync).WithName("executeTransaction").WithTags("Values").RequireAuthorization(Scopes.Store).WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
             .WithSummary("Compares, reads, writes and deletes values, and takes numbers of sequences, in one step.")
+            .WithDescription("If all comparisons are true, `then` is executed, otherwise `else`.")
+            .WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText, NotComparable)
             .Accepts<TransactionBody>("application/json").Produces<TransactionAnswer>()
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
 

@@ -13,18 +13,31 @@ namespace RedisLocking.Server.Values;
 /// <summary><c>/v1/kv/{key}</c>: a value, with its version as <c>ETag</c>.</summary>
 internal static class ValueEndpoints
 {
+    private static readonly RequestHeader IfMatchHeader = new(HeaderNames.IfMatch, "The ETag of the value that was read, or an asterisk for any value.");
+    private static readonly RequestHeader IfNoneMatchHeader = new(HeaderNames.IfNoneMatch, "Instead of If-Match: an asterisk, if there must be no value yet.");
+    private static readonly RequestHeader LeaseHeader = new(RequestedLifetime.LeaseHeader, "Instead of ttl: the handle of a lease, with which the value ends.");
+
     public static void MapValues(this IEndpointRouteBuilder api)
     {
-        var routes = api.MapGroup("").WithTags("Values");
-        routes.MapGet("/kv/{**key}", FindAsync).RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("revision"))
-            .WithSummary("Reads a value, as it is or as it was at a revision.").Produces<JsonElement>().Produces(StatusCodes.Status304NotModified)
+        var routes = api.MapGroup("").WithTags("Values").WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText);
+        routes.MapGet("/kv/{**key}", FindAsync).WithName("getValue").RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("revision"))
+            .WithSummary("Reads a value, as it is or as it was at a revision.")
+            .WithDescription("The header `ETag` has the version, which a change needs in `If-Match`.")
+            .WithMetadata(ETagWith(StatusCodes.Status200OK, StatusCodes.Status304NotModified))
+            .Produces<JsonElement>().Produces(StatusCodes.Status304NotModified)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
-        routes.MapPut("/kv/{**key}", PutAsync).RequireAuthorization(Scopes.Store).WithMetadata(new RequestSizeLimitAttribute(StoreLimits.MaxValueBytes), new QueryNames("ttl"))
-            .WithSummary("Writes a value, if it has not changed since it was read.").Accepts<JsonElement>("application/json")
+        routes.MapPut("/kv/{**key}", PutAsync).WithName("putValue").RequireAuthorization(Scopes.Store).WithMetadata(new RequestSizeLimitAttribute(StoreLimits.MaxValueBytes), new QueryNames("ttl"))
+            .WithSummary("Writes a value, if it has not changed since it was read.")
+            .WithDescription("It needs the header `If-Match` or `If-None-Match`.")
+            .WithMetadata(IfMatchHeader, IfNoneMatchHeader, LeaseHeader, ETagWith(StatusCodes.Status201Created, StatusCodes.Status204NoContent, StatusCodes.Status412PreconditionFailed))
+            .Accepts<JsonElement>("application/json")
             .Produces(StatusCodes.Status201Created).Produces(StatusCodes.Status204NoContent)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone, StatusCodes.Status412PreconditionFailed, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status428PreconditionRequired);
-        routes.MapDelete("/kv/{**key}", DeleteAsync).RequireAuthorization(Scopes.Store)
-            .WithSummary("Deletes a value, if it has not changed since it was read.").Produces(StatusCodes.Status204NoContent)
+        routes.MapDelete("/kv/{**key}", DeleteAsync).WithName("deleteValue").RequireAuthorization(Scopes.Store)
+            .WithSummary("Deletes a value, if it has not changed since it was read.")
+            .WithDescription("It needs the header `If-Match`.")
+            .WithMetadata(IfMatchHeader, ETagWith(StatusCodes.Status412PreconditionFailed))
+            .Produces(StatusCodes.Status204NoContent)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status412PreconditionFailed, StatusCodes.Status428PreconditionRequired);
     }
 
@@ -97,6 +110,8 @@ internal static class ValueEndpoints
             throw ProblemException.BadRequest(tooLarge);
         }
     }
+
+    private static ResponseHeader ETagWith(params int[] statuses) => new(HeaderNames.ETag, "The version of the value, in quotes, for If-Match.", statuses);
 
     private static EntityTagHeaderValue TagOf(long version) => new(string.Create(CultureInfo.InvariantCulture, $"\"{version}\""));
 }

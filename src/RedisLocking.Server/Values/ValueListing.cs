@@ -13,8 +13,10 @@ internal static class ValueListing
     private const int MostBytes = 2 * StoreLimits.MaxValueBytes;
 
     public static void MapValueListing(this IEndpointRouteBuilder api) =>
-        api.MapGet("/kv", ListAsync).WithTags("Values").RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("prefix", "group", "key", "after", "size"))
-            .WithSummary("Lists the values with a prefix, or those of a group.").Produces<ValuePageAnswer>().Problems(StatusCodes.Status400BadRequest);
+        api.MapGet("/kv", ListAsync).WithName("listValues").WithTags("Values").RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("prefix", "group", "key", "after", "size"))
+            .WithSummary("Lists the values with a prefix, or those of a group.")
+            .WithDescription("The values come in the order of the bytes of their keys. The first listing builds an index, which takes longer the more keys the store has.")
+            .Produces<ValuePageAnswer>().Problems(StatusCodes.Status400BadRequest);
 
     private static async Task<IResult> ListAsync(HttpContext context, [AsParameters] RangeOfValues values, IVersionedStore store, BodyMemory memory, string? after = null, int size = 100)
     {
