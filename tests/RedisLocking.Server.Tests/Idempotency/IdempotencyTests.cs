@@ -117,5 +117,34 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         (await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", new string('a', 256)))).Status.ShouldBe(HttpStatusCode.BadRequest);
     }
 
+    [Theory]
+    [InlineData("k", "\"k\"")]
+    [InlineData("\"\"", "\"\"\"\"")]
+    public async Task A_key_is_the_same_with_and_without_quotes(string plain, string quoted)
+    {
+        await using var service = await TestService.StartAsync();
+
+        var first = await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", plain));
+        var again = await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", quoted));
+
+        first.Status.ShouldBe(HttpStatusCode.Created);
+        again["lease"].ShouldBe(first["lease"]);
+    }
+
+    [Fact]
+    public async Task A_record_that_cannot_be_read_makes_its_key_unavailable()
+    {
+        var prefix = Guid.NewGuid().ToString("N");
+        await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
+        await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "k"));
+        var record = (await redis.Server.CliAsync("KEYS", $"{prefix}:service:idempotency:*")).Texts.ShouldHaveSingleItem()!;
+        await redis.Server.CliAsync("SET", record, new string('x', 100));
+
+        var again = await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "k"));
+
+        again.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        again["detail"].ShouldContain("cannot be read");
+    }
+
     private Task<TestService> StartAsync(string store) => store == "redis" ? TestService.StartAsync(redis.Server) : TestService.StartAsync();
 }
