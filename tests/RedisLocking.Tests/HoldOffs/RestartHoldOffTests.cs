@@ -35,6 +35,22 @@ public sealed class RestartHoldOffTests
     }
 
     [Fact]
+    public async Task A_server_that_is_held_off_still_downgrades_and_takes_locks_away()
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var locks = await OpenInitializedAsync(server);
+        await using var holder = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var writer = await locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await server.CliAsync("DEL", "locks:token:member");
+
+        await using var reader = await writer.DowngradeAsync().WithPatience();
+        (await locks.Administration.ForceReleaseAsync("job").WithPatience()).ShouldNotBeNull();
+        (await locks.Administration.ForceReleaseAsync("catalog").WithPatience()).ShouldNotBeNull();
+
+        await HeldOffAsync(locks);
+    }
+
+    [Fact]
     public async Task Without_the_option_there_is_nothing_to_initialize_and_no_key_more()
     {
         await using var server = await RedisServer.StartAsync();
