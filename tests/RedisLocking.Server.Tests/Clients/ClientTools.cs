@@ -25,7 +25,7 @@ public sealed class ClientTools
         var modules = Path.Combine(folder.Path, "node_modules");
         if (!Directory.Exists(modules))
             Directory.CreateSymbolicLink(modules, await ModulesAsync());
-        (await folder.RunAsync("node", [Path.Combine(modules, "typescript", "bin", "tsc"), "--project", "."])).ShouldSucceed();
+        (await folder.RunAsync("node", [Path.Combine(modules, "typescript", "bin", "tsc"), "--project", ".", "--skipDefaultLibCheck"])).ShouldSucceed();
         return "main.js";
     }
 
