@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# tests/run.sh            builds once, and runs the tests and the models. The contracts, connections and failovers also run on the least
-#                         StackExchange.Redis that is supported. Tests with the trait Category=Campaign are left out.
-# tests/run.sh quick      the contracts of all locks, on Redis and in memory, and the adapters; it builds without the analyzers
-# tests/run.sh full       what CI runs: also the campaigns, all tests of the locks and of the versioned values on the least client, and the
-#                         tests of the packages on a fresh clone
+# tests/run.sh                   builds once and runs the tests, without those that have the trait Category=Campaign. The contracts,
+#                                connections and failovers also run on the least StackExchange.Redis that is supported.
+# tests/run.sh quick             the contracts of all locks, on Redis and in memory, and the adapters; it builds without the analyzers
+# tests/run.sh full              what CI runs: also the campaigns, the models, all tests of the locks and of the versioned values on the least
+#                                client, and the tests of the packages on a fresh clone
 # tests/run.sh [full] PART...    only these parts, as a run names them, for example: tests/run.sh Cli.Tests Tests:least models
 #
 # The last line is "N passed, N failed". Needs the .NET SDK. When redis-server, luacheck, PostgreSQL, Chromium, node, Helm, openapi-typescript,
@@ -112,7 +112,7 @@ long_parts=(Server.Tests Cli.Tests Samples.Tests Repository.Tests Chart.Tests As
 # These only compute and have no deadline. They get the CPU time that the other parts leave.
 patient_parts=(Analyzers.Tests models)
 
-clone_part=Repository.Tests:clone
+full_parts=(Repository.Tests:clone models)
 quick_parts=(ContractTests AspNetCore.Tests:quick MediatR.Tests)
 
 # How many parts run at a time, besides the patient ones.
@@ -140,14 +140,14 @@ is_among() {
 }
 
 is_part() {
-  [ "$1" = models ] || is_among "$1" "${engine_parts[@]}" "$clone_part" "${quick_parts[@]}" || grep -qxF -- "$1" <<<"$projects"
+  is_among "$1" "${engine_parts[@]}" "${full_parts[@]}" "${quick_parts[@]}" || grep -qxF -- "$1" <<<"$projects"
 }
 
 all_parts() {
   {
     printf '%s\n' "${engine_parts[@]}"
-    $is_full && echo "$clone_part"
-    printf '%s\n' "${long_parts[@]}" "$projects" models
+    $is_full && printf '%s\n' "${full_parts[@]}"
+    printf '%s\n' "${long_parts[@]}" "$projects"
   } | awk '!seen[$0]++'
 }
 
@@ -286,13 +286,16 @@ install_tools() {
 
 # Builds the engine's projects, and then the rest of the solution while their tests run.
 run_solution() {
-  local part
+  local part patient=()
   step "The build of the engine"
   build_parts "${engine_parts[@]}" || { stop_compiler; fail "the build"; finish; }
 
   step "The tests, and the rest of the build"
+  for part in "${parts[@]}"; do
+    is_among "$part" "${patient_parts[@]}" && patient+=("$part")
+  done
   {
-    echo rest "${patient_parts[@]}"
+    echo rest "${patient[@]}"
     for part in "${parts[@]}"; do
       if is_among "$part" "${engine_parts[@]}"; then
         echo now "$part"
@@ -330,7 +333,7 @@ case $mode in
     ;;
   *)
     for part in "$@"; do
-      is_part "$part" || { echo "Usage: tests/run.sh [quick | [full] PART...]. The parts: $(all_parts | xargs)" >&2; exit 64; }
+      is_part "$part" || { echo "Usage: tests/run.sh [quick | [full] PART...]. The parts: $(is_full=true all_parts | xargs)" >&2; exit 64; }
     done
     parts=("$@")
     ;;

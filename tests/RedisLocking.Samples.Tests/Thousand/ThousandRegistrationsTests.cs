@@ -25,6 +25,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 
     [Theory]
+    [Trait("Category", "Campaign")]
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
