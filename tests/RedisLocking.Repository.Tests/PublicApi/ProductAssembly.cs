@@ -4,7 +4,7 @@ using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.PublicApi;
 
-/// <summary>A built assembly of src/, as an application's compiler sees it: with nullability, names and default values.</summary>
+/// <summary>A built assembly of src/, as an application's compiler sees it.</summary>
 internal static class ProductAssembly
 {
     public static TheoryData<string> Names => [.. ProjectFile.ReadAll("src").Where(project => !project.IsAnalyzer).Select(project => project.Assembly)];
@@ -16,14 +16,9 @@ internal static class ProductAssembly
         return PublicTypes(symbol);
     }
 
-    public static IReadOnlyList<INamedTypeSymbol> PublicTypes(IAssemblySymbol assembly) =>
-    [
-        .. Types(assembly.GlobalNamespace)
-            .Where(IsPublic)
-            .OrderBy(type => type.ToDisplayString(), StringComparer.Ordinal),
-    ];
+    public static IReadOnlyList<INamedTypeSymbol> PublicTypes(IAssemblySymbol assembly) => [.. Types(assembly.GlobalNamespace).Where(IsPublic)];
 
-    public static bool IsPublic(ISymbol symbol) =>
+    private static bool IsPublic(ISymbol symbol) =>
         symbol.DeclaredAccessibility is Accessibility.Public or Accessibility.Protected or Accessibility.ProtectedOrInternal
         && (symbol.ContainingType is null || IsPublic(symbol.ContainingType));
 

@@ -1,0 +1,22 @@
+using RedisLocking.Repository.Tests.Packages;
+
+namespace RedisLocking.Repository.Tests.PublicApi;
+
+/// <summary>The files in eng/PublicApi, with which the build and <c>dotnet pack</c> compare each library.</summary>
+public sealed class BaselineTests
+{
+    private const string Folder = "eng/PublicApi";
+
+    // Without a baseline, 'dotnet pack' compares nothing and succeeds.
+    [Fact]
+    public void Every_library_with_a_shipped_API_has_a_baseline() =>
+        RepositoryFiles.Find(Folder, "baseline.nupkg").Select(LibraryOf).ShouldBe(
+            RepositoryFiles.Find(Folder, "PublicAPI.Shipped.txt").Where(file => RepositoryFiles.Read(file).Trim() != "#nullable enable").Select(LibraryOf),
+            ignoreOrder: true);
+
+    [Fact]
+    public void Every_folder_belongs_to_a_package() =>
+        RepositoryFiles.Find(Folder, "*").Select(LibraryOf).Except(PackedProjects.All.Select(project => project.Name)).ShouldBeEmpty();
+
+    private static string LibraryOf(string file) => file.Split('/')[2];
+}
