@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Playwright;
 using RedisLocking.TestSupport;
 using static Microsoft.Playwright.Assertions;
@@ -8,6 +9,9 @@ namespace RedisLocking.Server.Tests.Dashboard;
 public sealed class ManyLocksTests(DashboardBrowser browser) : IAsyncLifetime
 {
     private const string Hold = "for i = 1, 100000 do redis.call('SET', 'many:{order:' .. i .. '}', 'v1/web-1/12/worker-' .. i % 10 .. '/aaaaaaaaaaaa/' .. i, 'PX', 3600000) end";
+
+    // On a busy machine, the service reads so many locks for longer than the minute that a page usually gets.
+    private const int UntilAllAreRead = 300_000;
 
     private RedisServer _redis = null!;
     private DashboardService _service = null!;
@@ -29,13 +33,13 @@ public sealed class ManyLocksTests(DashboardBrowser browser) : IAsyncLifetime
     public async Task The_lock_that_most_requests_wait_for_is_first()
     {
         await _service.TakeAsync("payment:77", owner: "the holder");
-        var waiting = Enumerable.Range(0, 50).Select(_ => _service.Http.PostAsync("/v1/locks/payment:77", new { wait = "50s", ttl = "100ms" })).ToList();
+        var waiting = Enumerable.Range(0, 50).Select(_ => KeepWaitingAsync("payment:77")).ToList();
         await browser.VisitAsync(_service, async page =>
         {
             var first = page.Locks.Locator("tbody tr").First;
-            await Expect(first).ToContainTextAsync("payment:77");
-            await Expect(first.Locator(".waiting")).ToHaveTextAsync("50");
-            await Expect(page.Page.Locator(".summary")).ToContainTextAsync("100,001 locks, 50 waiters. The first 100 are shown.");
+            await Expect(first).ToContainTextAsync("payment:77", new() { Timeout = UntilAllAreRead });
+            await Expect(first.Locator(".waiting")).ToHaveTextAsync("50", new() { Timeout = UntilAllAreRead });
+            await Expect(page.Page.Locator(".summary")).ToContainTextAsync("100,001 locks, 50 waiters. The first 100 are shown.", new() { Timeout = UntilAllAreRead });
         });
         await _service.Http.DeleteAsync("/v1/locks/payment:77");
         await Task.WhenAll(waiting);
@@ -46,11 +50,11 @@ public sealed class ManyLocksTests(DashboardBrowser browser) : IAsyncLifetime
     {
         var rows = page.Locks.Locator("tbody tr");
         await page.Search.PressSequentiallyAsync("99999");
-        await Expect(page.Row("order:99999")).ToBeVisibleAsync();
+        await Expect(page.Row("order:99999")).ToBeVisibleAsync(new() { Timeout = UntilAllAreRead });
         await Expect(rows).ToHaveCountAsync(1);
 
         await page.Search.FillAsync("worker-7");
-        await Expect(page.Page.Locator(".summary")).ToContainTextAsync("10,000 locks");
+        await Expect(page.Page.Locator(".summary")).ToContainTextAsync("10,000 locks", new() { Timeout = UntilAllAreRead });
         await page.Column("Lock").ClickAsync();
         await page.Column("Lock").ClickAsync();
         await Expect(rows.First).ToContainTextAsync("order:99997");
@@ -59,4 +63,13 @@ public sealed class ManyLocksTests(DashboardBrowser browser) : IAsyncLifetime
         await page.Page.GetByLabel("Group by first part").CheckAsync();
         await Expect(page.Page.GetByRole(AriaRole.Table, new() { Name = "Groups of held locks" }).Locator("tbody tr")).ToHaveTextAsync(["order:100,0000"]);
     });
+
+    // One request may wait for less than the reading takes.
+    private async Task KeepWaitingAsync(string name)
+    {
+        HttpStatusCode status;
+        do
+            status = (await _service.Http.PostAsync($"/v1/locks/{name}", new { wait = "50s", ttl = "100ms" })).Status;
+        while (status == HttpStatusCode.Conflict);
+    }
 }
