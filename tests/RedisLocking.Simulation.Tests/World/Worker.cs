@@ -1,4 +1,5 @@
 using RedisLocking.Leases;
+using RedisLocking.Waiting;
 
 namespace RedisLocking.Simulation.Tests.World;
 
@@ -75,7 +76,9 @@ internal sealed class Worker(Run run, Process process, string name)
                 throw new BrokenPromiseException($"every wait ends: {name} was cancelled or closed, and still waits");
 
             // A wait that ends during a call gets its result. The longest chain is an extension, a release and an attempt.
-            if (acquire.Wait >= TimeSpan.Zero && RunningTime > acquire.RunningTime + acquire.Wait + (3 * Scenario.OperationDeadline) + Slack)
+            // During an outage, a caller without a wait gets the result of the next ask.
+            var grace = (3 * Scenario.OperationDeadline) + WaitTimes.AskEvery + Slack;
+            if (acquire.Wait >= TimeSpan.Zero && RunningTime > acquire.RunningTime + acquire.Wait + grace)
                 throw new BrokenPromiseException($"every wait ends: {name} still waits, long after its timeout");
             return;
         }
