@@ -18,6 +18,9 @@ internal sealed class Process
     // After a pause, the events that are overdue run in any order within this time.
     private static readonly TimeSpan Waking = TimeSpan.FromMilliseconds(1);
 
+    // The timing wheel's tick, and the resolution of its timer.
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(6);
+
     private static readonly LockMetrics Metrics = new(null);
 
     private readonly Dictionary<string, string> _shortIds = [];
@@ -28,7 +31,7 @@ internal sealed class Process
     private readonly Sweeper _sweeper;
     private readonly LockTable _table;
     private readonly Kind _kind;
-    private TimeSpan _pausedUntil = -Waking * 2;
+    private TimeSpan _pausedUntil = TimeSpan.FromSeconds(-1);
 
     public Process(Run run, char name)
     {
@@ -57,8 +60,8 @@ internal sealed class Process
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>Whether its timer may be overdue.</summary>
-    public bool IsPaused => _run.Now <= _pausedUntil + Waking;
+    /// <summary>Whether a loss may not be signalled yet. An answer that is handled first after a pause moves its timer to the next tick.</summary>
+    public bool IsPaused => _run.Now <= _pausedUntil + Waking + Tick;
 
     /// <summary>The sum of its pauses, with the whole of a current one.</summary>
     public TimeSpan Paused { get; private set; }
@@ -101,7 +104,7 @@ internal sealed class Process
 
     public void Pause(TimeSpan duration)
     {
-        if (IsPaused)
+        if (_run.Now <= _pausedUntil + Waking)
             return;
         _run.Trace?.Invoke($"{Name} pauses for {duration.TotalMilliseconds:0} ms");
         _pausedUntil = _run.Now + duration;
