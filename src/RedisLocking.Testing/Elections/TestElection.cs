@@ -44,6 +44,10 @@ internal sealed class TestElection(LockName name, Func<IElection> newInside, Tim
                 var next = new LeadershipChange(change.Leader, reported);
                 (hasReported, reported) = (true, change.Leader);
                 yield return next;
+
+                // A read that begins during an outage could otherwise be reported just after it.
+                if (store.Faults.Find<OutageFault>(Name) is not null)
+                    break;
             }
         }
     }
