@@ -5,7 +5,7 @@ namespace RedisLocking.Repository.Tests.Docs;
 /// <summary>Every link of the documents leads to a file, and to a heading in it.</summary>
 public sealed partial class LinkTests
 {
-    private static readonly IReadOnlyList<string> Documents = [.. RepositoryDocuments.Paths, "CHANGELOG.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];
+    internal static readonly IReadOnlyList<string> Documents = [.. RepositoryDocuments.Paths, "CHANGELOG.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];
 
     [Fact]
     public void Every_link_leads_somewhere() =>

@@ -37,7 +37,7 @@ public sealed class PackageReadmeTests
         var page = MarkdownPage.Parse($"{package}.md", relative);
         page.Links.ShouldNotBeEmpty();
         page.Links.ShouldNotContain(link => link.Contains("://", StringComparison.Ordinal));
-        LinkRules.FindViolations([page, .. RepositoryDocuments.Paths.Select(MarkdownPage.Read)], path => File.Exists(RepositoryFiles.FullPath(path))).ShouldBeEmpty();
+        LinkRules.FindViolations([page, .. LinkTests.Documents.Select(MarkdownPage.Read)], path => File.Exists(RepositoryFiles.FullPath(path))).ShouldBeEmpty();
     }
 
     private static string Read(string package) => RepositoryFiles.Read($"src/{package}/README.md").ReplaceLineEndings("\n");
