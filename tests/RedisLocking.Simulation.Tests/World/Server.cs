@@ -14,7 +14,7 @@ internal sealed class Server : IServer
         _run = run;
         Lock = run.Scenario.Permits is { } permits ? new SemaphoreModel(this, permits) : new MutexModel(this);
 
-        // Tokens that follow the clock have gaps, which would hide a token that nobody has reserved.
+        // In half of the runs, the counter is far ahead of the clock. Its tokens then have no gaps, so an unreserved token collides.
         Lock.LastToken = run.Dice.OneOf(0, 1L << 50);
     }
 
