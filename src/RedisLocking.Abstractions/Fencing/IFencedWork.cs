@@ -1,0 +1,20 @@
+namespace RedisLocking;
+
+/// <summary>
+/// An attribute of an endpoint or a message whose handler runs in a fenced transaction, such as <c>[Fenced&lt;ShopDb&gt;]</c>. The package of
+/// a database implements it, and the adapters call it.
+/// </summary>
+public interface IFencedWork
+{
+    /// <summary>Checks at the start that the application has registered what the transaction needs.</summary>
+    /// <param name="services">The services of the application.</param>
+    /// <exception cref="InvalidOperationException">Something is missing. The message names the remedy.</exception>
+    void CheckSetUp(IServiceProvider services);
+
+    /// <summary>Begins a transaction, and runs the work once. Rolls back unless the work has committed.</summary>
+    /// <typeparam name="TResult">The result of the work.</typeparam>
+    /// <param name="services">The services of the request.</param>
+    /// <param name="work">Guards the transaction, calls the handler, and commits.</param>
+    /// <param name="cancellationToken">Cancels the begin.</param>
+    Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken = default);
+}
