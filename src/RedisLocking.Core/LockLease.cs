@@ -24,6 +24,8 @@ internal abstract class LockLease : ILockLease, IDetachable
 
     public abstract string LeaseId { get; }
 
+    public abstract TimeSpan? Ttl { get; }
+
     /// <summary>The rules of the provider that granted the lease.</summary>
     public abstract FlowRules Rules { get; }
 

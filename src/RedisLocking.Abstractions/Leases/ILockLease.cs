@@ -40,6 +40,12 @@ public interface ILockLease : IAsyncDisposable
     /// </summary>
     IReadOnlyList<ILockLease> Parts => [];
 
+    /// <summary>
+    /// How long the lock outlives this holder if it stops renewing. For several locks it is the shortest TTL. Null if the
+    /// lease does not tell. All leases of RedisLocking do.
+    /// </summary>
+    TimeSpan? Ttl => null;
+
     /// <summary>Throws if the lease has ended by this process's clock. Call it right before an important write.</summary>
     /// <exception cref="LockLostException">The lease is lost or was released.</exception>
     void ThrowIfLost();

@@ -14,6 +14,8 @@ internal sealed class InjectedLease(ILockLease lease) : ILockLease, IDisposable
 
     public FencingToken FencingToken => lease.FencingToken;
 
+    public TimeSpan? Ttl => lease.Ttl;
+
     public CancellationToken Lost => lease.Lost;
 
     public IReadOnlyList<ILockLease> Parts { get; } = [lease];

@@ -11,6 +11,8 @@ internal sealed class SharedLease(ILockLease owned) : ILockLease
 
     public FencingToken FencingToken => owned.FencingToken;
 
+    public TimeSpan? Ttl => owned.Ttl;
+
     public CancellationToken Lost => owned.Lost;
 
     public IReadOnlyList<ILockLease> Parts { get; } = [owned];

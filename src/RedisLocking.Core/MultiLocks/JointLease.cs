@@ -28,6 +28,8 @@ internal sealed class JointLease : ILockLease
 
     public FencingToken FencingToken => _parts[0].FencingToken;
 
+    public TimeSpan? Ttl => _parts.Min(static part => part.Ttl);
+
     public CancellationToken Lost
     {
         get

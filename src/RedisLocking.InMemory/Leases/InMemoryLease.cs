@@ -42,6 +42,8 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
 
     public LeaseTerms Terms { get; }
 
+    public override TimeSpan? Ttl => Terms.Ttl;
+
     public virtual LockMode Mode => LockMode.Exclusive;
 
     public LinkedListNode<IHolder> Place { get; }

@@ -29,6 +29,8 @@ internal class TestLease : LockLease, ITestHold
 
     public override string LeaseId => _granted.LeaseId;
 
+    public override TimeSpan? Ttl => _granted.Ttl;
+
     protected TimeSpan? MaxHold { get; }
 
     protected override string WhyLost => _whyLost!;

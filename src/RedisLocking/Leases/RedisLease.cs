@@ -25,6 +25,8 @@ internal class RedisLease : LockLease
 
     public string Kind => _hold.Kind;
 
+    public override TimeSpan? Ttl => _hold.Ttl;
+
     /// <summary>The coordinator sets it before any other code gets the lease.</summary>
     public TimeSpan GrantedAt { get; set; }
 

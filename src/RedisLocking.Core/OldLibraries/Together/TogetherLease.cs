@@ -25,6 +25,8 @@ internal sealed class TogetherLease : LockLease
 
     public override string LeaseId => _ours.LeaseId;
 
+    public override TimeSpan? Ttl => _ours.Ttl;
+
     public override FlowRules Rules => _provider.Rules;
 
     /// <summary>The lease of RedisLocking.</summary>
