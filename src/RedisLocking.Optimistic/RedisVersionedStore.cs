@@ -78,7 +78,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IAsyncDisposable, IDi
         var clock = new MonotonicClock(TimeProvider);
         _connection = connect(clock, new IsolatedLogger(loggerFactory?.CreateLogger(LogCategory)));
         _connection.WarnOfEviction("versioned values, or the records that keep a repeated request from running twice");
-        _keys = new StoreKeys(options.KeyPrefix, options.Partition);
+        _keys = new StoreKeys(options.KeyPrefix, options.Partition, _connection.Cluster);
         _metrics = new StoreMetrics(meterFactory);
         var runner = new ScriptRunner(_connection, new KeySpace(options.KeyPrefix), clock);
         _calls = new StoreCalls(runner, _keys, _metrics, options.OperationDeadline);

@@ -41,6 +41,12 @@ public abstract partial class FeatureChecks
     public async Task With_RestartHoldOff_an_unknown_server_grants_only_after_the_time()
     {
         var locks = OpenLocks(options => options.Ttl = (options.RestartHoldOff = TimeSpan.FromSeconds(2)).Value);
+        if (profile == VendorProfile.EqualTags)
+        {
+            (await RefusalAsync(locks, "first")).ShouldContain("RestartHoldOff needs");
+            (await Should.ThrowAsync<LockUnavailableException>(() => locks.InitializeAsync())).Message.ShouldContain("RestartHoldOff needs");
+            return;
+        }
 
         (await RefusalAsync(locks, "first")).ShouldContain("grants nothing for another");
 
@@ -51,12 +57,12 @@ public abstract partial class FeatureChecks
     public async Task Tokens_and_versions_rise_over_a_restart_without_data()
     {
         var before = await OpenLocks().Mutex("job").AcquireAsync(TimeSpan.Zero);
-        var entry = await OpenStore().PutAsync("order", 1);
+        var entry = await OpenStoreFor("order").PutAsync("order", 1);
 
         await _vendor.RestartAsync();
 
         (await OpenLocks().Mutex("job").AcquireAsync(TimeSpan.Zero)).FencingToken.ShouldBeGreaterThan(before.FencingToken);
-        (await OpenStore().PutAsync("order", 1, Expected.Absent)).Version.ShouldBeGreaterThan(entry.Version);
+        (await OpenStoreFor("order").PutAsync("order", 1, Expected.Absent)).Version.ShouldBeGreaterThan(entry.Version);
     }
 
     private protected async Task CheckInitializationAndPromotionAsync()

@@ -9,7 +9,7 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_value_is_written_only_at_its_version()
     {
-        var (store, other) = (OpenStore(), OpenStore());
+        var (store, other) = (OpenStoreFor("orders"), OpenStoreFor("orders"));
 
         await Task.WhenAll(Enumerable.Range(0, 20).Select(async number =>
         {
@@ -25,7 +25,7 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_transaction_changes_several_values_while_a_lock_is_held()
     {
-        var store = OpenStore();
+        var store = OpenStoreFor("bank");
         var lease = await OpenLocks().Mutex("bank").AcquireAsync(TimeSpan.Zero);
         await store.PutAsync("{bank}:ann", 30);
 
@@ -42,11 +42,11 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_listing_finds_all_values()
     {
-        var store = OpenStore();
+        var store = OpenStoreFor("shop");
         string[] keys = [.. Enumerable.Range(10, 60).Select(number => $"{{shop}}:{number}")];
         await Task.WhenAll(keys.Append("{other}:1").Select(key => store.PutAsync(key, 1).AsTask()));
 
-        (await OpenStore().ListAllAsync<int>(KeyRange.Group("shop")).Select(entry => entry.Key).ToArrayAsync()).ShouldBe(keys);
+        (await OpenStoreFor("shop").ListAllAsync<int>(KeyRange.Group("shop")).Select(entry => entry.Key).ToArrayAsync()).ShouldBe(keys);
 
         await store.DeleteAsync(keys[0]);
         (await store.CountAsync(KeyRange.Group("shop"))).ShouldBe(59);
@@ -55,12 +55,21 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_value_ends_with_its_time_its_lease_or_its_session()
     {
-        var (store, locks) = (OpenStore(), OpenLocks());
+        var (store, locks) = (OpenStoreFor("node"), OpenLocks());
         var lease = await locks.Mutex("node").AcquireAsync(TimeSpan.Zero);
         var session = await locks.OpenSessionAsync();
         await store.PutAsync("{node}:long", 1, Lifetime.Of(Long));
         await store.PutAsync("{node}:lease", 1, Lifetime.Of(lease));
-        await store.PutAsync("{node}:session", 1, Lifetime.Of(session));
+        if (profile == VendorProfile.EqualTags)
+        {
+            (await Should.ThrowAsync<StoreUnavailableException>(() => store.PutAsync("{node}:session", 1, Lifetime.Of(session)).AsTask())).Message.ShouldContain("CROSSSLOT");
+            await store.PutAsync("{node}:session", 1, Lifetime.Of(lease));
+        }
+        else
+        {
+            await store.PutAsync("{node}:session", 1, Lifetime.Of(session));
+        }
+
         await store.PutAsync("{node}:short", 1, Lifetime.Of(TimeSpan.FromMilliseconds(200)));
 
         await Eventually.BecomesTrueAsync(async () => await store.GetAsync<int>("{node}:short") is null, "the short lifetime has ended");
@@ -91,7 +100,7 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_sequence_gives_each_number_once()
     {
-        var (invoices, others) = (OpenStore().Sequence("invoice"), OpenStore().Sequence("invoice"));
+        var (invoices, others) = (OpenStoreFor("invoice").Sequence("invoice"), OpenStoreFor("invoice").Sequence("invoice"));
         await invoices.SetRangeAsync(SequenceOptions.Range(100, 999));
 
         (await invoices.NextAsync(10)).First.ShouldBe(100);

@@ -17,6 +17,8 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
 
     internal VendorProfile Profile => profile;
 
+    private protected RedisServer FirstPrimary => _vendor.Primaries[0];
+
     public async ValueTask InitializeAsync() => _vendor = await servers.StartedAsync(profile, withReplicas: false);
 
     public ValueTask DisposeAsync()
@@ -28,15 +30,18 @@ public abstract partial class FeatureChecks(VendorServers servers, VendorProfile
     }
 
     /// <summary>A provider as another process would have it.</summary>
-    private RedisLockProvider OpenLocks(Action<RedisLockOptions>? configure = null)
+    private protected RedisLockProvider OpenLocks(Action<RedisLockOptions>? configure = null)
     {
         var options = new RedisLockOptions { ConnectionString = _vendor.ConnectionString, KeyPrefix = _prefix, OperationDeadline = Generous };
         configure?.Invoke(options);
         return Keep(new RedisLockProvider(options));
     }
 
-    private RedisVersionedStore OpenStore(string? partition = null) =>
+    private protected RedisVersionedStore OpenStore(string? partition = null) =>
         Keep(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _vendor.ConnectionString, KeyPrefix = $"{_prefix}-store", Partition = partition, OperationDeadline = Generous }));
+
+    /// <summary>A store for the entries of one group. It has a partition only if the server needs one.</summary>
+    private RedisVersionedStore OpenStoreFor(string group) => OpenStore(profile == VendorProfile.EqualTags ? group : null);
 
     /// <summary>A client of the application's own. With RESP2, the least client would take a Valkey Cluster for one server.</summary>
     private async Task<ConnectionMultiplexer> OpenClientAsync()

@@ -69,8 +69,8 @@ internal sealed class Sandbox : IAsyncDisposable
     public LockName Lock(string name)
     {
         var keys = Keys.Of(name);
-        string[] counters = [Keys.Token(name, cluster: false)!, Keys.Token(name, cluster: true)!];
-        string[] acks = [Keys.AcksOfSlot(slot: 0, cluster: false)!, Keys.AcksOfSlot(KeySpace.SlotOf(name), cluster: true)!];
+        string[] counters = [Keys.Token(name, cluster: false)!, Keys.Token(name, cluster: true)!, Keys.TokenOfLock(name)!];
+        string[] acks = [Keys.Acks(tag: null)!, Keys.Acks(HashSlot.TagOf(KeySpace.SlotOf(name)))!, Keys.Acks(name)!];
         _keys.UnionWith([keys.Lock, keys.Queue, keys.Leader, keys.Answer, Keys.Waits!, .. acks]);
         _keys.UnionWith(counters.SelectMany(counter => BesideCounter.Select(suffix => counter + suffix)));
         return name;
@@ -121,7 +121,8 @@ internal sealed class Sandbox : IAsyncDisposable
         return Opened(new RedisVersionedStore(options, Clock));
     }
 
-    private string[] Revisions() => [$"{StoreArea.Prefix}:revision", $"{StoreArea.Prefix}:revision:{{{HashSlot.TagOf(KeySpace.SlotOf(Partition))}}}"];
+    private string[] Revisions() =>
+        [$"{StoreArea.Prefix}:revision", $"{StoreArea.Prefix}:revision:{{{HashSlot.TagOf(KeySpace.SlotOf(Partition))}}}", $"{StoreArea.Prefix}:revision:{{{Partition}}}"];
 
     private T Opened<T>(T one)
         where T : IAsyncDisposable

@@ -1,6 +1,7 @@
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Values;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Cli.Leases;
 
@@ -100,7 +101,7 @@ internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, Lea
         finally
         {
             if (!renewal.IsCompleted)
-                _ = renewal.ContinueWith(static late => late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+                renewal.IgnoreFailure();
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using RedisLocking.Connections;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Keys;
@@ -9,7 +10,7 @@ namespace RedisLocking.Optimistic.Keys;
 /// with a hash slot of its own. Braces and <c>%</c> are percent-escaped in this case, so that different entries never
 /// share a key.
 /// </summary>
-internal sealed class StoreKeys(string prefix, string? partition)
+internal sealed class StoreKeys(string prefix, string? partition, ClusterDetection cluster)
 {
     public StoreKey Entry(string key) =>
         (partition ?? EntryNames.GroupOf(key)) is { } tag ? new(key, $"{prefix}:{{{tag}}}:{key}", tag) : Whole(key, $"{prefix}:");
@@ -34,7 +35,7 @@ internal sealed class StoreKeys(string prefix, string? partition)
     public StoreKey BuildProgress(StoreKey range, string scan) => range with { Text = $"{prefix}:build:{{{range.Tag}}}:{scan}" };
 
     /// <summary>A key that matches <see cref="Pattern"/>. It may be that of another client, and then need not have a tag.</summary>
-    public static StoreKey Found(string key) => new(key, key, TagOf(key));
+    public static StoreKey Found(string key) => new(key, key, HashSlot.TagIn(key));
 
     /// <summary>The pattern of the keys of all entries, as of SCAN.</summary>
     public string Pattern => Escaped(partition is null ? $"{prefix}:{{" : $"{prefix}:{{{partition}}}:") + "*";
@@ -46,22 +47,23 @@ internal sealed class StoreKeys(string prefix, string? partition)
     public string? Partition => partition;
 
     /// <summary>The key of a lock or a session, as the engine created it.</summary>
-    public static StoreKey Lock(LockName name, string key) => new(name.Value, key, TagOf(key));
+    public static StoreKey Lock(LockName name, string key) => new(name.Value, key, HashSlot.TagIn(key));
 
     /// <summary>
     /// The key of the revision. There is one for each server. In a Cluster there is one for each hash slot, so that it is
     /// in the same slot as its entries.
     /// </summary>
-    public string Revision(int? slot) => slot is { } one ? $"{prefix}:revision:{{{HashSlot.TagOf(one)}}}" : $"{prefix}:revision";
+    public string Revision(int? slot) => slot is { } one ? $"{prefix}:revision:{{{SharedTag(one)}}}" : $"{prefix}:revision";
 
     /// <summary>The channel on which scripts tell the watchers of changes (see <c>History/keep.lua</c>).</summary>
     public string ChangedChannel(int? slot) => Revision(slot) + ":changed";
 
     /// <summary>The key of the last call in a client's lane (see <c>Calls/record.lua</c>).</summary>
-    public string Lane(string clientAndLane, int? slot) => slot is { } one ? $"{prefix}:call:{{{HashSlot.TagOf(one)}}}:{clientAndLane}" : $"{prefix}:call:{clientAndLane}";
+    public string Lane(string clientAndLane, int? slot) => slot is { } one ? $"{prefix}:call:{{{SharedTag(one)}}}:{clientAndLane}" : $"{prefix}:call:{clientAndLane}";
 
-    // As Redis finds it: the text in the first pair of braces, or else the whole key.
-    private static string TagOf(string key) => EntryNames.GroupOf(key) ?? key;
+    // A revision for each tag would stay after its entries are gone.
+    private string SharedTag(int slot) => !cluster.NeedsEqualTags ? HashSlot.TagOf(slot) : partition ?? throw new ArgumentException(
+        $"This server has shards, but not the hash slots of Redis Cluster. Set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.Partition)}, which keeps all entries on one shard.");
 
     private static string Escaped(string text) => string.Concat(text.Select(character => character is '*' or '?' or '[' or ']' or '^' or '\\' ? $"\\{character}" : character.ToString()));
 

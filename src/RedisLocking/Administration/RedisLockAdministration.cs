@@ -164,7 +164,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     {
         var reply = (RedisResult[])(await runner.RunAsync(
             AdministrationScripts.Inspect,
-            cluster => [.. locks.Select(keys => (RedisKey)keys.LockBytes), .. locks.Select(keys => keys.QueueBytes), .. locks.Where(_ => cluster).Select(keys => runner.Keys.Token(keys.Name, cluster))],
+            cluster => [.. locks.Select(keys => (RedisKey)keys.LockBytes), .. locks.Select(keys => keys.QueueBytes), .. locks.Where(_ => cluster).Select(keys => runner.CounterOf(keys.Name, cluster))],
             [ILockAdministration.MaxHolders, mostWaiters],
             runner.Clock.Now + operationDeadline).ConfigureAwait(false))!;
         return ((long)reply[0], reply[1..]);

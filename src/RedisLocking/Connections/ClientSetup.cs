@@ -25,7 +25,7 @@ internal static class ClientSetup
         }
         catch (Exception) when (token.IsCancellationRequested)
         {
-            _ = applying.ContinueWith(static failed => failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            applying.IgnoreFailure();
             throw new ClientSetupException($"{credentials.Source} gave no answer within {timeout.TotalSeconds:0.###} s, the connectTimeout of the connection string");
         }
     }

@@ -7,6 +7,9 @@ internal static class ClientView
 {
     public static IEnumerable<IServer> Primaries(IConnectionMultiplexer client) => client.GetServers().Where(static server => server is { IsConnected: true, IsReplica: false });
 
+    /// <summary>Whether the client has recognized a Cluster. It may miss one.</summary>
+    public static bool KnowsCluster(IConnectionMultiplexer client) => client.GetServers().Any(static server => server is { IsConnected: true, ServerType: ServerType.Cluster });
+
     /// <summary>Whether the client is connected, but to no primary.</summary>
     public static bool HasOnlyReplicas(IConnectionMultiplexer client) =>
         client.GetServers().Any(static server => server is { IsConnected: true, IsReplica: true }) && !Primaries(client).Any();

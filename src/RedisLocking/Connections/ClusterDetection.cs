@@ -14,6 +14,7 @@ internal sealed class ClusterDetection
         Unknown,
         No,
         Yes,
+        ByTag,
     }
 
     /// <summary>Called when a server that had no hash slots turns out to have them.</summary>
@@ -25,11 +26,14 @@ internal sealed class ClusterDetection
     /// <summary>Whether the server is certainly not a Cluster. Until it has answered, both properties are false.</summary>
     public bool IsKnownToBeNoCluster => _known is Mode.No;
 
-    public bool IsKnownToBeCluster => _known is Mode.Yes;
+    public bool IsKnownToBeCluster => _known is Mode.Yes or Mode.ByTag;
 
-    public void Learn(bool isCluster)
+    /// <summary>Whether the server places keys by a hash of its own, so that only keys with equal hash tags are certainly together.</summary>
+    public bool NeedsEqualTags => _known is Mode.ByTag;
+
+    public void Learn(bool isCluster, bool needsEqualTags = false)
     {
-        if (Interlocked.Exchange(ref _known, isCluster ? Mode.Yes : Mode.No) is Mode.No && isCluster)
+        if (Interlocked.Exchange(ref _known, !isCluster ? Mode.No : needsEqualTags ? Mode.ByTag : Mode.Yes) is Mode.No && isCluster)
             OnGainedSlots?.Invoke();
     }
 

@@ -67,7 +67,7 @@ internal sealed class SentinelGroup : IAsyncDisposable
 
         await over.CancelAsync().ConfigureAwait(false);
         foreach (var late in asking)
-            _ = late.ContinueWith(static one => one.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            late.IgnoreFailure();
         return best is { } found ? found with { Changing = changing } : throw new NoPrimaryException(Explain(refusal));
     }
 

@@ -24,7 +24,7 @@ internal static class ServerQuestion
         }
         catch (Exception failure)
         {
-            _ = answer?.ContinueWith(static late => late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            answer?.IgnoreFailure();
             return (default, failure);
         }
     }

@@ -97,7 +97,7 @@ internal sealed class LockStore : ILockStore
     public Task<RedisResult> RunOnLockAsync(RedisScript script, LockKeys keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
         RunAsync(script, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)], arguments, deadline);
 
-    private RedisKey Counter(LockKeys keys, bool cluster) => _runner.Keys.Token(keys.Name, cluster);
+    private RedisKey Counter(LockKeys keys, bool cluster) => _runner.CounterOf(keys.Name, cluster);
 
     private void FillAcquire(BatchedTerms terms, RedisValue[] arguments)
     {

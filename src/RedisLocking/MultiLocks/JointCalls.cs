@@ -56,7 +56,7 @@ internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockT
         try
         {
             await runner.OpenAsync(deadline).ConfigureAwait(false);
-            if (runner.IsCluster() && locks.Select(one => KeySpace.SlotOf(one.Name)).Distinct().Skip(1).Any())
+            if (runner.IsCluster() && (runner.Connection.Cluster.NeedsEqualTags || locks.Select(one => KeySpace.SlotOf(one.Name)).Distinct().Skip(1).Any()))
             {
                 Withdraw(entered);
                 return null;
@@ -80,7 +80,7 @@ internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockT
         var sent = host.Clock.Now;
         var reply = (RedisResult[])(await runner.RunAsync(
             acquire,
-            cluster => [runner.Keys.Token(entered[0].Lock.Name, cluster), .. entered.Select(entry => (RedisKey)entry.Lock.Keys.LockBytes), .. entered.Select(entry => entry.Lock.Keys.QueueBytes), .. _session],
+            cluster => [runner.CounterOf(entered[0].Lock.Name, cluster), .. entered.Select(entry => (RedisKey)entry.Lock.Keys.LockBytes), .. entered.Select(entry => entry.Lock.Keys.QueueBytes), .. _session],
             [LeaseClock.Milliseconds(WaitTimes.Claim), runner.Keys.WakeChannels, host.StartedAt.ToUnixTimeMilliseconds(), .. entered.SelectMany(entry => Arguments(entry))],
             deadline).ConfigureAwait(false))!;
 

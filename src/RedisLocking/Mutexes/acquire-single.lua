@@ -1,12 +1,13 @@
 -- Takes a single free mutex, which is the most common call, with as few commands as possible. It stands before acquire.lua, which
--- handles all other cases: several locks, ids that end with their token, sessions, other kinds of locks, and errors.
+-- handles all other cases: several locks, ids that end with their token ('/', 47), counters that are ':expiring' ('g', 103), sessions,
+-- other kinds of locks, and errors.
 --
 -- Lua creates the functions of the following files only if the script gets there.
 --
 -- KEYS     as in Mutexes/acquire.lua
 -- ARGV     as in Mutexes/acquire.lua
 -- Returns  as in Mutexes/acquire.lua, or nothing if the script continues. Scripting/bytes.lua explains the format.
-if #KEYS == 2 and string.byte(ARGV[3], -1) ~= 47 then
+if #KEYS == 2 and string.byte(ARGV[3], -1) ~= 47 and string.byte(KEYS[1], -1) ~= 103 then
   local pcall, lock = redis.pcall, KEYS[2]
   local granted = pcall('SET', lock, ARGV[3], 'NX', 'PX', ARGV[1])
   if granted and granted.ok then

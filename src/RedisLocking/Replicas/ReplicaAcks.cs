@@ -83,11 +83,11 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     // All commands are sent together: one script for each hash slot, and then WAIT.
     private IEnumerable<Task<Answer?>> Send(IServer primary, List<PendingGrant> round)
     {
-        var (cluster, sockets) = (_runner.Connection.Cluster.IsKnownToBeCluster, SocketsOf(primary));
+        var sockets = SocketsOf(primary);
         var confirmations = new Dictionary<PendingGrant, (Task<string?> Held, int Index)>(ReferenceEqualityComparer.Instance);
-        foreach (var slot in round.GroupBy(grant => cluster ? HashSlot.OfKey(grant.LockKey) : 0))
+        foreach (var slot in round.GroupBy(SharedTagOf, StringComparer.Ordinal))
         {
-            var held = ConfirmAsync(primary, _runner.Keys.AcksOfSlot(slot.Key, cluster), [.. slot]);
+            var held = ConfirmAsync(primary, _runner.Keys.Acks(slot.Key), [.. slot]);
             foreach (var (index, grant) in slot.Index())
                 confirmations[grant] = (held, index);
         }
@@ -95,6 +95,14 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         var replicas = CountReplicasAsync(primary, sockets);
         return round.Select(grant => _runner.AnswerAsync(AnswerAsync(confirmations[grant].Held, confirmations[grant].Index, replicas), grant.Deadline));
     }
+
+    /// <summary>Grants with the same result can share a script call. Null if the server has no hash slots.</summary>
+    private string? SharedTagOf(PendingGrant grant) => _runner.Connection.Cluster switch
+    {
+        { NeedsEqualTags: true } => HashSlot.TagIn(grant.LockKey),
+        { IsKnownToBeCluster: true } => HashSlot.TagOf(HashSlot.OfKey(grant.LockKey)),
+        _ => null,
+    };
 
     /// <summary>A '1' for each lease that the server knows. Null if the client may have sent the script to another primary.</summary>
     private static async Task<string?> ConfirmAsync(IServer primary, RedisKey written, PendingGrant[] grants)

@@ -14,7 +14,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var now = runner.Clock.Now;
         runner.ThrowIfLate(now, batch.Deadline);
         var cluster = runner.IsCluster();
-        batch.Fill(runner.Keys, cluster, now);
+        batch.Fill(runner, cluster, now);
 
         // If this thread was paused since the check, the calls may have failed and now have the ids of their next attempts.
         if (batch.IsAbandoned)

@@ -20,11 +20,14 @@ internal static class HashSlot
     }
 
     /// <summary>The slot of a whole key, by its hash tag if it has one.</summary>
-    public static int OfKey(string key)
+    public static int OfKey(string key) => Of(Encoding.UTF8.GetBytes(TagIn(key)));
+
+    /// <summary>The part of a key that is hashed.</summary>
+    public static string TagIn(string key)
     {
         var open = key.IndexOf('{', StringComparison.Ordinal);
         var close = open < 0 ? -1 : key.IndexOf('}', open);
-        return Of(Encoding.UTF8.GetBytes(close > open + 1 ? key[(open + 1)..close] : key));
+        return close > open + 1 ? key[(open + 1)..close] : key;
     }
 
     /// <summary>

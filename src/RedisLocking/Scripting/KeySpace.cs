@@ -13,7 +13,10 @@ internal sealed class KeySpace(string prefix)
     private readonly byte[] _beforeName = Encoding.UTF8.GetBytes(prefix + ":{");
 
     /// <summary>Two keys whose hash slots lie far apart. The question whether the server has slots names them, and touches neither.</summary>
-    public (RedisKey Low, RedisKey High) Probes { get; } = (prefix + ":token:{3}", prefix + ":token:{0}");
+    public RedisKey[] InTwoSlots => [prefix + ":token:{3}", prefix + ":token:{0}"];
+
+    /// <summary>Two keys with different hash tags in one slot, for the question whether the server has the slots of Redis Cluster.</summary>
+    public RedisKey[] InOneSlot => [prefix + ":token:{a}", TokenOfSlot(SlotOf("a"), cluster: true)];
 
     /// <summary>The reports about long waits, for the search for deadlocks.</summary>
     public RedisKey Waits { get; } = prefix + ":waits";
@@ -84,8 +87,11 @@ internal sealed class KeySpace(string prefix)
     /// <summary>Same, for a hash slot.</summary>
     public RedisKey TokenOfSlot(int slot, bool cluster) => cluster ? $"{prefix}:token:{{{HashSlot.TagOf(slot)}}}" : _token;
 
-    /// <summary>The key that is written before a wait for replicas. A Cluster has one per hash slot.</summary>
-    public RedisKey AcksOfSlot(int slot, bool cluster) => cluster ? $"{prefix}:acks:{{{HashSlot.TagOf(slot)}}}" : prefix + ":acks";
+    /// <summary>Same, for a server that needs equal hash tags. Scripting/token.lua lets a key with this end expire.</summary>
+    public RedisKey TokenOfLock(LockName name) => $"{prefix}:token:{{{Escape(name.Value)}}}:expiring";
+
+    /// <summary>The key that is written before a wait for replicas, with the hash tag that a Cluster needs.</summary>
+    public RedisKey Acks(string? tag) => tag is null ? prefix + ":acks" : $"{prefix}:acks:{{{tag}}}";
 
     /// <summary>The hash slot of all keys of a lock.</summary>
     public static int SlotOf(LockName name) => HashSlot.Of(Encoding.UTF8.GetBytes(Escape(name.Value)));

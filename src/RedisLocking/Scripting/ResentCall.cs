@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using RedisLocking.Timing;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -52,7 +53,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
             catch (OperationCanceledException)
             {
                 MayHaveRun = true;
-                IgnoreFailure(attempt);
+                attempt.IgnoreFailure();
                 throw;
             }
         }
@@ -141,7 +142,4 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     }
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
-
-    private static void IgnoreFailure(Task task) =>
-        _ = task.ContinueWith(static late => late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 }

@@ -79,13 +79,13 @@ internal sealed class ScriptBatch
         _calls[Count++] = call;
     }
 
-    public void Fill(KeySpace keySpace, bool cluster, TimeSpan now)
+    public void Fill(ScriptRunner runner, bool cluster, TimeSpan now)
     {
         var keys = Keys;
         var arguments = Arguments;
         var firstLock = _shared.TakesToken ? 1 : 0;
         if (_shared.TakesToken)
-            keys[0] = keySpace.Token(_calls[0].Keys.Name, cluster);
+            keys[0] = runner.CounterOf(_calls[0].Keys.Name, cluster);
         var firstLeader = firstLock + (_shared.TakesQueue ? 2 * Count : Count);
         if (_shared.Session is { } session)
             keys[^1] = session;

@@ -108,6 +108,9 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         return cluster && WhyNoCluster is { } why ? throw new StoreFailure(why, mayHaveRun: false, innerException: null) { IsLasting = true } : cluster;
     }
 
+    /// <summary>The key of the last token that a script can use together with this lock.</summary>
+    public RedisKey CounterOf(LockName name, bool cluster) => cluster && connection.Cluster.NeedsEqualTags ? keys.TokenOfLock(name) : keys.Token(name, cluster);
+
     /// <summary>Call it before anything is sent. After the deadline, the caller may already have cleaned up or asked again.</summary>
     /// <exception cref="StoreFailure">The deadline has passed.</exception>
     public void ThrowIfLate(TimeSpan now, TimeSpan deadline)
@@ -139,6 +142,10 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
 
     private async Task<RedisResult> SendAsMemberAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
+        // The marks lie beside the counter, so each new name would wait.
+        if (connection.Cluster.NeedsEqualTags)
+            throw new StoreFailure("RestartHoldOff needs a server that has one shard, or the hash slots of Redis Cluster; this one has a hash of its own", mayHaveRun: false, innerException: null) { IsLasting = true };
+
         try
         {
             return await Identity.RunAsync(multiplexer, keys[0], arguments, all => EvaluateAsync(multiplexer, script, keys, all, deadline), deadline).ConfigureAwait(false);
@@ -176,7 +183,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         finally
         {
             if (!answer.IsCompleted)
-                _ = answer.ContinueWith(static late => late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+                answer.IgnoreFailure();
         }
     }
 

@@ -4,26 +4,30 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Asks whether a script may have keys of two hash slots. The client's opinion is not enough: it takes a sharded endpoint for one
-/// server, and before version 2.12.27 also a Valkey Cluster. All processes must come to the same layout, whatever their client.
+/// Asks whether a script may have keys of two hash slots, or of two hash tags. The client's opinion is not enough: it takes a sharded
+/// endpoint for one server, and before version 2.12.27 also a Valkey Cluster. All processes must come to the same layout, whatever their client.
 /// </summary>
 internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
 {
     /// <summary>Asks, and keeps the answer, also if the caller has stopped waiting. The call reads and changes nothing.</summary>
     public async Task<IConnectionMultiplexer> AskAsync(IConnectionMultiplexer client)
     {
-        cluster.Learn(KnowsCluster(client) || await RefusesTwoSlotsAsync(client).ConfigureAwait(false));
+        // A user who may not name these keys may still make the real calls. If the server has slots, it refuses the first of them.
+        if (ClientView.KnowsCluster(client))
+            cluster.Learn(isCluster: true);
+        else if (await RefusesAsync(client, keys.InTwoSlots).ConfigureAwait(false) ?? cluster.IsKnownToBeCluster)
+            cluster.Learn(isCluster: true, await RefusesAsync(client, keys.InOneSlot).ConfigureAwait(false) ?? false);
+        else
+            cluster.Learn(isCluster: false);
         return client;
     }
 
     /// <summary>Asks again in the background, if the server may be another one. One that has gained slots says so by refusing a call.</summary>
     public void Refresh(IConnectionMultiplexer client)
     {
-        if (cluster.TakeQuestion() && (cluster.IsKnownToBeCluster || KnowsCluster(client)))
+        if (cluster.TakeQuestion() && (cluster.IsKnownToBeCluster || ClientView.KnowsCluster(client)))
             _ = RefreshAsync(client);
     }
-
-    private static bool KnowsCluster(IConnectionMultiplexer client) => Array.Exists(client.GetServers(), server => server is { IsConnected: true, ServerType: ServerType.Cluster });
 
     private async Task RefreshAsync(IConnectionMultiplexer client)
     {
@@ -37,11 +41,12 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         }
     }
 
-    private async Task<bool> RefusesTwoSlotsAsync(IConnectionMultiplexer client)
+    /// <summary>Whether the server refuses a script with these keys. Null if the user may not ask.</summary>
+    private static async Task<bool?> RefusesAsync(IConnectionMultiplexer client, RedisKey[] together)
     {
         try
         {
-            await client.GetDatabase().ExecuteAsync("EVAL", (object[])["return 1", 2, keys.Probes.Low, keys.Probes.High], ScriptRunner.OnPrimary).ConfigureAwait(false);
+            await client.GetDatabase().ExecuteAsync("EVAL", (object[])["return 1", together.Length, .. together.Cast<object>()], ScriptRunner.OnPrimary).ConfigureAwait(false);
             return false;
         }
         catch (Exception error) when (ServerErrors.IsCrossSlot(error))
@@ -50,8 +55,7 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         }
         catch (Exception error) when (ServerErrors.IsMissingPermission(error))
         {
-            // The user's rights may still cover the real calls. If the server has slots, it refuses the first of them.
-            return cluster.IsKnownToBeCluster;
+            return null;
         }
     }
 }

@@ -5,6 +5,8 @@
 -- second. This rises through both, as long as a new server's clock is not behind by more than the outage took. It fits in
 -- 2^53, so Lua's numbers, JSON and JavaScript carry it exactly.
 --
+-- The counter of a single lock ends with ':expiring'. It is kept for ten minutes, so that counters do not pile up.
+--
 -- KEYS     of the script that uses it: the key of the last token, a string of decimal digits
 -- ARGV     none
 -- Returns  last_token(key): the last token, 0 when there was none, and nil; or nil and an error reply.
@@ -43,4 +45,7 @@ end
 
 local function keep_token(key, token)
   redis.call('SET', key, string.format('%.0f', token))
+  if string.sub(key, -9) == ':expiring' then
+    redis.call('PEXPIRE', key, 600000)
+  end
 end

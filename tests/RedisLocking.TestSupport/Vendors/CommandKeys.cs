@@ -32,10 +32,8 @@ internal static class CommandKeys
     /// <summary>CRC-16/XMODEM of the hash tag, as the Cluster specification defines it.</summary>
     public static int SlotOf(string key)
     {
-        var start = key.IndexOf('{', StringComparison.Ordinal) + 1;
-        var end = start == 0 ? 0 : key.IndexOf('}', start);
         var crc = 0;
-        foreach (var character in end > start ? key[start..end] : key)
+        foreach (var character in TagOf(key))
         {
             crc ^= character << 8;
             for (var bit = 0; bit < 8; bit++)
@@ -43,5 +41,13 @@ internal static class CommandKeys
         }
 
         return crc % RedisCluster.Slots;
+    }
+
+    /// <summary>The part of a key that is hashed.</summary>
+    public static string TagOf(string key)
+    {
+        var start = key.IndexOf('{', StringComparison.Ordinal) + 1;
+        var end = start == 0 ? 0 : key.IndexOf('}', start);
+        return end > start ? key[start..end] : key;
     }
 }

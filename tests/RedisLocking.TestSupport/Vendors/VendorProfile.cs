@@ -76,8 +76,11 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
     /// <summary>Dragonfly's rule for scripts (dragonflydb.io/docs/managing-dragonfly/scripting). Its other differences are not imitated.</summary>
     public static VendorProfile Dragonfly { get; } = new("dragonfly", VendorTopology.OneServer, [DeclaredKeysOnly]);
 
+    /// <summary>No known service: shards behind one endpoint that promise only to keep equal hash tags together.</summary>
+    public static VendorProfile EqualTags { get; } = new("equal-tags", VendorTopology.OneServer, [OneTagForEachCall, OtherSlotsAreMissingInScripts]);
+
     public static IReadOnlyList<VendorProfile> All { get; } =
-        [Standalone, Cluster, ElastiCache, ElastiCacheCluster, ElastiCacheServerless, AzureCache, RedisCloud, RedisCloudSharded, RedisCloudCluster, Memorystore, Dragonfly];
+        [Standalone, Cluster, ElastiCache, ElastiCacheCluster, ElastiCacheServerless, AzureCache, RedisCloud, RedisCloudSharded, RedisCloudCluster, Memorystore, Dragonfly, EqualTags];
 
     /// <summary>The profile for the contracts: the one that the environment variable <c>REDIS_TEST_PROFILE</c> names, or <see cref="Standalone"/>.</summary>
     public static VendorProfile Chosen => Environment.GetEnvironmentVariable("REDIS_TEST_PROFILE") is { Length: > 0 } name
@@ -85,7 +88,7 @@ public sealed record VendorProfile(string Name, VendorTopology Topology, IReadOn
         : Standalone;
 
     /// <summary>Whether the keys of one call must be in one hash slot.</summary>
-    public bool HasSlots => Topology != VendorTopology.OneServer || Rules.Contains(OneSlotForEachCall);
+    public bool HasSlots => Topology != VendorTopology.OneServer || Rules.Contains(OneSlotForEachCall) || Rules.Contains(OneTagForEachCall);
 
     public override string ToString() => Name;
 }

@@ -19,13 +19,10 @@ public sealed partial class VendorRule
     /// The keys of a script, a command or a transaction must be in one hash slot. Outside of a transaction, the six commands that the proxy of
     /// Redis Software splits are exempt.
     /// </summary>
-    public static VendorRule OneSlotForEachCall { get; } = new()
-    {
-        Check = call => call is { IsInTransaction: false, Name: "DEL" or "EXISTS" or "MGET" or "MSET" or "TOUCH" or "UNLINK" } ? null
-            : call.KeysOfTransaction.Concat(call.Keys).DistinctBy(CommandKeys.SlotOf).Take(2).ToArray() is [var first, var other]
-                ? $"CROSSSLOT Keys in request don't hash to the same slot (command='{call.Name}', first-key='{first}', violating-key='{other}')".ReplaceLineEndings(" ")
-                : null,
-    };
+    public static VendorRule OneSlotForEachCall { get; } = KeepTogether(CommandKeys.SlotOf);
+
+    /// <summary>The same, but the keys need equal hash tags. That is the worst case of a proxy with a hash of its own.</summary>
+    public static VendorRule OneTagForEachCall { get; } = KeepTogether(CommandKeys.TagOf);
 
     /// <summary>
     /// A script runs on the shard of its first key, and each slot has a shard of its own, which is the worst case. SCAN and KEYS see only that
@@ -63,6 +60,14 @@ public sealed partial class VendorRule
     public static VendorRule RefuseInScripts(params string[] commands) => new()
     {
         InScript = _ => Refusal(commands, "ERR This Redis command is not allowed from script"),
+    };
+
+    private static VendorRule KeepTogether<TPlace>(Func<string, TPlace> placeOf) => new()
+    {
+        Check = call => call is { IsInTransaction: false, Name: "DEL" or "EXISTS" or "MGET" or "MSET" or "TOUCH" or "UNLINK" } ? null
+            : call.KeysOfTransaction.Concat(call.Keys).DistinctBy(placeOf).Take(2).ToArray() is [var first, var other]
+                ? $"CROSSSLOT Keys in request don't hash to the same slot (command='{call.Name}', first-key='{first}', violating-key='{other}')".ReplaceLineEndings(" ")
+                : null,
     };
 
     private static string Refusal(string[] commands, string error) => ScriptWrapper.Rule("refuse.lua", ScriptWrapper.SetOf(commands), $"'{error}'");

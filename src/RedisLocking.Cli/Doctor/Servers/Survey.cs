@@ -24,8 +24,9 @@ internal sealed record Survey(string Setup, IReadOnlyList<Node> Nodes)
     /// <exception cref="FailedException">No primary answers.</exception>
     public static async Task<Survey> TakeAsync(DoctorClient client)
     {
-        var servers = (await client.ConnectAsync()).GetServers();
-        var survey = servers.Any(server => server is { IsConnected: true, ServerType: ServerType.Cluster })
+        var multiplexer = await client.ConnectAsync();
+        var servers = multiplexer.GetServers();
+        var survey = Connections.ClientView.KnowsCluster(multiplexer)
             ? await OfClusterAsync(client, servers)
             : await OfPrimaryAsync(client, servers);
         return survey.Primaries.Count > 0 ? survey : throw FailedException.Unavailable("Redis could not be examined: no primary answers.");

@@ -1,0 +1,26 @@
+using RedisLocking.Optimistic;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Vendors.Tests;
+
+public sealed class EqualTagsTests(VendorServers servers) : FeatureChecks(servers, VendorProfile.EqualTags)
+{
+    [Fact]
+    public async Task The_counter_of_a_lock_expires()
+    {
+        var locks = OpenLocks(options => options.KeyPrefix = "counted");
+        IDistributedLock[] kinds = [locks.Mutex("a"), locks.Semaphore("b", 2), locks.AllOf("c", "{d}")];
+
+        foreach (var kind in kinds)
+            await (await kind.AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
+
+        var keys = (await FirstPrimary.CliAsync("KEYS", "counted:*")).Texts;
+        keys.ShouldBe(["counted:token:{a}:expiring", "counted:token:{b}:expiring", "counted:token:{c}:expiring", "counted:token:{%7Bd%7D}:expiring"], ignoreOrder: true);
+        foreach (var key in keys)
+            (await FirstPrimary.CliAsync("TTL", key!)).Number.ShouldBeInRange(1, 600);
+    }
+
+    [Fact]
+    public async Task A_store_without_a_partition_is_refused_with_the_remedy() =>
+        (await Should.ThrowAsync<ArgumentException>(() => OpenStore().PutAsync("order", 1).AsTask())).Message.ShouldContain("Set RedisStoreOptions.Partition");
+}
