@@ -88,7 +88,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         }
         finally
         {
-            _copies.ForEach(IgnoreFailure);
+            _copies.ForEach(AbandonedTasks.IgnoreFailure);
         }
     }
 
