@@ -16,7 +16,7 @@ internal sealed class LocalTransaction : FencedTransaction
     {
         try
         {
-            // After the end, Npgsql keeps the connection, and other drivers set it to null. But no driver returns the isolation level any more.
+            // After the end, Npgsql keeps the connection, but no longer returns the isolation level. Other drivers set the connection to null.
             _ = transaction.IsolationLevel;
             return transaction.Connection is { State: ConnectionState.Open } connection ? new LocalTransaction(connection, transaction) : null;
         }
@@ -26,32 +26,61 @@ internal sealed class LocalTransaction : FencedTransaction
         }
     }
 
-    public override async Task DoomAsync(string? statement)
+    /// <summary>Rolls back, unless the driver knows that the server has done so.</summary>
+    public Task RollbackAsync() => Find(_transaction) is null ? Task.CompletedTask : _transaction.RollbackAsync(CancellationToken.None);
+
+    /// <summary>Runs statements that are meant to fail. Returns their error.</summary>
+    public async Task<DbException?> FailAsync(string statements)
+    {
+        try
+        {
+            await ExecuteAsync(statements, [], CancellationToken.None).ConfigureAwait(false);
+            return null;
+        }
+        catch (DbException failure)
+        {
+            return failure;
+        }
+    }
+
+    protected override async Task DoomAsync(string? statement)
     {
         if (Connection.State != ConnectionState.Open)
             return;
 
         try
         {
-            if (statement is not null)
-                await ExecuteAsync(statement).ConfigureAwait(false);
-            await _transaction.RollbackAsync(CancellationToken.None).ConfigureAwait(false);
+            if (SqlDatabase.Of(Connection) is not { } database)
+            {
+                await DoomWithUnknownDriverAsync(statement).ConfigureAwait(false);
+                return;
+            }
+
+            // The statement of another dialect is not trusted: on MySQL, for example, no error makes a whole transaction fail.
+            if (statement is not null && !string.Equals(statement, database.Doom, StringComparison.Ordinal))
+                await FailAsync(statement).ConfigureAwait(false);
+            await database.DoomAsync(this).ConfigureAwait(false);
         }
-        catch (DbException failure) when (failure.SqlState is not null)
-        {
-            // The statement is meant to cause this error on the server.
-        }
-        catch (Exception failure) when (failure is DbException or InvalidOperationException)
+        catch (Exception failure) when (failure is DbException or InvalidOperationException or IOException)
         {
             // The driver failed, so the server has not received the statement. When the connection closes, the server rolls back.
             await Connection.CloseAsync().ConfigureAwait(false);
         }
     }
 
-    private async Task ExecuteAsync(string statement)
+    private async Task DoomWithUnknownDriverAsync(string? statement)
     {
-        var command = CreateCommand(statement);
-        await using (command.ConfigureAwait(false))
-            await command.ExecuteNonQueryAsync(CancellationToken.None).ConfigureAwait(false);
+        if (statement is null)
+        {
+            await RollbackAsync().ConfigureAwait(false);
+            return;
+        }
+
+        // An error with a SQL state comes from the server. If the next statement works, the transaction has not failed.
+        if (await FailAsync(statement).ConfigureAwait(false) is not { SqlState: not null } || await FailAsync("SELECT 1").ConfigureAwait(false) is null)
+        {
+            await RollbackAsync().ConfigureAwait(false);
+            await Connection.CloseAsync().ConfigureAwait(false);
+        }
     }
 }

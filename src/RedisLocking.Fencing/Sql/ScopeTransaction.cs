@@ -12,19 +12,27 @@ internal sealed class ScopeTransaction : FencedTransaction
     private ScopeTransaction(DbConnection connection, Transaction transaction)
         : base(connection, null) => _transaction = transaction;
 
-    /// <summary>The transaction of the current scope. Null if there is no scope.</summary>
-    /// <exception cref="InvalidOperationException">The connection has another transaction, or cannot join the scope's.</exception>
-    public static ScopeTransaction? Find(DbConnection connection)
+    /// <summary>Lets the connection join the transaction of the current scope.</summary>
+    /// <exception cref="InvalidOperationException">There is no scope, or the connection has another transaction, or cannot join the scope's.</exception>
+    public static ScopeTransaction Join(DbConnection connection, LockName name)
     {
-        if (Transaction.Current is not { } transaction)
-            return null;
-
-        // A connection that was opened before the scope, or with Enlist=false, would commit each statement. If it has already joined, this has no effect.
-        connection.EnlistTransaction(transaction);
-        return new ScopeTransaction(connection, transaction);
+        var transaction = System.Transactions.Transaction.Current ?? throw new InvalidOperationException(
+            $"There is no TransactionScope around the guard of lock '{name}'. Give it {nameof(TransactionScopeAsyncFlowOption)}.{nameof(TransactionScopeAsyncFlowOption.Enabled)}, "
+            + "without which it ends at the first await; or begin a transaction on the connection, and guard that.");
+        try
+        {
+            // A connection that was opened before the scope, or with Enlist=false, would commit each statement. If it has already joined, this has no effect.
+            connection.EnlistTransaction(transaction);
+            return new ScopeTransaction(connection, transaction);
+        }
+        catch (NotSupportedException failure)
+        {
+            throw new InvalidOperationException(
+                $"A {connection.GetType().Name} cannot join the TransactionScope around the guard of lock '{name}'. Begin a transaction on the connection, and guard that.", failure);
+        }
     }
 
-    public override async Task DoomAsync(string? statement)
+    protected override async Task DoomAsync(string? statement)
     {
         _transaction.Rollback();
 

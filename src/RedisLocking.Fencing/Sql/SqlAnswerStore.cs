@@ -1,39 +1,53 @@
-using System.Data;
 using System.Data.Common;
-using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using RedisLocking.Sql;
 
 namespace RedisLocking;
 
 /// <summary>
-/// Stores the answers of idempotent requests in PostgreSQL. An endpoint can write its answer in the transaction of its data.
+/// Stores the answers of idempotent requests in a SQL database. An endpoint can write its answer in the transaction of its data.
 /// Then either both exist or neither, even if the process dies. Register it as <see cref="IAnswerStore"/>.
 /// </summary>
-/// <remarks>Rows whose <c>ends_at</c> has passed are not used. Delete them from time to time.</remarks>
-[SuppressMessage("Security", "CA2100", Justification = "The statements are constants, and the table's name is checked. Values are parameters.")]
+/// <remarks>Records that have ended are not used. <see cref="RemoveOldRowsAsync"/> deletes them.</remarks>
 public sealed class SqlAnswerStore : IAnswerStore
 {
     /// <summary>The table used when none is named: <c>idempotent_answers</c>.</summary>
     public const string DefaultTable = "idempotent_answers";
 
-    private readonly DbDataSource _database;
+    // Of the statements that conflict, one always wins, so a few attempts are enough.
+    private const int Attempts = 5;
 
-    /// <summary>Creates a store. This sends nothing to the database.</summary>
+    private readonly DbDataSource _source;
+    private readonly SqlDatabase _database;
+    private readonly SqlTable _table;
+
+    /// <summary>Creates a store in PostgreSQL. This sends nothing to the database.</summary>
     /// <param name="database">The application's database.</param>
     /// <param name="table"><c>table</c> or <c>schema.table</c>, which is put into statements without quotes.</param>
     /// <exception cref="ArgumentException"><paramref name="table"/> is no such name.</exception>
     public SqlAnswerStore(DbDataSource database, string table = DefaultTable)
+        : this(database, SqlFenceDialect.PostgreSql, table)
+    {
+    }
+
+    /// <summary>Creates a store. This sends nothing to the database.</summary>
+    /// <param name="database">The application's database. <see cref="DbProviderFactory.CreateDataSource"/> makes one for any driver.</param>
+    /// <param name="dialect">One of the built-in dialects.</param>
+    /// <param name="table"><c>table</c> or <c>schema.table</c>, which is put into statements without quotes.</param>
+    /// <exception cref="ArgumentException"><paramref name="table"/> is no such name, or the dialect is not built in.</exception>
+    public SqlAnswerStore(DbDataSource database, SqlFenceDialect dialect, string table = DefaultTable)
     {
         ArgumentNullException.ThrowIfNull(database);
-        ArgumentNullException.ThrowIfNull(table);
-        _database = database;
-        Table = FenceTable.Checked(table);
-        CreateTableScript = PostgreSqlAnswers.CreateTable.Replace(DefaultTable, Table, StringComparison.Ordinal);
+        ArgumentNullException.ThrowIfNull(dialect);
+        _source = database;
+        _table = new SqlTable(table, dialect, "name", "table of answers", nameof(SqlAnswerStore));
+        _database = _table.Database ?? throw new ArgumentException(
+            $"Answers need a built-in dialect: PostgreSql, MySql, Sqlite or SqlServer. For another database, implement {nameof(IAnswerStore)}.", nameof(dialect));
+        CreateTableScript = _table.Fill(_database.ReadScript(DefaultTable));
     }
 
     /// <summary>The table of the answers.</summary>
-    public string Table { get; }
+    public string Table => _table.Name;
 
     /// <summary>Creates the table if it is missing, for applications whose migrations another tool runs.</summary>
     public string CreateTableScript { get; }
@@ -41,11 +55,12 @@ public sealed class SqlAnswerStore : IAnswerStore
     /// <summary>Creates the table if it is missing. It can run at every start, on several servers at once.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="DbException">The database refused, for example because its user may not create tables.</exception>
+    /// <exception cref="InvalidOperationException">The dialect does not fit the database.</exception>
     public async Task EnsureTableAsync(CancellationToken cancellationToken = default)
     {
-        var command = _database.CreateCommand(CreateTableScript);
-        await using (command.ConfigureAwait(false))
-            await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
+        var connection = await _source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        await using (connection.ConfigureAwait(false))
+            await _table.EnsureAsync(connection, CreateTableScript, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Writes the answer in the transaction of the data. Commit it afterwards.</summary>
@@ -54,120 +69,118 @@ public sealed class SqlAnswerStore : IAnswerStore
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="LockLostException">A later request with the same key has begun.</exception>
     /// <exception cref="ArgumentException">The transaction has ended, or its connection is not open.</exception>
-    /// <exception cref="InvalidOperationException">The table is missing, or is another table.</exception>
+    /// <exception cref="InvalidOperationException">The table is missing or is another table, or the dialect does not fit the connection.</exception>
     /// <exception cref="DbException">The database's own error.</exception>
     /// <remarks>If this method throws, the transaction can commit nothing any more.</remarks>
-    public async Task KeepAsync(DbTransaction transaction, AnswerToKeep answer, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(transaction);
-        ArgumentNullException.ThrowIfNull(answer);
-        var open = LocalTransaction.Find(transaction)
-            ?? throw new ArgumentException($"The transaction that is to have the answer of '{answer.Name}' has ended, or its connection is not open.", nameof(transaction));
-        try
-        {
-            if (await KeepAsync(open.CreateCommand(ForTable(PostgreSqlAnswers.Keep)), answer, cancellationToken).ConfigureAwait(false))
-                return;
-            throw new LockLostException(answer.Name, $"The answer of '{answer.Name}' was refused: according to table '{Table}', a request with a later token than {answer.Token} has begun.");
-        }
-        catch (Exception failure)
-        {
-            await open.DoomAsync(SqlFenceDialect.PostgreSql.Doom).ConfigureAwait(false);
-            if (failure is DbException other && PostgreSqlAnswers.IsOtherTable(other))
-                throw OtherTable(other);
-            throw;
-        }
-    }
+    public async Task KeepAsync(DbTransaction transaction, AnswerToKeep answer, CancellationToken cancellationToken = default) =>
+        await KeepCoreAsync(transaction, answer, idleLimit: null, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>
+    /// Writes the answer in the transaction of the data, and lets the database end that transaction if it is idle for too long. A process that is
+    /// paused before its commit then does not block a repeated request. SQLite and SQL Server have no such limit.
+    /// </summary>
+    /// <param name="transaction">The open transaction, in the database of this store.</param>
+    /// <param name="answer">The answer.</param>
+    /// <param name="idleLimit">The longest time between two statements: 100 ms to 24 h. MySQL rounds it up to seconds.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>Dispose it after the commit and before the connection, because on MySQL the limit is a setting of the connection.</returns>
+    /// <inheritdoc cref="KeepAsync(DbTransaction, AnswerToKeep, CancellationToken)"/>
+    public Task<IAsyncDisposable> KeepAsync(DbTransaction transaction, AnswerToKeep answer, TimeSpan idleLimit, CancellationToken cancellationToken = default) =>
+        KeepCoreAsync(transaction, answer, IdleLimit.Checked(idleLimit), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(answer);
-        return OrUnavailableAsync(answer.Name, () => KeepAsync(_database.CreateCommand(ForTable(PostgreSqlAnswers.Keep)), answer, cancellationToken));
+        return AskAsync(answer.Name, async session => await FindRowAsync(session, _database.Answers.Keep, Values(answer), cancellationToken).ConfigureAwait(false) is not null, cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return OrUnavailableAsync(name, () => FindCoreAsync(name, cancellationToken));
+        return AskAsync(name, session => FindCoreAsync(session, name, cancellationToken), cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return OrUnavailableAsync(name, async () =>
+        return AskAsync(name, async session =>
         {
             while (true)
             {
-                var begin = _database.CreateCommand(ForTable(PostgreSqlAnswers.Begin));
-                await using (begin.ConfigureAwait(false))
-                {
-                    Add(begin, name, token, request, keepFor);
-                    if (await begin.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) is not null)
-                        return new AnswerRecord(token, request, Answer: null);
-                }
+                if (await FindRowAsync(session, _database.Answers.Begin, Values(name, token, request, keepFor), cancellationToken).ConfigureAwait(false) is not null)
+                    return new AnswerRecord(token, request, Answer: null);
 
                 // If the record has ended since, this request can begin after all.
-                if (await FindCoreAsync(name, cancellationToken).ConfigureAwait(false) is { } record)
+                if (await FindCoreAsync(session, name, cancellationToken).ConfigureAwait(false) is { } record)
                     return record;
             }
-        });
+        }, cancellationToken);
     }
 
-    private static async Task<bool> KeepAsync(DbCommand keep, AnswerToKeep answer, CancellationToken cancellationToken)
+    /// <summary>Removes the records that have ended, 1,000 a statement. It skips those that a transaction has locked.</summary>
+    /// <param name="cancellationToken">Cancels the call. Records that were removed stay removed.</param>
+    /// <returns>The number of removed records.</returns>
+    /// <exception cref="InvalidOperationException">The table is missing or is another table, or the dialect does not fit the database.</exception>
+    /// <exception cref="DbException">The database refused, for example because its user may not delete.</exception>
+    public async Task<long> RemoveOldRowsAsync(CancellationToken cancellationToken = default)
     {
-        await using (keep.ConfigureAwait(false))
+        var connection = await _source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        await using (connection.ConfigureAwait(false))
+            return await OldRows.RemoveAsync(connection, _table, "ends_at", TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task<IAsyncDisposable> KeepCoreAsync(DbTransaction transaction, AnswerToKeep answer, TimeSpan? idleLimit, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(transaction);
+        ArgumentNullException.ThrowIfNull(answer);
+        var open = LocalTransaction.Find(transaction)
+            ?? throw new ArgumentException($"The transaction that is to have the answer of '{answer.Name}' has ended, or its connection is not open.", nameof(transaction));
+        var keep = _table.Fill(_database.InTransaction(_database.Answers.Keep));
+        return open.RunOrDoomAsync(_table, idleLimit, async () =>
         {
-            Add(keep, answer.Name, answer.Token, answer.Request, answer.KeepFor);
-            FencedTransaction.Add(keep, "@answer", DbType.Binary, answer.Answer.ToArray());
-            return await keep.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) is not null;
-        }
+            if (await _table.UseAsync(open, () => open.FindAsync(keep, Values(answer), cancellationToken), cancellationToken).ConfigureAwait(false) is null)
+                throw new LockLostException(answer.Name, $"The answer of '{answer.Name}' was refused: according to table '{Table}', a request with a later token than {answer.Token} has begun.");
+        }, cancellationToken);
     }
 
-    private static void Add(DbCommand command, LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor)
+    private async Task<AnswerRecord?> FindCoreAsync(SqlSession session, LockName name, CancellationToken cancellationToken)
     {
-        FencedTransaction.Add(command, "@name", DbType.String, FenceTable.Resource(name));
-        FencedTransaction.Add(command, "@token", DbType.Int64, token.Value);
-        FencedTransaction.Add(command, "@request", DbType.Binary, request.ToArray());
-        FencedTransaction.Add(command, "@seconds", DbType.Double, keepFor.TotalSeconds);
+        var find = $"SELECT token, request, answer FROM {{table}} WHERE name = @name AND ends_at > {_database.Now}";
+        return await FindRowAsync(session, find, [new("@name", _table.Key(name))], cancellationToken).ConfigureAwait(false) is { } row
+            ? new AnswerRecord(new FencingToken((long)row[0]), (byte[])row[1], row[2] is byte[] answer ? answer : default(ReadOnlyMemory<byte>?))
+            : null;
     }
 
-    private async Task<AnswerRecord?> FindCoreAsync(LockName name, CancellationToken cancellationToken)
+    private Task<object[]?> FindRowAsync(SqlSession session, string statements, SqlValue[] values, CancellationToken cancellationToken) =>
+        session.FindAsync(_table.Fill(_database.Alone(statements)), values, cancellationToken);
+
+    private SqlValue[] Values(AnswerToKeep answer) => [.. Values(answer.Name, answer.Token, answer.Request, answer.KeepFor), new("@answer", answer.Answer.ToArray())];
+
+    private SqlValue[] Values(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor) =>
+        [new("@name", _table.Key(name)), new("@token", token.Value), new("@request", request.ToArray()), SqlValue.Milliseconds(keepFor)];
+
+    private async ValueTask<T> AskAsync<T>(LockName name, Func<SqlSession, Task<T>> ask, CancellationToken cancellationToken)
     {
-        var find = _database.CreateCommand(ForTable(PostgreSqlAnswers.Find));
-        await using (find.ConfigureAwait(false))
+        for (var attempt = 1; ; attempt++)
         {
-            FencedTransaction.Add(find, "@name", DbType.String, FenceTable.Resource(name));
-            var reader = await find.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
-            await using (reader.ConfigureAwait(false))
+            try
             {
-                return await reader.ReadAsync(cancellationToken).ConfigureAwait(false)
-                    ? new AnswerRecord(new FencingToken(reader.GetInt64(0)), (byte[])reader[1], reader[2] is byte[] answer ? answer : default(ReadOnlyMemory<byte>?))
-                    : null;
+                var connection = await _source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+                await using (connection.ConfigureAwait(false))
+                {
+                    var session = new SqlSession(connection);
+                    return await _table.UseAsync(session, () => ask(session), cancellationToken).ConfigureAwait(false);
+                }
+            }
+            catch (Exception failure) when (failure is DbException or SocketException or TimeoutException)
+            {
+                // Npgsql does not wrap the failure to resolve the name of the server.
+                if (attempt == Attempts || failure is not DbException error || !_database.IsConflict(error))
+                    throw new LockUnavailableException(name, $"The answer of '{name}' could not be read or stored: {failure.Message}", failure);
             }
         }
     }
-
-    private async ValueTask<T> OrUnavailableAsync<T>(LockName name, Func<Task<T>> ask)
-    {
-        try
-        {
-            return await ask().ConfigureAwait(false);
-        }
-        catch (DbException failure) when (PostgreSqlAnswers.IsOtherTable(failure))
-        {
-            throw OtherTable(failure);
-        }
-        catch (Exception failure) when (failure is DbException or SocketException)
-        {
-            // Npgsql does not wrap the failure to resolve the name of the server.
-            throw new LockUnavailableException(name, $"The answer of '{name}' could not be read or stored: {failure.Message}", failure);
-        }
-    }
-
-    private InvalidOperationException OtherTable(DbException failure) => new(
-        $"'{Table}' is not a table of answers in this database: create it with {nameof(SqlAnswerStore)}.{nameof(EnsureTableAsync)}, or run {nameof(CreateTableScript)} among your migrations.", failure);
-
-    private string ForTable(string statement) => statement.Replace(SqlFenceDialect.TablePlaceholder, Table, StringComparison.Ordinal);
 }

@@ -1,6 +1,5 @@
 using System.Data;
 using System.Data.Common;
-using System.Diagnostics.CodeAnalysis;
 using RedisLocking.Sql;
 
 namespace RedisLocking;
@@ -21,8 +20,7 @@ public sealed class SqlFence
     /// <summary>Replaces the lease id if the token was raised without a lease.</summary>
     private const string RaisedBy = "raised";
 
-    private readonly SqlFenceDialect _dialect;
-    private readonly string _guard;
+    private readonly SqlTable _table;
 
     /// <summary>Creates a fence that uses a table in the application's database.</summary>
     /// <param name="table">
@@ -33,15 +31,12 @@ public sealed class SqlFence
     /// <exception cref="ArgumentException"><paramref name="table"/> is not a valid name.</exception>
     public SqlFence(string table = DefaultTable, SqlFenceDialect? dialect = null)
     {
-        ArgumentNullException.ThrowIfNull(table);
-        Table = FenceTable.Checked(table);
-        _dialect = dialect ?? SqlFenceDialect.PostgreSql;
-        _guard = ForTable(_dialect.Guard);
-        CreateTableScript = ForTable(_dialect.CreateTable);
+        _table = new SqlTable(table, dialect ?? SqlFenceDialect.PostgreSql, "resource", "fence table", nameof(SqlFence));
+        CreateTableScript = _table.Fill(_table.Dialect.CreateTable);
     }
 
     /// <summary>The fence table.</summary>
-    public string Table { get; }
+    public string Table => _table.Name;
 
     /// <summary>The script that creates the fence table if it is missing. Use it if another tool runs your migrations.</summary>
     public string CreateTableScript { get; }
@@ -51,20 +46,9 @@ public sealed class SqlFence
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="ArgumentException">The connection is not open.</exception>
     /// <exception cref="DbException">The database refused, for example because its user may not create tables.</exception>
-    [SuppressMessage("Security", "CA2100", Justification = "The script is the dialect's, and the table's name is checked.")]
-    public async Task EnsureTableAsync(DbConnection connection, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(connection);
-        if (connection.State != ConnectionState.Open)
-            throw new ArgumentException($"The connection for creating table '{Table}' is not open.", nameof(connection));
-
-        var command = connection.CreateCommand();
-        await using (command.ConfigureAwait(false))
-        {
-            command.CommandText = CreateTableScript;
-            await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
-        }
-    }
+    /// <exception cref="InvalidOperationException">The dialect does not fit the connection.</exception>
+    public async Task EnsureTableAsync(DbConnection connection, CancellationToken cancellationToken = default) =>
+        await _table.EnsureAsync(Open(connection), CreateTableScript, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Lets the transaction continue if no later holder of the lock has written. Locks the row of the lock in the fence table until the transaction
@@ -75,16 +59,31 @@ public sealed class SqlFence
     /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
     /// <exception cref="LockLostException">The lease is lost, or a later lease (or another one with the same token) has written.</exception>
     /// <exception cref="ArgumentException">The transaction has ended, or its connection is not open.</exception>
-    /// <exception cref="InvalidOperationException">The fence table is missing, or is not a fence table.</exception>
+    /// <exception cref="InvalidOperationException">The fence table is missing or is not a fence table, or the dialect does not fit the connection.</exception>
     /// <exception cref="DbException">
     /// The database's own error, such as a serialization failure (40001). It says nothing about the lease. Run the transaction again.
     /// </exception>
     /// <remarks>If this fails for any reason, the transaction cannot be committed any more.</remarks>
     public Task GuardAsync(DbTransaction transaction, ILockLease lease, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(transaction);
         ArgumentNullException.ThrowIfNull(lease);
-        return GuardAsync(Open(transaction, lease.Name), lease, cancellationToken);
+        return GuardCoreAsync(Open(transaction, lease.Name), lease, idleLimit: null, cancellationToken);
+    }
+
+    /// <summary>
+    /// Guards the transaction, and lets the database end it if it is idle for too long. A holder that is paused inside its transaction then does not
+    /// block the next one. SQLite and SQL Server have no such limit.
+    /// </summary>
+    /// <param name="transaction">An open transaction that has not yet read what decides about its writes.</param>
+    /// <param name="lease">The lease for the writes.</param>
+    /// <param name="idleLimit">The longest time between two statements, such as the TTL of the lock: 100 ms to 24 h. MySQL rounds it up to seconds.</param>
+    /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
+    /// <returns>Dispose it after the commit and before the connection, because on MySQL the limit is a setting of the connection.</returns>
+    /// <inheritdoc cref="GuardAsync(DbTransaction, ILockLease, CancellationToken)"/>
+    public Task<IAsyncDisposable> GuardAsync(DbTransaction transaction, ILockLease lease, TimeSpan idleLimit, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(lease);
+        return GuardCoreAsync(Open(transaction, lease.Name), lease, IdleLimit.Checked(idleLimit), cancellationToken);
     }
 
     /// <summary>
@@ -103,14 +102,21 @@ public sealed class SqlFence
     /// <remarks>If this fails for any reason, the scope cannot be committed any more, and the connection is closed.</remarks>
     public Task GuardAsync(DbConnection connection, ILockLease lease, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(connection);
         ArgumentNullException.ThrowIfNull(lease);
-        if (connection.State != ConnectionState.Open)
-            throw new ArgumentException($"The connection for writes under lock '{lease.Name}' is not open.", nameof(connection));
-        var scope = ScopeTransaction.Find(connection) ?? throw new InvalidOperationException(
-            $"There is no TransactionScope around the guard of lock '{lease.Name}'. Give it {nameof(System.Transactions.TransactionScopeAsyncFlowOption)}.{nameof(System.Transactions.TransactionScopeAsyncFlowOption.Enabled)}, "
-            + "without which it ends at the first await; or begin a transaction on the connection, and guard that.");
-        return GuardAsync(scope, lease, cancellationToken);
+        return GuardCoreAsync(ScopeTransaction.Join(Open(connection), lease.Name), lease, idleLimit: null, cancellationToken);
+    }
+
+    /// <summary>Same as <see cref="GuardAsync(DbTransaction, ILockLease, TimeSpan, CancellationToken)"/>, for the transaction of the surrounding scope.</summary>
+    /// <param name="connection">An open connection that has not yet read what decides about its writes.</param>
+    /// <param name="lease">The lease for the writes.</param>
+    /// <param name="idleLimit">The longest time between two statements: 100 ms to 24 h.</param>
+    /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
+    /// <returns>Dispose it before the connection. On MySQL that ends the limit.</returns>
+    /// <inheritdoc cref="GuardAsync(DbConnection, ILockLease, CancellationToken)"/>
+    public Task<IAsyncDisposable> GuardAsync(DbConnection connection, ILockLease lease, TimeSpan idleLimit, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(lease);
+        return GuardCoreAsync(ScopeTransaction.Join(Open(connection), lease.Name), lease, IdleLimit.Checked(idleLimit), cancellationToken);
     }
 
     /// <summary>
@@ -125,63 +131,51 @@ public sealed class SqlFence
     /// <inheritdoc cref="GuardAsync(DbTransaction, ILockLease, CancellationToken)"/>
     public Task RaiseAsync(DbTransaction transaction, LockName name, FencingToken token, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(transaction);
         ArgumentNullException.ThrowIfNull(name);
-        return OrDoomAsync(Open(transaction, name), open => PassAsync(open, name, token, RaisedBy, cancellationToken));
+        var open = Open(transaction, name);
+        return open.RunOrDoomAsync(_table, idleLimit: null, () => FindRefusedAsync(open, [new(name, token, RaisedBy)], cancellationToken), cancellationToken);
     }
 
-    private Task GuardAsync(FencedTransaction transaction, ILockLease lease, CancellationToken cancellationToken) =>
-        OrDoomAsync(transaction, open =>
+    /// <summary>Removes the rows of locks that were not guarded for a long time, 1,000 a statement. It skips rows that a transaction has locked.</summary>
+    /// <param name="connection">An open connection without a transaction.</param>
+    /// <param name="olderThan">2 to 3,650 days. A holder that was paused for longer than this may be able to write.</param>
+    /// <param name="cancellationToken">Cancels the call. Rows that were removed stay removed.</param>
+    /// <returns>The number of removed rows.</returns>
+    /// <exception cref="ArgumentException">The connection is not open, or <paramref name="olderThan"/> is outside its range.</exception>
+    /// <exception cref="InvalidOperationException">The fence table is missing or is not a fence table, or the dialect does not fit the connection.</exception>
+    /// <exception cref="NotSupportedException">The dialect is not a built-in one.</exception>
+    /// <exception cref="DbException">The database refused, for example because its user may not delete.</exception>
+    public Task<long> RemoveOldRowsAsync(DbConnection connection, TimeSpan olderThan, CancellationToken cancellationToken = default) =>
+        OldRows.RemoveAsync(Open(connection), _table, "guarded_at", FenceAge.Checked(olderThan), cancellationToken);
+
+    private static LocalTransaction Open(DbTransaction transaction, LockName name)
+    {
+        ArgumentNullException.ThrowIfNull(transaction);
+        return LocalTransaction.Find(transaction)
+            ?? throw new ArgumentException($"The transaction to guard with lock '{name}' has ended, or its connection is not open.", nameof(transaction));
+    }
+
+    private DbConnection Open(DbConnection connection)
+    {
+        ArgumentNullException.ThrowIfNull(connection);
+        return connection.State == ConnectionState.Open ? connection : throw new ArgumentException($"The connection for table '{Table}' is not open.", nameof(connection));
+    }
+
+    private Task<IAsyncDisposable> GuardCoreAsync(FencedTransaction transaction, ILockLease lease, TimeSpan? idleLimit, CancellationToken cancellationToken) =>
+        transaction.RunOrDoomAsync(_table, idleLimit, async () =>
         {
             lease.ThrowIfLost();
-            return PassAsync(open, lease, cancellationToken);
-        });
+            if (await FindRefusedAsync(transaction, FenceClaim.Of(lease), cancellationToken).ConfigureAwait(false) is { } refused)
+            {
+                throw new LockLostException(
+                    refused.Name,
+                    $"A write under lock '{refused.Name}' was refused: according to table '{Table}', a lease with a later token than {refused.Token}, or another lease with the same token, has written.");
+            }
+        }, cancellationToken);
 
-    private static LocalTransaction Open(DbTransaction transaction, LockName name) =>
-        LocalTransaction.Find(transaction)
-        ?? throw new ArgumentException($"The transaction to guard with lock '{name}' has ended, or its connection is not open.", nameof(transaction));
-
-    private async Task OrDoomAsync(FencedTransaction transaction, Func<FencedTransaction, Task> act)
-    {
-        try
-        {
-            await act(transaction).ConfigureAwait(false);
-        }
-        catch
-        {
-            await transaction.DoomAsync(_dialect.Doom).ConfigureAwait(false);
-            throw;
-        }
-    }
-
-    private async Task PassAsync(FencedTransaction transaction, ILockLease lease, CancellationToken cancellationToken)
-    {
-        // Ordered by name, so that two transactions with the same locks in another order do not wait for each other.
-        foreach (var part in lease.Parts.OrderBy(part => part.Name.Value, StringComparer.Ordinal))
-            await PassAsync(transaction, part, cancellationToken).ConfigureAwait(false);
-        if (lease.Parts.Count > 0)
-            return;
-
-        if (!await PassAsync(transaction, lease.Name, lease.FencingToken, lease.LeaseId, cancellationToken).ConfigureAwait(false))
-        {
-            throw new LockLostException(
-                lease.Name,
-                $"A write under lock '{lease.Name}' was refused: according to table '{Table}', a lease with a later token than {lease.FencingToken}, or another lease with the same token, has written.");
-        }
-    }
-
-    private async Task<bool> PassAsync(FencedTransaction transaction, LockName name, FencingToken token, string leaseId, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await transaction.PassAsync(_guard, name, token, leaseId, cancellationToken).ConfigureAwait(false);
-        }
-        catch (DbException failure) when (_dialect.IsNoFenceTable(failure))
-        {
-            throw new InvalidOperationException(
-                $"'{Table}' is not a fence table of this database. Create it with {nameof(SqlFence)}.{nameof(EnsureTableAsync)}, or run {nameof(CreateTableScript)} among your migrations.", failure);
-        }
-    }
-
-    private string ForTable(string statement) => statement.Replace(SqlFenceDialect.TablePlaceholder, Table, StringComparison.Ordinal);
+    private Task<FenceClaim?> FindRefusedAsync(FencedTransaction transaction, FenceClaim[] claims, CancellationToken cancellationToken) =>
+        _table.UseAsync(
+            transaction,
+            () => _table.Database?.GuardAsync(transaction, _table, claims, cancellationToken) ?? transaction.GuardEachAsync(_table.Dialect.Guard, _table, claims, cancellationToken),
+            cancellationToken);
 }

@@ -4,8 +4,8 @@ using RedisLocking.Sql;
 namespace RedisLocking;
 
 /// <summary>
-/// The SQL of a database for <see cref="SqlFence"/>. PostgreSQL is built in. For another database, set its statements here. In all of them,
-/// <c>{table}</c> stands for the fence table.
+/// The SQL of a database for <see cref="SqlFence"/> and <see cref="SqlAnswerStore"/>. Four are built in. For a fence in another database, set its
+/// statements here. In all of them, <c>{table}</c> stands for the fence table.
 /// </summary>
 public sealed record SqlFenceDialect
 {
@@ -13,7 +13,16 @@ public sealed record SqlFenceDialect
     public const string TablePlaceholder = "{table}";
 
     /// <summary>PostgreSQL 10 and later.</summary>
-    public static SqlFenceDialect PostgreSql { get; } = PostgreSqlDialect.Create();
+    public static SqlFenceDialect PostgreSql { get; } = Of(SqlDatabase.PostgreSql);
+
+    /// <summary>MySQL 8 and MariaDB 10.6 and later, with MySqlConnector or MySql.Data.</summary>
+    public static SqlFenceDialect MySql { get; } = Of(SqlDatabase.MySql);
+
+    /// <summary>SQLite 3.35 and later, with Microsoft.Data.Sqlite.</summary>
+    public static SqlFenceDialect Sqlite { get; } = Of(SqlDatabase.Sqlite);
+
+    /// <summary>SQL Server 2016 and later, and Azure SQL, with Microsoft.Data.SqlClient.</summary>
+    public static SqlFenceDialect SqlServer { get; } = Of(SqlDatabase.SqlServer);
 
     /// <summary>
     /// Locks the row of the resource until the transaction ends. The lease passes if the row is missing, has a smaller token, or has the same token
@@ -30,8 +39,8 @@ public sealed record SqlFenceDialect
     public required string CreateTable { get; init; }
 
     /// <summary>
-    /// One or more statements, of which the last one fails. After them, the database must not commit anything of the transaction, even after a
-    /// rollback to a savepoint.
+    /// Statements that make the whole transaction fail, so that it commits nothing, even after a rollback to a savepoint. If it still accepts a
+    /// statement, the connection is closed. With the driver of a built-in database, the fence ends the transaction in its own way afterwards.
     /// </summary>
     /// <value>Default: null, which rolls back the transaction. This is enough if the driver then refuses further commands on it.</value>
     public string? Doom { get; init; }
@@ -39,4 +48,12 @@ public sealed record SqlFenceDialect
     /// <summary>Whether an error means that the fence table is missing or is not a fence table.</summary>
     /// <value>Default: never, so that callers get the database's own error.</value>
     public Func<DbException, bool> IsNoFenceTable { get; init; } = static _ => false;
+
+    private static SqlFenceDialect Of(SqlDatabase database) => new()
+    {
+        Guard = database.Guard,
+        CreateTable = database.ReadScript(SqlFence.DefaultTable),
+        Doom = database.Doom,
+        IsNoFenceTable = database.IsOtherTable,
+    };
 }

@@ -3,7 +3,7 @@ namespace RedisLocking.Repository.Tests.Layers;
 /// <summary>The folders of src/RedisLocking.Fencing: each guards another kind of resource, and knows nothing of the others.</summary>
 public sealed class FencingLayerTests
 {
-    private static readonly LayerTable Table = new(["Http", "Sql"]);
+    private static readonly LayerTable Table = new(["Http", "Sql"], ["Cleanup"]);
 
     private static readonly SourceFolders Fencing = SourceFolders.OfProject("RedisLocking.Fencing");
 

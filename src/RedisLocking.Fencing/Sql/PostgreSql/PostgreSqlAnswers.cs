@@ -1,15 +1,13 @@
-using System.Data.Common;
-
 namespace RedisLocking.Sql;
 
 /// <summary>The statements of a <see cref="SqlAnswerStore"/> on PostgreSQL 10 and later.</summary>
 internal static class PostgreSqlAnswers
 {
-    // As in PostgreSqlDialect: ON CONFLICT DO UPDATE locks the row, and reads it again after a wait for that lock.
+    // As in the guard: ON CONFLICT DO UPDATE locks the row, and reads it again after a wait for that lock.
     public const string Begin =
-        """
+        $$"""
         INSERT INTO {table} AS record (name, token, request, ends_at)
-        VALUES (@name, @token, @request, now() + make_interval(secs => @seconds))
+        VALUES (@name, @token, @request, {{PostgreSqlDatabase.LaterTime}})
         ON CONFLICT (name) DO UPDATE
         SET token = excluded.token, request = excluded.request, answer = NULL, ends_at = excluded.ends_at
         WHERE record.ends_at <= now()
@@ -17,21 +15,13 @@ internal static class PostgreSqlAnswers
         RETURNING token
         """;
 
-    public const string Find = "SELECT token, request, answer FROM {table} WHERE name = @name AND ends_at > now()";
-
     public const string Keep =
-        """
+        $$"""
         INSERT INTO {table} AS record (name, token, request, answer, ends_at)
-        VALUES (@name, @token, @request, @answer, now() + make_interval(secs => @seconds))
+        VALUES (@name, @token, @request, @answer, {{PostgreSqlDatabase.LaterTime}})
         ON CONFLICT (name) DO UPDATE
         SET token = excluded.token, request = excluded.request, answer = excluded.answer, ends_at = excluded.ends_at
         WHERE record.token <= excluded.token
         RETURNING token
         """;
-
-    private const string UndefinedTable = "42P01", UndefinedColumn = "42703", NoSuchKey = "42P10", UndefinedSchema = "3F000";
-
-    public static string CreateTable { get; } = SqlScript.Read("idempotent_answers.sql");
-
-    public static bool IsOtherTable(DbException failure) => failure.SqlState is UndefinedTable or UndefinedColumn or NoSuchKey or UndefinedSchema;
 }

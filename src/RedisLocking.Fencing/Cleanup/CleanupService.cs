@@ -1,0 +1,50 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace RedisLocking.Cleanup;
+
+/// <summary>Runs the steps at each interval. It takes no lock, because servers that run at the same time skip each other's rows.</summary>
+internal sealed partial class CleanupService(
+    IEnumerable<CleanupStep> steps, IOptions<FencingCleanupOptions> options, IServiceScopeFactory scopes, ILoggerFactory logs, TimeProvider? time = null) : BackgroundService
+{
+    private readonly FencingCleanupOptions _options = options.Value;
+    private readonly ILogger _log = logs.CreateLogger("RedisLocking.Fencing");
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(_options.Interval, time ?? TimeProvider.System);
+        do
+        {
+            foreach (var step in steps)
+                await RunAsync(step, stoppingToken).ConfigureAwait(false);
+        }
+        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false));
+    }
+
+    [LoggerMessage(1, LogLevel.Debug, "Removed {Count} old fences or answers")]
+    private static partial void Removed(ILogger log, long count);
+
+    [LoggerMessage(2, LogLevel.Warning, "Old fences or answers could not be removed. The next attempt is in {Interval}")]
+    private static partial void Failed(ILogger log, TimeSpan interval, Exception failure);
+
+    private async Task RunAsync(CleanupStep step, CancellationToken stoppingToken)
+    {
+        try
+        {
+            var scope = scopes.CreateAsyncScope();
+            await using (scope.ConfigureAwait(false))
+            {
+                var count = await step.RemoveAsync(scope.ServiceProvider, _options, stoppingToken).ConfigureAwait(false);
+                Removed(_log, count);
+            }
+        }
+        catch (Exception failure)
+        {
+            // Some drivers report a cancellation as an error of their own. No error may stop the host.
+            stoppingToken.ThrowIfCancellationRequested();
+            Failed(_log, _options.Interval, failure);
+        }
+    }
+}

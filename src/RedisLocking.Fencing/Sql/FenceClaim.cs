@@ -1,0 +1,14 @@
+namespace RedisLocking.Sql;
+
+/// <summary>What a transaction wants to write into the row of one lock.</summary>
+internal sealed record FenceClaim(LockName Name, FencingToken Token, string LeaseId)
+{
+    /// <summary>One claim for each lock, ordered by name, so that two transactions with the same locks cannot wait for each other.</summary>
+    public static FenceClaim[] Of(ILockLease lease) =>
+        lease.Parts.Count == 0
+            ? [new(lease.Name, lease.FencingToken, lease.LeaseId)]
+            : [.. lease.Parts.SelectMany(Of).OrderBy(claim => claim.Name.Value, StringComparer.Ordinal)];
+
+    public SqlValue[] Values(SqlTable table, string suffix = "") =>
+        [new("@resource" + suffix, table.Key(Name)), new("@token" + suffix, Token.Value), new("@lease_id" + suffix, LeaseId)];
+}

@@ -1,0 +1,112 @@
+using System.Data.Common;
+using System.Globalization;
+using System.Text;
+
+namespace RedisLocking.Sql;
+
+/// <summary>
+/// MySQL 8 and MariaDB 10.6 and later. No statement uses a user variable or the number of rows that an UPDATE has changed, because both depend
+/// on the connection string.
+/// </summary>
+internal sealed class MySqlDatabase : SqlDatabase
+{
+    public const string LaterTime = "UTC_TIMESTAMP(6) + INTERVAL @milliseconds * 1000 MICROSECOND";
+
+    private const int RecordChanged = 1020, UnknownColumn = 1054, UnknownTable = 1146, Deadlock = 1213, UnknownSavepoint = 1305;
+
+    // Locks the row, and changes nothing in one that exists. A locking read of a missing row would lock the gap, and so block other locks.
+    private const string LockRow =
+        """
+        INSERT INTO {table} (resource, token, lease_id, guarded_at) VALUES (@resource, @token, @lease_id, UTC_TIMESTAMP(6))
+        ON DUPLICATE KEY UPDATE token = token
+        """;
+
+    private const string Passes = "resource = @resource AND (token < @token OR (token = @token AND lease_id = @lease_id))";
+
+    public override string Name => nameof(SqlFenceDialect.MySql);
+
+    // Under REPEATABLE READ, the first plain read takes the snapshot for all later ones. The subquery is a plain read, and FOR UPDATE reads the
+    // newest row. If they differ, the snapshot lacks a commit under this lock. Every guard raises guarded_at, so that each commit shows.
+    public override string Guard =>
+        $$"""
+        {{LockRow}};
+        SELECT guarded_at <=> (SELECT guarded_at FROM {table} AS seen WHERE seen.resource = @resource)
+        FROM {table} WHERE {{Passes}} FOR UPDATE;
+        UPDATE {table} SET token = @token, lease_id = @lease_id, guarded_at = GREATEST(UTC_TIMESTAMP(6), guarded_at + INTERVAL 1 MICROSECOND)
+        WHERE {{Passes}}
+        """;
+
+    // No error makes a whole transaction fail, and after a rollback each statement would be committed.
+    public override string Doom => "ROLLBACK; START TRANSACTION READ ONLY";
+
+    public override AnswerStatements Answers { get; } = new(MySqlAnswers.Begin, MySqlAnswers.Keep);
+
+    public override string Now => "UTC_TIMESTAMP(6)";
+
+    public override string Later => LaterTime;
+
+    // The statements also succeed on MyISAM, without a key, and on a column that folds or cuts names. But they would lock nothing, or the wrong row.
+    public override string TableCheck =>
+        """
+        SELECT 1 FROM information_schema.tables
+        WHERE table_schema = IF(@schema = '', DATABASE(), @schema) AND table_name = @table AND engine = 'InnoDB' AND 1 = (
+          SELECT min(column_name = @key AND data_type = 'varbinary' AND character_maximum_length >= 2048) FROM information_schema.columns
+          WHERE table_schema = IF(@schema = '', DATABASE(), @schema) AND table_name = @table AND column_key = 'PRI')
+        """;
+
+    public override bool IsOtherTable(DbException failure) => Number(failure) is UnknownTable or UnknownColumn;
+
+    // If two statements wait for an insert that is then rolled back, each holds the gap that the other needs.
+    public override bool IsConflict(DbException failure) => Number(failure) is Deadlock or RecordChanged;
+
+    public override bool IsOutsideOfTransaction(DbException failure) => Number(failure) is UnknownSavepoint;
+
+    // Bytes, because text would depend on the character set of the connection.
+    public override object Key(string name) => Encoding.UTF8.GetBytes(name);
+
+    // The server may run with autocommit=0.
+    public override string Alone(string statements) => $"{statements};\nCOMMIT";
+
+    // A transaction of MySql.Data looks open after its end. No driver notices that a deadlock or DDL has ended one.
+    public override string InTransaction(string statements) => $"SAVEPOINT redis_locking; RELEASE SAVEPOINT redis_locking;\n{statements}";
+
+    public override async Task<FenceClaim?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
+    {
+        // The first guard takes the snapshot, so all rows are locked before it.
+        foreach (var claim in claims.Length > 1 ? claims : [])
+            await transaction.ExecuteAsync(table.Fill(InTransaction(LockRow)), claim.Values(table), cancellationToken).ConfigureAwait(false);
+
+        foreach (var claim in claims)
+        {
+            if (await transaction.FindAsync(table.Fill(InTransaction(Guard)), claim.Values(table), cancellationToken).ConfigureAwait(false) is not [var isCurrent])
+                return claim;
+            if (!Convert.ToBoolean(isCurrent, CultureInfo.InvariantCulture))
+                throw new OldSnapshotException(claim.Name);
+        }
+
+        return null;
+    }
+
+    public override Task DoomAsync(LocalTransaction transaction) => transaction.ExecuteAsync(Doom, [], CancellationToken.None);
+
+    // MySQL has no limit for a transaction, only this one for the connection. GREATEST lets several limits be removed in any order.
+    public override async Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken)
+    {
+        var before = await session.FindAsync(
+            "SELECT @@session.wait_timeout; SET SESSION wait_timeout = LEAST(@@session.wait_timeout, CAST(@seconds AS UNSIGNED))",
+            [new("@seconds", (long)Math.Ceiling(limit.TotalSeconds))],
+            cancellationToken).ConfigureAwait(false);
+        return string.Create(CultureInfo.InvariantCulture, $"SET SESSION wait_timeout = GREATEST(@@session.wait_timeout, CAST({before![0]} AS UNSIGNED))");
+    }
+
+    // DELETE has no SKIP LOCKED, so it gets the keys from a SELECT and reads no other row. READ COMMITTED locks no gaps, and lasts for one statement.
+    public override string DeleteUnlocked(string key, string condition) =>
+        $$"""
+        SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+        DELETE {table} FROM (SELECT {{key}} AS old_key FROM {table} WHERE {{condition}} LIMIT {{BatchSize}} FOR UPDATE SKIP LOCKED) AS batch
+        STRAIGHT_JOIN {table} FORCE INDEX (PRIMARY) ON {{key}} = old_key
+        """;
+
+    // Both drivers put the number here.
+    private static int? Number(DbException failure) => failure.Data["Server Error Code"] as int?;
+}

@@ -1,0 +1,80 @@
+using System.Data.Common;
+using System.Globalization;
+
+namespace RedisLocking.Sql;
+
+/// <summary>PostgreSQL 10 and later, and databases that are compatible with it.</summary>
+internal sealed class PostgreSqlDatabase : SqlDatabase
+{
+    public const string LaterTime = "now() + @milliseconds * interval '1 millisecond'";
+
+    private const string UndefinedTable = "42P01", UndefinedColumn = "42703", NoSuchKey = "42P10", UndefinedSchema = "3F000";
+
+    public override string Name => nameof(SqlFenceDialect.PostgreSql);
+
+    public override string Guard { get; } = GuardWith(suffix: "");
+
+    // A failed transaction accepts no more statements, and its commit is a rollback. But ROLLBACK TO SAVEPOINT would make it usable again. The
+    // transaction that fails is therefore a new one, without savepoints. The driver treats both as one, because it gets the state only after
+    // the last statement.
+    public override string Doom =>
+        """
+        ROLLBACK;
+        BEGIN;
+        DO $$ BEGIN RAISE EXCEPTION 'RedisLocking refused this transaction: its lease is not the latest of the lock'; END $$
+        """;
+
+    public override AnswerStatements Answers { get; } = new(PostgreSqlAnswers.Begin, PostgreSqlAnswers.Keep);
+
+    public override string Now => "now()";
+
+    public override string Later => LaterTime;
+
+    public override bool IsOtherTable(DbException failure) => failure.SqlState is UndefinedTable or UndefinedColumn or NoSuchKey or UndefinedSchema;
+
+    /// <summary>Sends the statements of all locks in one round trip.</summary>
+    public override async Task<FenceClaim?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
+    {
+        var suffixes = claims.Select((_, index) => index.ToString(CultureInfo.InvariantCulture)).ToList();
+        var rows = await transaction.QueryAsync(
+            table.Fill(string.Join(";\n", suffixes.Select(GuardWith))),
+            claims.SelectMany((claim, index) => claim.Values(table, suffixes[index])),
+            cancellationToken).ConfigureAwait(false);
+        return claims.Where((_, index) => rows[index] is null).FirstOrDefault();
+    }
+
+    public override async Task DoomAsync(LocalTransaction transaction)
+    {
+        // An error without a SQL state comes from the driver, so the server has not received the statements.
+        if (await transaction.FailAsync(Doom).ConfigureAwait(false) is not { SqlState: not null })
+            await transaction.Connection.CloseAsync().ConfigureAwait(false);
+    }
+
+    // The setting is local, so it ends with the transaction.
+    public override Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken)
+    {
+        var time = string.Create(CultureInfo.InvariantCulture, $"'{Math.Ceiling(limit.TotalMilliseconds)}ms'");
+        session.AppendToNext(
+            $"""
+            SELECT set_config('idle_in_transaction_session_timeout', {time}, true)
+            WHERE current_setting('idle_in_transaction_session_timeout')::interval NOT BETWEEN '1ms' AND {time}
+            """);
+        return Task.FromResult<string?>(null);
+    }
+
+    public override string DeleteUnlocked(string key, string condition) =>
+        $"DELETE FROM {{table}} WHERE {key} = ANY (ARRAY(SELECT {key} FROM {{table}} WHERE {condition} FOR UPDATE SKIP LOCKED))";
+
+    // ON CONFLICT DO UPDATE locks the row even if WHERE refuses it, and reads the row again after it has waited. Transactions of one lock
+    // therefore run one after the other from here on.
+    private static string GuardWith(string suffix) =>
+        $$"""
+        INSERT INTO {table} AS fence (resource, token, lease_id)
+        VALUES (@resource{{suffix}}, @token{{suffix}}, @lease_id{{suffix}})
+        ON CONFLICT (resource) DO UPDATE
+        SET token = excluded.token, lease_id = excluded.lease_id, guarded_at = now()
+        WHERE fence.token < excluded.token
+           OR (fence.token = excluded.token AND fence.lease_id = excluded.lease_id)
+        RETURNING token
+        """;
+}

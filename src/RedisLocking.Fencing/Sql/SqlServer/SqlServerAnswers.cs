@@ -1,0 +1,31 @@
+namespace RedisLocking.Sql;
+
+/// <summary>The statements of a <see cref="SqlAnswerStore"/> on SQL Server. They have the form of the guard: lock the key, update or insert, look.</summary>
+internal static class SqlServerAnswers
+{
+    private const string EndsAt = SqlServerDatabase.LaterTime;
+
+    // A comparison of varbinary ignores zeros at the end.
+    private const string IsSameRequest = "request = @request AND DATALENGTH(request) = DATALENGTH(@request)";
+
+    public static string Begin { get; } =
+        $$"""
+        {{SqlServerDatabase.LockKey("@name")}}
+        UPDATE {table} SET token = @token, request = @request, answer = NULL, ends_at = {{EndsAt}}
+        WHERE name = @name AND (ends_at <= SYSUTCDATETIME() OR (answer IS NULL AND {{IsSameRequest}} AND token <= @token));
+        IF @@ROWCOUNT = 0
+          INSERT INTO {table} (name, token, request, ends_at)
+          SELECT @name, @token, @request, {{EndsAt}} WHERE NOT EXISTS (SELECT 1 FROM {table} WHERE name = @name);
+        SELECT token FROM {table} WHERE name = @name AND token = @token AND {{IsSameRequest}} AND answer IS NULL
+        """;
+
+    public static string Keep { get; } =
+        $$"""
+        {{SqlServerDatabase.LockKey("@name")}}
+        UPDATE {table} SET token = @token, request = @request, answer = @answer, ends_at = {{EndsAt}} WHERE name = @name AND token <= @token;
+        IF @@ROWCOUNT = 0
+          INSERT INTO {table} (name, token, request, answer, ends_at)
+          SELECT @name, @token, @request, @answer, {{EndsAt}} WHERE NOT EXISTS (SELECT 1 FROM {table} WHERE name = @name);
+        SELECT token FROM {table} WHERE name = @name AND token = @token
+        """;
+}

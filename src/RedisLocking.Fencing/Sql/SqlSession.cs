@@ -1,0 +1,71 @@
+using System.Data;
+using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
+
+namespace RedisLocking.Sql;
+
+/// <summary>Runs statements on an open connection.</summary>
+[SuppressMessage("Security", "CA2100", Justification = "The statements are the dialect's and the table's name is checked; values are parameters.")]
+internal class SqlSession(DbConnection connection, DbTransaction? transaction = null)
+{
+    private string _appendix = "";
+
+    public DbConnection Connection => connection;
+
+    /// <summary>Null without a transaction, and in a scope.</summary>
+    public DbTransaction? Transaction => transaction;
+
+    /// <summary>Sends a statement behind the next command, in the same round trip.</summary>
+    public void AppendToNext(string statement) => _appendix = $"\n;{statement}";
+
+    /// <summary>Returns the first row of each result, or null for a result without rows. Reads to the end, so that no error is missed.</summary>
+    public async Task<List<object[]?>> QueryAsync(string text, IEnumerable<SqlValue> values, CancellationToken cancellationToken)
+    {
+        var command = CreateCommand(text, values);
+        await using (command.ConfigureAwait(false))
+        {
+            var reader = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
+            await using (reader.ConfigureAwait(false))
+            {
+                List<object[]?> rows = [];
+                do
+                {
+                    if (reader.FieldCount > 0)
+                        rows.Add(await reader.ReadAsync(cancellationToken).ConfigureAwait(false) ? [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetValue)] : null);
+                }
+                while (await reader.NextResultAsync(cancellationToken).ConfigureAwait(false));
+                return rows;
+            }
+        }
+    }
+
+    /// <summary>Returns the first row of the first result, if there is one.</summary>
+    public async Task<object[]?> FindAsync(string text, IEnumerable<SqlValue> values, CancellationToken cancellationToken) =>
+        (await QueryAsync(text, values, cancellationToken).ConfigureAwait(false)).FirstOrDefault();
+
+    /// <summary>Returns the number of changed rows.</summary>
+    public async Task<int> ExecuteAsync(string text, IEnumerable<SqlValue> values, CancellationToken cancellationToken)
+    {
+        var command = CreateCommand(text, values);
+        await using (command.ConfigureAwait(false))
+            return await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private DbCommand CreateCommand(string text, IEnumerable<SqlValue> values)
+    {
+        var command = connection.CreateCommand();
+        command.Transaction = transaction;
+        command.CommandText = text + _appendix;
+        _appendix = "";
+        foreach (var (name, value) in values)
+        {
+            var parameter = command.CreateParameter();
+            parameter.ParameterName = name;
+            parameter.DbType = value switch { long => DbType.Int64, byte[] => DbType.Binary, _ => DbType.String };
+            parameter.Value = value;
+            command.Parameters.Add(parameter);
+        }
+
+        return command;
+    }
+}

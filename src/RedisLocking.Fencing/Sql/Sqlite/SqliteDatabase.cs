@@ -1,0 +1,71 @@
+using System.Data.Common;
+
+namespace RedisLocking.Sql;
+
+/// <summary>SQLite 3.35 and later. Its first write locks the whole database until the transaction ends.</summary>
+internal sealed class SqliteDatabase : SqlDatabase
+{
+    private const string NowTime = "strftime('%Y-%m-%d %H:%M:%f', 'now')";
+    private const string LaterTime = "strftime('%Y-%m-%d %H:%M:%f', 'now', (@milliseconds / 1000.0) || ' seconds')";
+
+    // All of these errors have one code. The messages are never translated.
+    private static readonly string[] OtherTableMessages = ["no such table", "no such column", "has no column named", "does not match any PRIMARY KEY"];
+
+    public override string Name => nameof(SqlFenceDialect.Sqlite);
+
+    public override string Guard =>
+        $$"""
+        INSERT INTO {table} AS fence (resource, token, lease_id, guarded_at)
+        VALUES (@resource, @token, @lease_id, {{NowTime}})
+        ON CONFLICT (resource) DO UPDATE
+        SET token = excluded.token, lease_id = excluded.lease_id, guarded_at = excluded.guarded_at
+        WHERE fence.token < excluded.token
+           OR (fence.token = excluded.token AND fence.lease_id = excluded.lease_id)
+        RETURNING token
+        """;
+
+    // After this statement, Microsoft.Data.Sqlite refuses all commands until the transaction is rolled back or disposed. After its own Rollback,
+    // it would commit each command.
+    public override string Doom => "ROLLBACK";
+
+    public override AnswerStatements Answers { get; } = new(
+        Begin:
+            $$"""
+            INSERT INTO {table} AS record (name, token, request, ends_at)
+            VALUES (@name, @token, @request, {{LaterTime}})
+            ON CONFLICT (name) DO UPDATE
+            SET token = excluded.token, request = excluded.request, answer = NULL, ends_at = excluded.ends_at
+            WHERE record.ends_at <= {{NowTime}}
+               OR (record.answer IS NULL AND record.request = excluded.request AND record.token <= excluded.token)
+            RETURNING token
+            """,
+        Keep:
+            $$"""
+            INSERT INTO {table} AS record (name, token, request, answer, ends_at)
+            VALUES (@name, @token, @request, @answer, {{LaterTime}})
+            ON CONFLICT (name) DO UPDATE
+            SET token = excluded.token, request = excluded.request, answer = excluded.answer, ends_at = excluded.ends_at
+            WHERE record.token <= excluded.token
+            RETURNING token
+            """);
+
+    public override string Now => NowTime;
+
+    public override string Later => LaterTime;
+
+    public override bool IsOtherTable(DbException failure) => Array.Exists(OtherTableMessages, text => failure.Message.Contains(text, StringComparison.Ordinal));
+
+    public override async Task DoomAsync(LocalTransaction transaction)
+    {
+        try
+        {
+            await transaction.ExecuteAsync(Doom, [], CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException)
+        {
+            // SQLite has rolled back already, so the driver refuses commands. A connection that is closed and opened again would accept them.
+        }
+    }
+
+    public override string DeleteUnlocked(string key, string condition) => $"DELETE FROM {{table}} WHERE {condition}";
+}
