@@ -13,7 +13,7 @@ public sealed class ProjectReferenceTests
         ["RedisLocking.MediatR"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],
         ["RedisLocking.Fencing"] = ["RedisLocking.Abstractions"],
         ["RedisLocking.EntityFrameworkCore"] = ["RedisLocking.Fencing", "RedisLocking.Core", "RedisLocking.Abstractions"],
-        ["RedisLocking.MongoDB"] = ["RedisLocking.Fencing", "RedisLocking.Abstractions"],
+        ["RedisLocking.MongoDB"] = ["RedisLocking.Abstractions"],
         ["RedisLocking.Hosting"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],
         ["RedisLocking.DistributedLock"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],
         ["RedisLocking.RedLock"] = ["RedisLocking.Core", "RedisLocking.Abstractions"],

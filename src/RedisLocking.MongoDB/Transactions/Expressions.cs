@@ -1,0 +1,23 @@
+using MongoDB.Bson;
+using MongoDB.Driver;
+
+namespace RedisLocking.Mongo;
+
+/// <summary>Builds updates that the server evaluates, so that a comparison and its write are one step, on the server's clock.</summary>
+internal static class Expressions
+{
+    /// <summary>The field with the time from which a TTL index removes the document.</summary>
+    public const string EndsAt = "endsAt";
+
+    public static BsonDocument Id(LockName name) => new("_id", name.Value);
+
+    public static BsonDocument Call(string name, params BsonValue[] arguments) => new(name, new BsonArray(arguments));
+
+    /// <summary>Text that stays text. In an expression, a leading <c>$</c> would name a field.</summary>
+    public static BsonDocument Text(string text) => new("$literal", text);
+
+    public static BsonDocument FromNow(TimeSpan time) => Call("$add", "$$NOW", (long)Math.Ceiling(time.TotalMilliseconds));
+
+    public static UpdateDefinition<BsonDocument> Update(string stage, BsonDocument argument) =>
+        new PipelineUpdateDefinition<BsonDocument>(new[] { new BsonDocument(stage, argument) });
+}

@@ -1,0 +1,69 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using MongoDB.Bson;
+using MongoDB.Driver;
+using RedisLocking.MongoDB.Tests.Servers;
+using RedisLocking.MongoDB.Tests.Transactions;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.MongoDB.Tests.DependencyInjection;
+
+public sealed class SetUpTests(MongoFixture mongo)
+{
+    [Fact]
+    public async Task The_store_has_the_answers_in_any_order_of_the_registrations()
+    {
+        var database = mongo.NewDatabase();
+        await using var before = new ServiceCollection().AddMongoFencing(_ => database).AddInMemoryLocking().BuildServiceProvider();
+        await using var after = new ServiceCollection().AddInMemoryLocking().AddMongoFencing().AddSingleton(database).BuildServiceProvider();
+
+        before.GetRequiredService<IAnswerStore>().ShouldBeSameAs(before.GetRequiredService<MongoAnswerStore>());
+        after.GetRequiredService<IAnswerStore>().ShouldBeSameAs(after.GetRequiredService<MongoAnswerStore>());
+    }
+
+    [Fact]
+    public async Task Servers_that_start_at_once_create_the_collections_with_their_TTL_indexes()
+    {
+        var database = mongo.NewDatabase();
+
+        await Task.WhenAll(StartAsync(database), StartAsync(database));
+
+        var names = await (await database.ListCollectionNamesAsync()).ToListAsync();
+        names.ShouldBe(["lock_fence", "lock_fence.transactions", "idempotent_answers", "idempotent_answers.transactions"], ignoreOrder: true);
+        foreach (var name in names)
+            (await (await database.GetCollection<BsonDocument>(name).Indexes.ListAsync()).ToListAsync()).ShouldContain(index => index.Contains("expireAfterSeconds"));
+    }
+
+    [Fact]
+    public async Task A_missing_database_stops_the_start() =>
+        (await StartAsync(database: null).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("found no IMongoDatabase");
+
+    [Fact]
+    public async Task A_server_without_transactions_stops_the_start() =>
+        (await StartAsync(mongo.NewDatabase(mongo.ConnectToStandalone())).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("--replSet");
+
+    // The driver begins a transaction as long as it has not seen the server.
+    [Fact]
+    public async Task A_guard_on_a_server_without_transactions_names_the_remedy_and_nothing_is_written()
+    {
+        await using var network = TcpProxy.Start(mongo.StandalonePort);
+        network.HoldReplies();
+        var shop = new Shop(mongo.NewDatabase(mongo.ConnectToStandalone(settings => settings.Server = new MongoServerAddress("127.0.0.1", network.Port))));
+        using var session = await shop.BeginAsync();
+        network.PassReplies();
+
+        (await shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("--replSet");
+
+        await shop.RecordAsync(session, 5).ShouldThrowAsync<Exception>();
+        (await shop.TokensAsync()).ShouldBeEmpty();
+    }
+
+    private static async Task StartAsync(IMongoDatabase? database)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddMongoFencing(database is null ? null : _ => database);
+        using var host = builder.Build();
+        await host.StartAsync();
+        await host.StopAsync();
+    }
+}

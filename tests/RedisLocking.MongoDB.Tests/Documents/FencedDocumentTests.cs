@@ -1,0 +1,130 @@
+using MongoDB.Bson;
+using MongoDB.Bson.Serialization.Attributes;
+using MongoDB.Driver;
+using MongoDB.Driver.Core.Events;
+using RedisLocking.MongoDB.Tests.Servers;
+
+namespace RedisLocking.MongoDB.Tests.Documents;
+
+/// <summary>One document refuses earlier holders, on a server without transactions.</summary>
+public sealed class FencedDocumentTests(MongoFixture mongo)
+{
+    private static readonly LockName Lock = "product:$1.5";
+    private static readonly UpdateOptions Upsert = new() { IsUpsert = true };
+    private static readonly UpdateDefinition<Product> Sell = Builders<Product>.Update.Inc(product => product.Stock, -1);
+
+    private readonly IMongoCollection<Product> _products = mongo.NewDatabase(mongo.ConnectToStandalone()).GetCollection<Product>("products");
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_lease_updates_until_a_later_one_has_and_a_twin_of_that_is_refused(bool isUpsert)
+    {
+        await _products.InsertOneAsync(new Product(1, 10));
+        var (first, options) = (new TestLease(Lock, 5), isUpsert ? Upsert : null);
+
+        await SellAsync(first, options);
+        await SellAsync(first, options);
+        (await SellAsync(new TestLease(Lock, 6), options)).MatchedCount.ShouldBe(1);
+
+        (await SellAsync(first, options).ShouldThrowAsync<LockLostException>()).Message.ShouldContain("'products'");
+        await SellAsync(new TestLease(Lock, 6), options).ShouldThrowAsync<LockLostException>();
+        await SellAsync(new TestLease(Lock, 7) { IsLost = true }, options).ShouldThrowAsync<LockLostException>();
+        (await AllAsync()).ShouldBe([new Product(1, 7)]);
+    }
+
+    [Fact]
+    public async Task No_match_is_not_a_refusal_and_does_not_hide_one()
+    {
+        var (earlier, later) = (new TestLease(Lock, 5), new TestLease(Lock, 6));
+        (await SellAsync(later)).MatchedCount.ShouldBe(0);
+        (await _products.FindFencedAsync(later, product => product.Id == 1)).ShouldBeNull();
+        await _products.InsertOneAsync(new Product(1, 1));
+        await SellAsync(later);
+
+        (await _products.UpdateFencedAsync(later, product => product.Id == 1 && product.Stock > 0, Sell)).MatchedCount.ShouldBe(0);
+        await _products.UpdateFencedAsync(earlier, product => product.Id == 1 && product.Stock > 0, Sell).ShouldThrowAsync<LockLostException>();
+        await _products.UpdateFencedAsync(later, product => product.Id == 1 && product.Stock > 0, Sell, Upsert).ShouldThrowAsync<MongoWriteException>();
+    }
+
+    [Fact]
+    public async Task No_earlier_holder_writes_after_a_fenced_read()
+    {
+        await _products.InsertOneAsync(new Product(1, 10));
+        var earlier = new TestLease(Lock, 5);
+
+        (await _products.FindFencedAsync(new TestLease(Lock, 6), product => product.Id == 1)).ShouldBe(new Product(1, 10));
+
+        await SellAsync(earlier).ShouldThrowAsync<LockLostException>();
+        await _products.FindFencedAsync(earlier, product => product.Id == 1).ShouldThrowAsync<LockLostException>();
+    }
+
+    [Fact]
+    public async Task Upserts_at_once_make_one_document_that_the_latest_holder_wrote_last()
+    {
+        var failures = await Task.WhenAll(Enumerable.Range(1, 8).Select(token => Record.ExceptionAsync(() =>
+            _products.UpdateFencedAsync(new TestLease(Lock, token), product => product.Id == 1, Builders<Product>.Update.Set(product => product.Stock, token), Upsert)).AsTask()));
+
+        failures.ShouldAllBe(failure => failure == null || failure is LockLostException);
+        (await AllAsync()).ShouldBe([new Product(1, 8)]);
+    }
+
+    [Fact]
+    public async Task Each_lock_has_its_own_token_in_a_document()
+    {
+        await _products.InsertOneAsync(new Product(1, 10));
+        await SellAsync(new TestLease("a", 100));
+        await SellAsync(new TestLease("A", 6));
+
+        var both = new TestLease("both", 101) { Parts = [new TestLease("a", 101), new TestLease("A", 5)] };
+        (await SellAsync(both).ShouldThrowAsync<LockLostException>()).Message.ShouldContain("lock 'A'");
+        await SellAsync(new TestLease("a", 99)).ShouldThrowAsync<LockLostException>();
+        await SellAsync(new TestLease("both", 102) { Parts = [new TestLease("a", 102), new TestLease("A", 7)] });
+        await SellAsync(new TestLease("a", 101)).ShouldThrowAsync<LockLostException>();
+    }
+
+    [Fact]
+    public async Task A_pipeline_is_fenced_and_the_update_of_the_caller_is_not_changed()
+    {
+        await _products.InsertOneAsync(new Product(1, 10));
+        var restock = BsonDocument.Parse("{ $set: { Stock: 20 } }");
+        var twice = Builders<Product>.Update.Pipeline(new[] { BsonDocument.Parse("{ $set: { Stock: { $multiply: ['$Stock', 2] } } }") });
+
+        await _products.UpdateFencedAsync(new TestLease(Lock, 5), "{ _id: 1 }", restock);
+        await _products.UpdateFencedAsync(new TestLease(Lock, 7, "$id"), "{ _id: 1 }", twice);
+
+        await SellAsync(new TestLease(Lock, 6)).ShouldThrowAsync<LockLostException>();
+        (await SellAsync(new TestLease(Lock, 7, "$id"))).MatchedCount.ShouldBe(1);
+        (await AllAsync()).ShouldBe([new Product(1, 39)]);
+        restock.ShouldBe(BsonDocument.Parse("{ $set: { Stock: 20 } }"));
+    }
+
+    [Fact]
+    public async Task Writes_wait_for_a_majority_whatever_the_client_is_set_to()
+    {
+        var concerns = new List<string?>();
+        var client = mongo.Connect(configure: settings =>
+        {
+            settings.WriteConcern = WriteConcern.Unacknowledged;
+            settings.ClusterConfigurator = cluster => cluster.Subscribe<CommandStartedEvent>(started =>
+            {
+                if (started.CommandName is "update" or "findAndModify")
+                    concerns.Add(started.Command["writeConcern"]["w"].ToString());
+            });
+        });
+        var database = mongo.NewDatabase(client);
+
+        await database.GetCollection<Product>("products").UpdateFencedAsync(new TestLease(Lock, 5), product => product.Id == 1, Sell, Upsert);
+        await database.GetCollection<Product>("products").FindFencedAsync(new TestLease(Lock, 6), product => product.Id == 1);
+        await new MongoAnswerStore(database).BeginAsync(Lock, new(5), new byte[] { 1 }, TimeSpan.FromDays(1));
+
+        concerns.ShouldBe(["majority", "majority", "majority"]);
+    }
+
+    private Task<UpdateResult> SellAsync(ILockLease lease, UpdateOptions? options = null) => _products.UpdateFencedAsync(lease, product => product.Id == 1, Sell, options);
+
+    private Task<List<Product>> AllAsync() => _products.Find("{}").ToListAsync();
+
+    [BsonIgnoreExtraElements]
+    private sealed record Product(int Id, int Stock);
+}

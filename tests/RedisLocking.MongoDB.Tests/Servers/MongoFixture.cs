@@ -1,0 +1,66 @@
+using MongoDB.Bson;
+using MongoDB.Driver;
+using RedisLocking.MongoDB.Tests.Servers;
+using RedisLocking.TestSupport;
+
+[assembly: AssemblyFixture(typeof(MongoFixture))]
+[assembly: Trait("Category", "Databases")]
+
+namespace RedisLocking.MongoDB.Tests.Servers;
+
+/// <summary>A replica set that checks users, and a standalone server. Each test has a database of its own.</summary>
+public sealed class MongoFixture : IAsyncLifetime
+{
+    private readonly List<MongoServer> _servers = [];
+    private readonly List<MongoClient> _clients = [];
+    private MongoServer _replicaSet = null!;
+    private MongoServer _standalone = null!;
+
+    /// <summary>A client of the replica set, whose user may only read and write.</summary>
+    public IMongoClient Client { get; private set; } = null!;
+
+    public int ReplicaSetPort => _replicaSet.Port;
+
+    public int StandalonePort => _standalone.Port;
+
+    public async ValueTask InitializeAsync()
+    {
+        _servers.Add(_replicaSet = await MongoServer.StartReplicaSetAsync(checksUsers: true));
+        _servers.Add(_standalone = await MongoServer.StartStandaloneAsync());
+        await CreateUserAsync(Connect(user: null), "root", "root");
+        await CreateUserAsync(Connect("root"), "shop", "readWriteAnyDatabase");
+        await CreateUserAsync(Connect("root"), "other", "readWriteAnyDatabase");
+        Client = Connect("shop");
+    }
+
+    public IMongoDatabase NewDatabase(IMongoClient? client = null) => (client ?? Client).GetDatabase($"test{Guid.NewGuid():N}");
+
+    /// <summary>A client with its own connections and sessions, as another process has.</summary>
+    public IMongoClient Connect(string? user = "shop", Action<MongoClientSettings>? configure = null) => Connect(_replicaSet, settings =>
+    {
+        settings.Credential = user is null ? null : MongoCredential.CreateCredential("admin", user, "password");
+        configure?.Invoke(settings);
+    });
+
+    public IMongoClient ConnectToStandalone(Action<MongoClientSettings>? configure = null) => Connect(_standalone, configure);
+
+    public async ValueTask DisposeAsync()
+    {
+        _clients.ForEach(client => client.Dispose());
+        foreach (var server in _servers)
+            await server.DisposeAsync();
+    }
+
+    private static Task<BsonDocument> CreateUserAsync(IMongoClient client, string name, string role) =>
+        client.GetDatabase("admin").RunCommandAsync<BsonDocument>($$"""{ createUser: "{{name}}", pwd: "password", roles: ["{{role}}"] }""");
+
+    private MongoClient Connect(MongoServer server, Action<MongoClientSettings>? configure)
+    {
+        var settings = MongoClientSettings.FromConnectionString($"{server.ConnectionString}&appName={Guid.NewGuid():N}");
+        configure?.Invoke(settings);
+        var client = new MongoClient(settings);
+        lock (_clients)
+            _clients.Add(client);
+        return client;
+    }
+}

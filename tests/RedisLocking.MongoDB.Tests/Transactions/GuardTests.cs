@@ -1,0 +1,145 @@
+using MongoDB.Bson;
+using MongoDB.Driver;
+using RedisLocking.MongoDB.Tests.Servers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.MongoDB.Tests.Transactions;
+
+public sealed class GuardTests(MongoFixture mongo)
+{
+    [Fact]
+    public async Task A_lease_writes_until_a_later_one_has_written()
+    {
+        var shop = await Shop.CreateAsync(mongo);
+        var (first, second) = (new TestLease(Shop.Order, 9_007_199_254_740_990), new TestLease(Shop.Order, 9_007_199_254_740_991));
+
+        await shop.WriteAsync(first);
+        await shop.WriteAsync(first);
+        await shop.WriteAsync(second);
+
+        (await shop.WriteAsync(first).ShouldThrowAsync<LockLostException>()).Message.ShouldContain("'lock_fence'");
+        (await shop.TokensAsync()).ShouldBe([9_007_199_254_740_990, 9_007_199_254_740_990, 9_007_199_254_740_991]);
+    }
+
+    [Fact]
+    public async Task Another_lease_with_the_same_token_is_refused()
+    {
+        var shop = await Shop.CreateAsync(mongo);
+        await shop.WriteAsync(new TestLease(Shop.Order, 5, "$first"));
+
+        await shop.WriteAsync(new TestLease(Shop.Order, 5, "$second")).ShouldThrowAsync<LockLostException>();
+    }
+
+    [Fact]
+    public async Task Names_that_look_alike_are_different_locks()
+    {
+        var shop = await Shop.CreateAsync(mongo);
+        string[] names = ["anna", "Anna", "anna ", "ánna", "anna\0", "anna\0b", "$token", "$$ROOT", "a.b", new('x', LockName.MaxBytes)];
+
+        for (var index = 0; index < names.Length; index++)
+            await shop.WriteAsync(new TestLease(names[index], 100 - index));
+
+        foreach (var name in names)
+            await shop.WriteAsync(new TestLease(name, 1)).ShouldThrowAsync<LockLostException>();
+    }
+
+    [Fact]
+    public async Task Several_locks_pass_all_or_none()
+    {
+        var shop = await Shop.CreateAsync(mongo);
+        await shop.WriteAsync(new TestLease("b", 6));
+        var both = new TestLease("a+b", 9) { Parts = [new TestLease("b", 5), new TestLease("shared", 9) { Parts = [new TestLease("a", 9)] }] };
+
+        (await shop.WriteAsync(both).ShouldThrowAsync<LockLostException>()).Message.ShouldContain("lock 'b'");
+
+        await shop.WriteAsync(new TestLease("a", 1));
+        (await shop.TokensAsync()).ShouldBe([1, 6]);
+    }
+
+    // The guard of a lease that has written before stores the same token, and must still hold the document.
+    [Fact]
+    public async Task Two_transactions_of_one_lease_do_not_overlap_and_do_not_abort_each_other()
+    {
+        var shop = await Shop.CreateAsync(mongo);
+        var lease = new TestLease(Shop.Order, 5);
+        await shop.WriteAsync(lease);
+        using var first = await shop.BeginAsync(lease);
+        using var second = await shop.BeginAsync();
+
+        var conflict = await shop.Fence.GuardAsync(second, lease).ShouldThrowAsync<MongoCommandException>();
+
+        conflict.HasErrorLabel("TransientTransactionError").ShouldBeTrue();
+        await first.CommitTransactionAsync();
+        (await shop.TokensAsync()).ShouldBe([5, 5]);
+    }
+
+    [Fact]
+    public async Task A_transaction_that_read_before_an_earlier_commit_runs_again()
+    {
+        var shop = await Shop.CreateAsync(mongo);
+        var seen = new List<long>();
+
+        await shop.InTransactionAsync(async session =>
+        {
+            seen.Add(await shop.Writes.CountDocumentsAsync(session, "{}"));
+            if (seen.Count == 1)
+                await shop.WriteAsync(new TestLease(Shop.Order, 5));
+            await shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 6));
+        });
+
+        seen.ShouldBe([0, 1]);
+    }
+
+    [Fact]
+    public async Task Holders_that_all_run_at_once_commit_in_the_order_of_their_tokens()
+    {
+        var shop = await Shop.CreateAsync(mongo);
+
+        await Task.WhenAll(Enumerable.Range(1, 8).Select(async token =>
+        {
+            var lease = new TestLease(Shop.Order, token);
+            var refusal = await Record.ExceptionAsync(() => shop.InTransactionAsync(async session =>
+            {
+                await shop.Fence.GuardAsync(session, lease);
+                var place = await shop.Writes.CountDocumentsAsync(session, "{}");
+                await shop.Writes.InsertOneAsync(session, new BsonDocument { { "token", (long)token }, { "place", place } });
+            }));
+            refusal?.ShouldBeOfType<LockLostException>();
+        }));
+
+        var writes = await shop.Writes.Find("{}").Sort("{ token: 1 }").ToListAsync();
+        writes.Select(write => write["place"].ToInt32()).ShouldBe(Enumerable.Range(0, writes.Count));
+        writes[^1]["token"].AsInt64.ShouldBe(8);
+    }
+
+    [Fact]
+    public async Task A_raised_token_refuses_the_former_holder_and_is_never_lowered()
+    {
+        var shop = await Shop.CreateAsync(mongo);
+        var former = new TestLease(Shop.Order, 5);
+        using var open = await shop.BeginAsync(former);
+
+        await shop.Fence.RaiseAsync(Shop.Order, new(6)).WithPatience();
+        await shop.Fence.RaiseAsync(Shop.Order, new(4));
+
+        await open.CommitTransactionAsync().ShouldThrowAsync<MongoCommandException>();
+        await shop.WriteAsync(former).ShouldThrowAsync<LockLostException>();
+        await shop.WriteAsync(new TestLease(Shop.Order, 7));
+    }
+
+    [Fact]
+    public async Task A_session_without_a_transaction_is_refused()
+    {
+        var shop = await Shop.CreateAsync(mongo);
+        using var session = await mongo.Client.StartSessionAsync();
+
+        (await shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<ArgumentException>()).Message.ShouldContain("WithTransactionAsync");
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("system.users")]
+    [InlineData("a$b")]
+    public void A_bad_name_of_a_collection_is_refused(string name) =>
+        Should.Throw<ArgumentException>(() => new MongoFence(mongo.NewDatabase(), name)).ParamName.ShouldBe("collection");
+}

@@ -1,0 +1,66 @@
+using MongoDB.Bson;
+using MongoDB.Driver;
+using RedisLocking.MongoDB.Tests.Servers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.MongoDB.Tests.Transactions;
+
+/// <summary>A database with a fence and an answer store. Each transaction records the token under which it writes.</summary>
+internal sealed class Shop(IMongoDatabase database)
+{
+    public static readonly LockName Order = "order:42";
+
+    public IMongoDatabase Database => database;
+
+    public MongoFence Fence { get; } = new(database);
+
+    public MongoAnswerStore Answers { get; } = new(database);
+
+    public IMongoCollection<BsonDocument> Writes { get; } = database.GetCollection<BsonDocument>("writes");
+
+    public static async Task<Shop> CreateAsync(MongoFixture mongo)
+    {
+        var shop = new Shop(mongo.NewDatabase());
+        await Task.WhenAll(shop.Fence.EnsureCollectionsAsync(), shop.Answers.EnsureCollectionsAsync(), shop.Database.CreateCollectionAsync("writes"));
+        return shop;
+    }
+
+    /// <summary>The same database, as another client sees it.</summary>
+    public Shop Through(IMongoClient client) => new(client.GetDatabase(database.DatabaseNamespace.DatabaseName));
+
+    public async Task<IClientSessionHandle> BeginAsync()
+    {
+        var session = await database.Client.StartSessionAsync();
+        session.StartTransaction();
+        return session;
+    }
+
+    /// <summary>Guards and writes, and leaves the transaction open.</summary>
+    public async Task<IClientSessionHandle> BeginAsync(ILockLease lease)
+    {
+        var session = await BeginAsync();
+        await Fence.GuardAsync(session, lease);
+        await RecordAsync(session, lease.FencingToken.Value);
+        return session;
+    }
+
+    public async Task InTransactionAsync(Func<IClientSessionHandle, Task> work)
+    {
+        using var session = await database.Client.StartSessionAsync();
+        await session.WithTransactionAsync(async (open, _) =>
+        {
+            await work(open);
+            return true;
+        }).WithPatience();
+    }
+
+    public Task WriteAsync(ILockLease lease) => InTransactionAsync(async session =>
+    {
+        await Fence.GuardAsync(session, lease);
+        await RecordAsync(session, lease.FencingToken.Value);
+    });
+
+    public Task RecordAsync(IClientSessionHandle session, long token) => Writes.InsertOneAsync(session, new BsonDocument("token", token));
+
+    public async Task<long[]> TokensAsync() => [.. (await Writes.Find("{}").ToListAsync()).Select(write => write["token"].AsInt64).Order()];
+}

@@ -1,0 +1,53 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using MongoDB.Bson;
+using MongoDB.Bson.Serialization.Attributes;
+using MongoDB.Driver;
+
+namespace RedisLocking.Repository.Tests.Snippets;
+
+/// <summary>The code of docs/mongodb.md.</summary>
+internal static class MongoDocuments
+{
+    public static void Register(IServiceCollection services, IMongoClient client)
+    {
+        #region mongodb-start
+        services.AddSingleton(client.GetDatabase("shop"));
+        services.AddRedisLocking("localhost:6379").AddEndpointLocking().AddMongoFencing();
+        #endregion
+    }
+
+    public static void Map(WebApplication app, IMongoClient client, IMongoCollection<User> users)
+    {
+        #region mongodb-transaction
+        app.MapPost("/users", [Idempotent, Locked("register:{body:email}")] async (
+            User user, ILockLease lease, HttpContext context, MongoFence fence, MongoAnswerStore answers) =>
+        {
+            using var session = await client.StartSessionAsync();
+            return await session.WithTransactionAsync(async (_, ct) =>
+            {
+                await fence.GuardAsync(session, lease, ct);
+                if (await users.Find(session, u => u.Email == user.Email).AnyAsync(ct))
+                    return Results.Conflict();
+                await users.InsertOneAsync(session, user, cancellationToken: ct);
+                return await context.KeepAnswerAsync(Results.Created(), answer => answers.KeepAsync(session, answer, ct));
+            });
+        });
+        #endregion
+    }
+
+    public static async Task SellAsync(IMongoCollection<Product> products, ILockLease lease, int id)
+    {
+        #region mongodb-document
+        var product = await products.FindFencedAsync(lease, p => p.Id == id);
+        if (product is { Stock: > 0 })
+            await products.UpdateFencedAsync(lease, p => p.Id == id, Builders<Product>.Update.Set(p => p.Stock, product.Stock - 1));
+        #endregion
+    }
+
+    public sealed record User(ObjectId Id, string Email);
+
+    [BsonIgnoreExtraElements]
+    public sealed record Product(int Id, int Stock);
+}
