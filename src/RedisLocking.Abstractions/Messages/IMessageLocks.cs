@@ -30,4 +30,20 @@ public interface IMessageLocks
     /// <returns>The result of the work.</returns>
     [RequiresUnreferencedCode(ReadsProperties)]
     Task<TResult> RunAsync<TResult>(object message, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Same as <see cref="RunAsync(object, Func{CancellationToken, Task}, CancellationToken)"/>, also for a message with an
+    /// <see cref="IFencedWork"/>. Its work runs in a guarded transaction, which is committed unless the work throws.
+    /// </summary>
+    /// <param name="message">Its type at run time has the <see cref="LockedAttribute"/>, or is an <see cref="ILockedMessage"/>.</param>
+    /// <param name="scope">The scoped services that the handler gets.</param>
+    /// <param name="work">The rest of the pipeline. Its token is cancelled when the lease is lost.</param>
+    /// <param name="cancellationToken">Cancels the wait and the work.</param>
+    [RequiresUnreferencedCode(ReadsProperties)]
+    Task RunAsync(object message, IServiceProvider scope, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="RunAsync(object, IServiceProvider, Func{CancellationToken, Task}, CancellationToken)"/>
+    /// <returns>The result of the work.</returns>
+    [RequiresUnreferencedCode(ReadsProperties)]
+    Task<TResult> RunAsync<TResult>(object message, IServiceProvider scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default);
 }

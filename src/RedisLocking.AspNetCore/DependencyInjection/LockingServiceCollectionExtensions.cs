@@ -11,6 +11,8 @@ using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.SetUp;
+using RedisLocking.AspNetCore.Transactions;
+using RedisLocking.Transactions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -57,6 +59,9 @@ public static class LockingServiceCollectionExtensions
         services.AddSingleton<EndpointLocks>();
         services.AddSingleton<EndpointCheck>();
         services.AddSingleton<LockedRun>();
+        services.AddSingleton<FencedEndpoints>();
+        services.AddSingleton<FencedRequests>();
+        ScopeIdentity.Add(services);
         services.AddExceptionHandler<LockExceptionHandler>();
         EndpointGuards.Add(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockedApiDescriptions>());

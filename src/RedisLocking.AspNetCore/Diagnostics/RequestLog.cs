@@ -55,4 +55,7 @@ internal static partial class RequestLog
 
     [LoggerMessage(17, LogLevel.Warning, "Several endpoints with the route {Route} look alike, so one may replay the answer of another. Give each a name with WithName(…)")]
     public static partial void TwinsLookAlike(this ILogger logger, string route);
+
+    [LoggerMessage(18, LogLevel.Warning, "A request to {Route} is refused: its transaction lost a lock, or its database failed")]
+    public static partial void TransactionFailed(this ILogger logger, string route, Exception failure);
 }

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Mvc.RazorPages.Infrastructure;
@@ -25,16 +24,14 @@ internal sealed class RazorPages(PageLoader? loader)
 
     /// <summary>Finds lock attributes on handler methods. They have no effect there, because ASP.NET Core chooses the method after all middleware.</summary>
     public static IEnumerable<string> FindMistakes(Endpoint endpoint) =>
-        HandlersWith<LockedAttribute, DisableLockingAttribute>(endpoint).Select(handler =>
+        HandlersWith(endpoint, typeof(LockedAttribute), typeof(DisableLockingAttribute)).Select(handler =>
             $"{handler} cannot have its own lock, and cannot disable the lock of the page. "
             + "Put [Locked] on the page model, and list the methods that take the lock: [Locked(\"order:{id}\", Methods = [\"POST\"])].");
 
-    /// <summary>The handler methods of a page that have one of two attributes, each as the beginning of a message.</summary>
-    public static IEnumerable<string> HandlersWith<TOn, TOff>(Endpoint endpoint)
-        where TOn : Attribute
-        where TOff : Attribute =>
+    /// <summary>The handler methods of a page that have one of these attributes, each as the beginning of a message.</summary>
+    public static IEnumerable<string> HandlersWith(Endpoint endpoint, params Type[] attributes) =>
         from handler in endpoint.Metadata.GetMetadata<CompiledPageActionDescriptor>()?.HandlerMethods ?? []
         let method = handler.MethodInfo
-        where method.IsDefined(typeof(TOn)) || method.IsDefined(typeof(TOff))
+        where attributes.Any(attribute => method.IsDefined(attribute, inherit: true))
         select $"The handler {method.DeclaringType?.Name}.{method.Name} of the page '{endpoint.DisplayName}'";
 }

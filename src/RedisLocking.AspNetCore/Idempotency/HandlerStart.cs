@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
-using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Filters;
+using RedisLocking.AspNetCore.Endpoints;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -16,18 +16,13 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
 
     public int Order => int.MaxValue;
 
-    /// <summary>Adds the filter to an action. That must happen before its first request, because MVC caches the filters then.</summary>
-    public static void AddFilter(Endpoint endpoint)
-    {
-        if (endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action && !HasFilter(endpoint))
-            action.FilterDescriptors = [.. action.FilterDescriptors ?? [], new FilterDescriptor(LastFilter, FilterScope.Last)];
-    }
+    public static void AddFilter(Endpoint endpoint) => endpoint.AddLastFilter(LastFilter);
 
     /// <summary>Returns what runs the endpoint, and reports the start of its handler.</summary>
     public static RequestDelegate Watch(Endpoint endpoint, RequestDelegate run) => HasFilter(endpoint) ? run : async context =>
     {
         // The endpoint would refuse this request, but "at most once" cannot take its record back then.
-        if (PendingOf(context) is { Policy.AtMostOnce: true } && HasWrongToken(context))
+        if (PendingAnswer.Of(context) is { Policy.AtMostOnce: true } && HasWrongToken(context))
             context.Response.StatusCode = StatusCodes.Status400BadRequest;
         else if (await BeginAsync(context).ConfigureAwait(false))
             await run(context).ConfigureAwait(false);
@@ -58,12 +53,9 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
             await next().ConfigureAwait(false);
     }
 
-    private static ValueTask<bool> BeginAsync(HttpContext context) => PendingOf(context)?.BeginHandlerAsync() ?? new(true);
+    private static ValueTask<bool> BeginAsync(HttpContext context) => PendingAnswer.Of(context)?.BeginHandlerAsync() ?? new(true);
 
-    private static PendingAnswer? PendingOf(HttpContext context) => IdempotentEndpoint.IsErrorPage(context) ? null : context.Features.Get<IdempotencyFeature>()?.Answer;
-
-    private static bool HasFilter(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<ActionDescriptor>()?.FilterDescriptors?.Any(static filter => filter.Filter == LastFilter) is true;
+    private static bool HasFilter(Endpoint endpoint) => endpoint.HasFilter(LastFilter);
 
     private static bool HasWrongToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
 

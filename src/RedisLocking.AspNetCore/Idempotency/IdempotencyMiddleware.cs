@@ -31,6 +31,7 @@ internal sealed class IdempotencyMiddleware(
         if (context.GetEndpoint() is not { } endpoint || endpoints.Find(endpoint) is not { } idempotent)
             return next(context);
 
+        GuardedEndpoint.ThrowIfFenceIsOff(endpoint);
         var hasKey = context.Request.Headers.ContainsKey(KeyHeader.Name);
         return IdempotentEndpoint.Includes(context.Request.Method) && (hasKey || idempotent.Policy.RequireKey) && !IdempotentEndpoint.IsErrorPage(context)
             ? InvokeIdempotentAsync(context, idempotent)
@@ -85,8 +86,8 @@ internal sealed class IdempotencyMiddleware(
 
         if (verdict is Verdict.Run { Record: var record })
         {
-            var pending = new PendingAnswer(answers, policy, request, record, lease!.FencingToken);
-            await run.RunAsync(context, WithHandlerStart(endpoint.Endpoint), endpoint, pending, lease, IsInnermost).ConfigureAwait(false);
+            var pending = new PendingAnswer(answers, policy, request, record, lease!);
+            await run.RunAsync(context, WithHandlerStart(endpoint.Endpoint), endpoint, pending, IsInnermost).ConfigureAwait(false);
             return;
         }
 

@@ -1,4 +1,7 @@
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Infrastructure;
 using RedisLocking.AspNetCore.Idempotency;
 
 namespace RedisLocking;
@@ -28,6 +31,27 @@ public static class IdempotentAnswerExtensions
         var feature = context.Features.Get<IdempotencyFeature>()
             ?? throw new InvalidOperationException("This endpoint has no idempotent answer to keep. Make it [Idempotent], and call builder.Services.AddEndpointLocking().");
         return feature.Answer is { } answer ? answer.KeepWithDataAsync(context, result, keep) : Task.FromResult(result);
+    }
+
+    /// <summary>
+    /// Same as <see cref="KeepAnswerAsync(HttpContext, IResult, Func{AnswerToKeep, Task})"/>, for the result of a controller. It is written
+    /// with the formatters and the JSON options of controllers. Result filters, such as <c>[Produces]</c>, do not see it.
+    /// </summary>
+    /// <inheritdoc cref="KeepAnswerAsync(HttpContext, IResult, Func{AnswerToKeep, Task})"/>
+    [OverloadResolutionPriority(-1)] // A result of both kinds stays an IResult.
+    public static Task<ActionResult> KeepAnswerAsync(this HttpContext context, IActionResult result, Func<AnswerToKeep, Task> keep)
+    {
+        ArgumentNullException.ThrowIfNull(result);
+        return ControllerResults.ToActionResultAsync(context.KeepAnswerAsync(ControllerResults.ToResult(result), keep));
+    }
+
+    /// <inheritdoc cref="KeepAnswerAsync(HttpContext, IActionResult, Func{AnswerToKeep, Task})"/>
+    /// <typeparam name="TValue">The value of a success.</typeparam>
+    [OverloadResolutionPriority(-1)]
+    public static Task<ActionResult> KeepAnswerAsync<TValue>(this HttpContext context, ActionResult<TValue> result, Func<AnswerToKeep, Task> keep)
+    {
+        ArgumentNullException.ThrowIfNull(result);
+        return context.KeepAnswerAsync(((IConvertToActionResult)result).Convert(), keep);
     }
 
     /// <summary>

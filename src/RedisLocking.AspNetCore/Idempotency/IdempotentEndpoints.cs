@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -81,7 +80,7 @@ internal sealed class IdempotentEndpoints
 
     private IdempotentEndpoint Read(Endpoint endpoint, IdempotentAttribute idempotent)
     {
-        if (endpoint.Metadata.GetMetadata<HubMetadata>() is not null || endpoint.Metadata.Any(static one => one.GetType().FullName == "Grpc.AspNetCore.Server.GrpcMethodMetadata"))
+        if (endpoint.IsHubOrGrpc())
             throw Mistake("It is a SignalR hub or a gRPC method, whose answers cannot be kept.", innerException: null);
 
         try
@@ -114,6 +113,6 @@ internal sealed class IdempotentEndpoints
 
     /// <summary>Finds idempotency attributes on handler methods of pages. They have no effect there, because ASP.NET Core chooses the method after all middleware.</summary>
     private static IEnumerable<string> FindHandlerMistakes(Endpoint endpoint) =>
-        RazorPages.HandlersWith<IdempotentAttribute, DisableIdempotencyAttribute>(endpoint).Select(handler =>
+        RazorPages.HandlersWith(endpoint, typeof(IdempotentAttribute), typeof(DisableIdempotencyAttribute)).Select(handler =>
             $"{handler} cannot be [Idempotent] by itself, and cannot disable the idempotency of the page. Put [Idempotent] on the page model. A GET needs no key.");
 }

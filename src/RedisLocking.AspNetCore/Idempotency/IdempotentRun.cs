@@ -8,9 +8,9 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Runs the first request of a key, stores its answer, and only then sends it.</summary>
 internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics metrics, ILogger<IdempotentRun> logger)
 {
-    public async Task RunAsync(HttpContext context, RequestDelegate next, IdempotentEndpoint endpoint, PendingAnswer pending, ILockLease lease, bool isInnermost)
+    public async Task RunAsync(HttpContext context, RequestDelegate next, IdempotentEndpoint endpoint, PendingAnswer pending, bool isInnermost)
     {
-        var (policy, tags) = (endpoint.Policy, endpoint.Tags);
+        var (policy, tags, lease) = (endpoint.Policy, endpoint.Tags, pending.Lease);
         var lifetime = new RunLifetime(context, lease.Lost);
         if (isInnermost)
             lifetime.FollowTimeout();
@@ -83,8 +83,8 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             context.Response.OnStarting(() => Task.FromResult(cancelledBeforeStart = lifetime.WasCancelled));
             context.Features.Set(new IdempotencyFeature(pending.Caller, pending));
             await next(context).ConfigureAwait(false);
-            if (lifetime.IsLost || lifetime.IsAborted || pending.IsHeldBack)
-                return lifetime is { IsAbortedByTimeout: true, IsLost: false } ? captured.WithoutBody : null;
+            if ((lifetime.IsLost && !pending.IsCommitted) || lifetime.IsAborted || pending.IsHeldBack)
+                return lifetime is { IsAbortedByTimeout: true, IsLost: false } && !pending.IsHeldBack ? captured.WithoutBody : null;
 
             var answer = await captured.EndAsync().ConfigureAwait(false);
             return CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, cancelledBeforeStart, lifetime.WasCancelled) ? captured.WithoutBody : answer;

@@ -26,6 +26,8 @@ internal sealed class LockingMiddleware(
     {
         if (context.GetEndpoint() is not { } endpoint || locks.Find(endpoint) is not { } endpointLock)
             return next(context);
+
+        GuardedEndpoint.ThrowIfFenceIsOff(endpoint);
         if (endpointLock.IsTakenBy(context.Request.Method))
             return InvokeLockedAsync(context, endpointLock);
 

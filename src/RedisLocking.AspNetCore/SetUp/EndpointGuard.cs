@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Matching;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.SetUp;
@@ -46,7 +47,7 @@ internal sealed class EndpointGuard(MissingMiddleware missing) : MatcherPolicy, 
     }
 
     private static bool NeedsMiddleware(Endpoint endpoint) =>
-        EffectiveLock.Of(endpoint.Metadata) is not null || IdempotentEndpoints.Effective(endpoint.Metadata) is not null;
+        EffectiveLock.Of(endpoint.Metadata) is not null || IdempotentEndpoints.Effective(endpoint.Metadata) is not null || FencedEndpoints.Includes(endpoint);
 
     // The target of a fallback or of a dynamic route has no route of its own.
     private static Endpoint Guard(Endpoint endpoint, MissingMiddleware missing)

@@ -25,6 +25,8 @@ internal static class FastEndpointClasses
             yield return Dropped(type, AttributeWithoutReader.Locked);
         if (IsDropped<IdempotentAttribute>(type, endpoint, static (one, other) => one.Policy == other.Policy))
             yield return Dropped(type, AttributeWithoutReader.Idempotent);
+        if (type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Except(endpoint.Metadata.GetOrderedMetadata<IFencedWork>()).Any())
+            yield return Dropped(type, AttributeWithoutReader.Fenced);
     }
 
     // The endpoint may have another attribute, such as that of its group.

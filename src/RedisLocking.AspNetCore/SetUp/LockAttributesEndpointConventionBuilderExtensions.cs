@@ -6,7 +6,7 @@ namespace Microsoft.AspNetCore.Builder;
 /// <summary>For frameworks that have a class for each endpoint, and do not pass its attributes on to ASP.NET Core.</summary>
 public static class LockAttributesEndpointConventionBuilderExtensions
 {
-    /// <summary>Gives the endpoint the <c>[Locked]</c>, <c>[Idempotent]</c>, <c>[DisableLocking]</c> and <c>[DisableIdempotency]</c> of a class.</summary>
+    /// <summary>Gives the endpoint the <c>[Locked]</c>, <c>[Idempotent]</c>, <c>[Fenced]</c>, <c>[DisableLocking]</c> and <c>[DisableIdempotency]</c> of a class.</summary>
     /// <param name="builder">The endpoint or group.</param>
     /// <param name="type">The class. Its own attributes win over those of its base classes.</param>
     public static TBuilder WithLockAttributesOf<TBuilder>(this TBuilder builder, Type type)
@@ -22,7 +22,7 @@ public static class LockAttributesEndpointConventionBuilderExtensions
                 builder.RequireLock(locked);
             else if (attribute is IdempotentAttribute idempotent)
                 builder.RequireIdempotency(idempotent);
-            else if (attribute is DisableLockingAttribute or DisableIdempotencyAttribute)
+            else if (attribute is IFencedWork or DisableLockingAttribute or DisableIdempotencyAttribute)
                 builder.WithMetadata(attribute);
         }
 

@@ -4,6 +4,7 @@ using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Requests;
+using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
@@ -21,11 +22,14 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
 
     public bool Supplies => supplies;
 
-    /// <summary>Idempotency is outside of the lock, so that a repeated request takes no other lock.</summary>
+    /// <summary>Idempotency is outside of the lock, so that a repeated request takes no other lock. The transaction is inside of both.</summary>
     public RequestDelegate Around(Endpoint endpoint, RequestDelegate run)
     {
         if (FindUnregistered(endpoint).Select(unread => unread.FindRefusal(services)).OfType<string>().FirstOrDefault() is { } refusal)
             return _ => throw new InvalidOperationException(refusal);
+
+        if (FencedEndpoints.Includes(endpoint))
+            run = services.GetRequiredService<FencedEndpoints>().Around(endpoint, run);
 
         var callers = IdempotentEndpoints.Effective(endpoint.Metadata) is null ? null : services.GetService<Callers>();
         if (callers is not null)
@@ -42,6 +46,8 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
             yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Locked, endpoint);
         if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null && services.GetService<Callers>() is null)
             yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Idempotent, endpoint);
+        if (FencedEndpoints.Includes(endpoint) && services.GetService<LockedRun>() is null)
+            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Fenced, endpoint);
     }
 
     private RequestDelegate WithLock(Endpoint endpoint, LockedAttribute locked, RequestDelegate run)

@@ -1,9 +1,11 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
@@ -22,10 +24,17 @@ internal sealed class SetUpCheck(IServiceProvider services, MissingMiddleware mi
     {
         var endpoints = source.Endpoints.Select(services.GetRequiredService<RazorPages>().Load).ToList();
         AttributeWithoutReader.Refuse(services, endpoints.SelectMany(missing.FindUnregistered).Concat(endpoints.SelectMany(FastEndpointClasses.FindUnread)));
-        if (!missing.Supplies)
-            return;
+        if (missing.Supplies)
+            CheckSupplied(source, endpoints);
 
-        // Otherwise UseLocking and UseIdempotency check this.
+        var fenced = endpoints.Where(FencedEndpoints.Includes).Select(endpoint => services.GetRequiredService<FencedEndpoints>().FindMistake(endpoint)).OfType<string>();
+        if (endpoints.SelectMany(FencedEndpoints.FindHandlerMistakes).Concat(fenced).ToList() is { Count: > 0 } mistakes)
+            throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
+    }
+
+    // Otherwise UseLocking and UseIdempotency check this.
+    private void CheckSupplied(EndpointDataSource source, List<Endpoint> endpoints)
+    {
         MissingProvider.Require(services);
         services.GetRequiredService<EndpointCheck>().Start(source);
         services.GetRequiredService<IdempotentEndpoints>().Check(source);

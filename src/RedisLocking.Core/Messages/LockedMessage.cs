@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.Messages;
 
@@ -10,11 +11,12 @@ internal sealed class LockedMessage
     // For each template, its placeholders.
     private readonly PlaceholderPath[][] _paths;
 
-    private LockedMessage(Type type, LockPolicy policy, bool shareHeld, IReadOnlyList<LockTemplate> templates)
+    private LockedMessage(Type type, LockPolicy policy, bool shareHeld, IFencedWork? fenced, IReadOnlyList<LockTemplate> templates)
     {
         Type = type;
         Policy = policy;
         ShareHeld = shareHeld;
+        Fenced = fenced;
         Templates = templates;
         _paths = [.. templates.Select(template => template.Placeholders.Select(placeholder => new PlaceholderPath(type, placeholder)).ToArray())];
     }
@@ -24,6 +26,9 @@ internal sealed class LockedMessage
     public LockPolicy Policy { get; }
 
     public bool ShareHeld { get; }
+
+    /// <summary>Null if the message has no transaction of its own.</summary>
+    public IFencedWork? Fenced { get; }
 
     /// <summary>Empty if the message is an <see cref="ILockedMessage"/>.</summary>
     public IReadOnlyList<LockTemplate> Templates { get; }
@@ -35,7 +40,7 @@ internal sealed class LockedMessage
         var attribute = type.GetCustomAttribute<LockedAttribute>(inherit: true);
         var saysItself = type.IsAssignableTo(typeof(ILockedMessage));
         if (attribute is null && !saysItself)
-            return null;
+            return type.IsFenced() ? throw new LockedMessageException(type, "it is [Fenced], but has no lock that could guard its transaction; add [Locked(\"order:{Id}\")]") : null;
 
         attribute ??= new LockedAttribute();
         if (saysItself == attribute.Templates.Count > 0)
@@ -50,7 +55,8 @@ internal sealed class LockedMessage
 
         try
         {
-            return new LockedMessage(type, policies.For(attribute), attribute.ShareHeld, [.. attribute.Templates.Select(LockTemplate.Parse)]);
+            var policy = policies.For(attribute);
+            return new LockedMessage(type, policy, attribute.ShareHeld, FindFenced(type, policy), [.. attribute.Templates.Select(LockTemplate.Parse)]);
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)
         {
@@ -70,6 +76,15 @@ internal sealed class LockedMessage
             names[index] = Format(Templates[index], _paths[index], message);
         return names;
     }
+
+    private static IFencedWork? FindFenced(Type type, LockPolicy policy) => type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Distinct().ToArray() switch
+    {
+        [] => null,
+        [_, _, ..] => throw new LockedMessageException(type, FencingRules.TwoDatabases),
+        _ when !policy.CanGuard() => throw new LockedMessageException(type, FencingRules.ManyHolders),
+        _ when policy.WhenUnavailable == WhenUnavailable.Proceed => throw new LockedMessageException(type, FencingRules.Proceeds),
+        [var only] => (IFencedWork)only,
+    };
 
     private static LockName Format(LockTemplate template, PlaceholderPath[] paths, object message)
     {

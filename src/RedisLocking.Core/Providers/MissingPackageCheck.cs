@@ -48,8 +48,8 @@ internal sealed class MissingPackageCheck(IServiceProvider services, IEnumerable
 
         foreach (var endpoint in (IEnumerable<object>)endpoints.GetValue(source)!)
         {
-            if (((IEnumerable<object>)metadata.GetValue(endpoint)!).Any(static one => one is LockedAttribute))
-                yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Locked, endpoint).InPackage("RedisLocking.AspNetCore");
+            foreach (var attribute in ((IEnumerable<object>)metadata.GetValue(endpoint)!).Where(static one => one is LockedAttribute or IFencedWork))
+                yield return AttributeWithoutReader.OnEndpoint(attribute is IFencedWork ? AttributeWithoutReader.Fenced : AttributeWithoutReader.Locked, endpoint).InPackage("RedisLocking.AspNetCore");
         }
     }
 

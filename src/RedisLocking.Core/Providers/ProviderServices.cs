@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.Providers;
 
@@ -16,8 +17,9 @@ internal static class ProviderServices
         services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(answers);
         services.TryAddSingleton(static provider => provider.GetRequiredService<Func<IServiceProvider, IAnswerStore>>()(provider));
 
+        ScopeIdentity.Add(services);
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();
         services.TryAddSingleton<IMessageLocks>(static provider => new MessageLocks(
-            provider.GetRequiredService<ILockProvider>(), provider.GetService<IOptions<LockPolicies>>()?.Value, provider.GetService<ILoggerFactory>()));
+            provider, provider.GetRequiredService<ILockProvider>(), provider.GetService<IOptions<LockPolicies>>()?.Value, provider.GetService<ILoggerFactory>()));
     }
 }

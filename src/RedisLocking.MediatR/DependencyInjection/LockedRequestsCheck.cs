@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.Diagnostics;
+using RedisLocking.Pipeline;
 using RedisLocking.Requests;
 using RedisLocking.SetUp;
 
@@ -22,7 +23,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
         var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
         var types = LoadedTypes.ThatMayLock().ToList();
         var mistakes = types
-            .Select(type => RegisteredRequest.FindMistake(type, policies, IsRegistered) ?? Refusal(RegisteredRequest.FindUnread(type, IsRegistered)))
+            .Select(type => RegisteredRequest.FindMistake(type, policies, IsRegistered, CheckFenced) ?? Refusal(RegisteredRequest.FindUnread(type, IsRegistered)))
             .OfType<InvalidOperationException>()
             .ToList();
         if (registered is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))
@@ -38,6 +39,13 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private void CheckFenced(Type request, IFencedWork fenced)
+    {
+        if (services.GetService<MissingBehaviors>()?.KnowsScopeOf(request) is not true)
+            throw RegisteredRequest.WithoutScope(request);
+        fenced.CheckSetUp(services);
+    }
 
     private InvalidOperationException? Refusal(AttributeWithoutReader? unread) => unread?.FindRefusal(services) is { } refusal ? new(refusal) : null;
 

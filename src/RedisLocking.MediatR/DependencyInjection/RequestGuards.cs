@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.DependencyInjection;
 
@@ -16,12 +17,15 @@ internal static class RequestGuards
         if (services.Any(service => service.ServiceType == typeof(MissingBehaviors)))
             return;
 
+        ScopeIdentity.Add(services);
         services.AddSingleton(provider => new MissingBehaviors(services, provider, supplies: false));
         services.AddSingleton<IHostedService>(provider => new UnguardedRequestsCheck(services, provider));
         foreach (var behavior in LoadedTypes.ThatMayLock().SelectMany(RegisteredRequest.BehaviorsOf))
         {
             var guard = behavior.GetGenericTypeDefinition() == typeof(IPipelineBehavior<,>) ? typeof(OutermostBehavior<,>) : typeof(OutermostStreamBehavior<,>);
-            services.AddTransient(behavior, guard.MakeGenericType(behavior.GenericTypeArguments));
+
+            // It comes first, because it tells the behavior that locks which scope the request has.
+            services.Insert(0, ServiceDescriptor.Transient(behavior, guard.MakeGenericType(behavior.GenericTypeArguments)));
         }
     }
 

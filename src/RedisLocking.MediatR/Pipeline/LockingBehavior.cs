@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 using RedisLocking.Diagnostics;
 using RedisLocking.Messages;
 using RedisLocking.Pipeline;
+using RedisLocking.Requests;
 
 namespace RedisLocking;
 
@@ -51,7 +52,10 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
     /// <exception cref="LockTemplateValueException">A value of the request cannot be part of a lock's name.</exception>
     /// <exception cref="LockHeldByFlowException">The flow that sends the request already holds the lock.</exception>
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        _locks is null ? next(cancellationToken) : _locks.RunAsync(request, WithLeaseToken(next, cancellationToken), _onConflict, cancellationToken);
+        _locks is null ? next(cancellationToken) : _locks.RunAsync(request, FindScope(_locks), WithLeaseToken(next, cancellationToken), _onConflict, cancellationToken);
+
+    private static IServiceProvider? FindScope(MessageTypeLocks locks) =>
+        SenderScope<TRequest>.Current ?? (locks.IsFenced ? throw RegisteredRequest.WithoutScope(typeof(TRequest)) : null);
 
     private static Func<CancellationToken, Task<TResponse>> WithLeaseToken(RequestHandlerDelegate<TResponse> next, CancellationToken sender) => token =>
     {

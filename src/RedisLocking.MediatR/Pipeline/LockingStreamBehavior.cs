@@ -4,6 +4,8 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.Diagnostics;
 using RedisLocking.Messages;
+using RedisLocking.Pipeline;
+using RedisLocking.Requests;
 
 namespace RedisLocking;
 
@@ -24,6 +26,8 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
     {
         ArgumentNullException.ThrowIfNull(locks);
         _locks = MessageTypeLocks.Find(typeof(TRequest), locks, policies?.Value, loggerFactory?.CreateLogger(RequestLog.Category));
+        if (_locks is { IsFenced: true })
+            throw RegisteredRequest.FencedStream(typeof(TRequest));
     }
 
     /// <summary>Returns the stream. The reader of the stream gets the exceptions of the lock.</summary>
@@ -41,7 +45,7 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
     private static async IAsyncEnumerable<TResponse> StreamLockedAsync(
         MessageTypeLocks locks, TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (lease, conflict) = await locks.TryAcquireAsync(request, cancellationToken).ConfigureAwait(false);
+        var (lease, conflict) = await locks.TryAcquireAsync(request, SenderScope<TRequest>.Current, cancellationToken).ConfigureAwait(false);
         if (conflict is not null)
             throw conflict;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Requests;
 using RedisLocking.SetUp;
 
 namespace RedisLocking.Pipeline;
@@ -17,6 +18,10 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
     public TLocking? Find<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior =>
         (TLocking?)_decided.GetOrAdd(typeof(TLocking), static (_, state) => state.Self.Decide<TBehavior, TLocking>(state.Scope), (Self: this, Scope: scope));
+
+    /// <summary>Whether the pipelines of the request have the behavior that knows the sender's scope.</summary>
+    public bool KnowsScopeOf(Type request) => supplies || RegisteredRequest.BehaviorsOf(request).All(behavior => registrations.Any(service =>
+        service.ServiceType == behavior && service.ImplementationType == typeof(OutermostBehavior<,>).MakeGenericType(behavior.GenericTypeArguments)));
 
     // Another container may have more behaviors than the registrations, or wrap them in decorators. So both are asked.
     private TLocking? Decide<TBehavior, TLocking>(IServiceProvider scope)

@@ -15,7 +15,15 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
     private static readonly bool HasLock = typeof(TRequest).HasLock();
 
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        HasLock ? HandleLockedAsync(request, next, cancellationToken) : next(cancellationToken);
+        !HasLock ? next(cancellationToken)
+        : SenderScope<TRequest>.IsNeeded ? HandleInScopeAsync(request, next, cancellationToken)
+        : HandleLockedAsync(request, next, cancellationToken);
+
+    private async Task<TResponse> HandleInScopeAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+    {
+        SenderScope<TRequest>.Current = scope;
+        return await HandleLockedAsync(request, next, cancellationToken).ConfigureAwait(false);
+    }
 
     private Task<TResponse> HandleLockedAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
         scope.GetRequiredService<MissingBehaviors>().Find<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope) is { } locking

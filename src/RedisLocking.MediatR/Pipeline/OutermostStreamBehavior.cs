@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Messages;
@@ -14,7 +15,20 @@ internal sealed class OutermostStreamBehavior<TRequest, TResponse>(IServiceProvi
     private static readonly bool HasLock = typeof(TRequest).HasLock();
 
     public IAsyncEnumerable<TResponse> Handle(TRequest request, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        HasLock && scope.GetRequiredService<MissingBehaviors>().Find<IStreamPipelineBehavior<TRequest, TResponse>, LockingStreamBehavior<TRequest, TResponse>>(scope) is { } locking
+        !HasLock ? next()
+        : SenderScope<TRequest>.IsNeeded ? HandleInScopeAsync(request, next, cancellationToken)
+        : HandleLocked(request, next, cancellationToken);
+
+    // An iterator forgets the value after its first item. The lock is taken before that.
+    private async IAsyncEnumerable<TResponse> HandleInScopeAsync(TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        SenderScope<TRequest>.Current = scope;
+        await foreach (var item in HandleLocked(request, next, cancellationToken).WithCancellation(cancellationToken).ConfigureAwait(false))
+            yield return item;
+    }
+
+    private IAsyncEnumerable<TResponse> HandleLocked(TRequest request, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
+        scope.GetRequiredService<MissingBehaviors>().Find<IStreamPipelineBehavior<TRequest, TResponse>, LockingStreamBehavior<TRequest, TResponse>>(scope) is { } locking
             ? locking.Handle(request, next, cancellationToken)
             : next();
 }

@@ -8,7 +8,7 @@ internal static class LoadedTypes
     public static IEnumerable<Type> ThatMayLock() => AppDomain.CurrentDomain.GetAssemblies().Where(MayLock).SelectMany(Types);
 
     private static bool MayLock(Assembly assembly) =>
-        !assembly.IsDynamic && assembly.GetReferencedAssemblies().Any(reference => reference.Name is "RedisLocking.Abstractions" or "RedisLocking.AspNetCore");
+        !assembly.IsDynamic && assembly.GetReferencedAssemblies().Any(reference => reference.Name is "RedisLocking.Abstractions" or "RedisLocking.AspNetCore" or "RedisLocking.EntityFrameworkCore");
 
     private static IEnumerable<Type> Types(Assembly assembly)
     {

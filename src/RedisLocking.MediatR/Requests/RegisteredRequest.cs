@@ -11,9 +11,16 @@ internal static class RegisteredRequest
     /// <param name="type">Any type.</param>
     /// <param name="policies">The policies of the application.</param>
     /// <param name="isRegistered">Whether the application has a service of that type.</param>
+    /// <param name="checkFenced">Throws if the application has not registered what a fenced request needs.</param>
     /// <returns>Null if there is no mistake, or if the type has no lock or no handler.</returns>
-    public static InvalidOperationException? FindMistake(Type type, LockPolicies policies, Func<Type, bool> isRegistered) =>
-        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? Check(type, policies) : null;
+    public static InvalidOperationException? FindMistake(Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<Type, IFencedWork> checkFenced) =>
+        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? Check(type, policies, checkFenced) : null;
+
+    public static LockedMessageException FencedStream(Type type) =>
+        new(type, "it is [Fenced], but the reader of a stream would get items before the commit; let a request return a list");
+
+    public static LockedMessageException WithoutScope(Type type) =>
+        new(type, "it is [Fenced], but the behavior that locks does not know the services of its handler; also call builder.Services.AddMediatRLocking()");
 
     /// <summary>Finds an attribute that has no effect, on a request, a notification or a handler of the application.</summary>
     public static AttributeWithoutReader? FindUnread(Type type, Func<Type, bool> isRegistered)
@@ -28,12 +35,12 @@ internal static class RegisteredRequest
         }
 
         if (type.IsAssignableTo(typeof(INotification)) && type.HasLock() && isRegistered(typeof(INotificationHandler<>).MakeGenericType(type)))
-            return Locked("it is a notification, which has no pipeline, so nothing would take the lock; let its handlers send a request with the lock");
-        if (type.GetInterfaces().Any(implemented => IsHandler(implemented) && isRegistered(implemented) && (type.HasLock() || OnlyHandleHasLock(type, implemented))))
-            return Locked("[Locked] is on a handler, where it has no effect; put it on the request");
-        return null;
+            return Unread(AttributeWithoutReader.NameOn(type), "it is a notification, which has no pipeline, so nothing would take the lock; let its handlers send a request with the lock");
+        return type.GetInterfaces().Where(implemented => IsHandler(implemented) && isRegistered(implemented)).Select(handler => FindOnHandler(type, handler)).OfType<string>().FirstOrDefault() is { } name
+            ? Unread(name, $"[{name}] is on a handler, where it has no effect; put it on the request")
+            : null;
 
-        AttributeWithoutReader Locked(string mistake) => new(AttributePlaces.Services, AttributeWithoutReader.Locked, new LockedMessageException(type, mistake).Message);
+        AttributeWithoutReader Unread(string attribute, string mistake) => new(AttributePlaces.Services, attribute, new LockedMessageException(type, mistake).Message);
     }
 
     /// <summary>Whether the application handles requests of this type under a lock and has a post-processor for them.</summary>
@@ -66,8 +73,17 @@ internal static class RegisteredRequest
     private static bool IsIdempotent(Type? type) =>
         type is not null && (type.CustomAttributes.Any(attribute => attribute.AttributeType.FullName == "RedisLocking.IdempotentAttribute") || IsIdempotent(type.BaseType));
 
-    private static bool OnlyHandleHasLock(Type type, Type handler) =>
-        !handler.GenericTypeArguments[0].HasLock() && type.GetInterfaceMap(handler).TargetMethods.Any(handle => handle.IsDefined(typeof(LockedAttribute), inherit: true));
+    // On the method, an attribute is harmless if the request has it too.
+    private static string? FindOnHandler(Type type, Type handler)
+    {
+        var request = handler.GenericTypeArguments[0];
+        return !request.IsFenced() && HandleHas(typeof(IFencedWork)) ? AttributeWithoutReader.Fenced
+            : type.HasLock() ? AttributeWithoutReader.NameOn(type)
+            : !request.HasLock() && HandleHas(typeof(LockedAttribute)) ? AttributeWithoutReader.Locked
+            : null;
+
+        bool HandleHas(Type attribute) => type.GetInterfaceMap(handler).TargetMethods.Any(handle => handle.IsDefined(attribute, inherit: true));
+    }
 
     private static Type? HandlerOf(Type request, Type implemented)
     {
@@ -89,16 +105,24 @@ internal static class RegisteredRequest
         && (definition == typeof(IRequestHandler<>) || definition == typeof(IRequestHandler<,>)
             || definition == typeof(IStreamRequestHandler<,>) || definition == typeof(INotificationHandler<>));
 
-    private static LockedMessageException? Check(Type type, LockPolicies policies)
+    private static LockedMessageException? Check(Type type, LockPolicies policies, Action<Type, IFencedWork> checkFenced)
     {
         try
         {
-            LockedMessage.Find(type, policies);
+            if (LockedMessage.Find(type, policies)?.Fenced is not { } fenced)
+                return null;
+            if (BehaviorsOf(type).Any(static behavior => behavior.GetGenericTypeDefinition() == typeof(IStreamPipelineBehavior<,>)))
+                return FencedStream(type);
+            checkFenced(type, fenced);
             return null;
         }
         catch (LockedMessageException mistake)
         {
             return mistake;
+        }
+        catch (InvalidOperationException missing)
+        {
+            return new LockedMessageException(type, missing.Message.TrimEnd('.'), missing);
         }
     }
 }

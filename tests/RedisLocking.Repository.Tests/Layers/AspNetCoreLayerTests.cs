@@ -7,7 +7,7 @@ public sealed class AspNetCoreLayerTests
         ["Configuration", "Diagnostics", "Fencing", "HealthChecks", "Leases", "Optimistic", "Problems", "Responses", "Values"],
         ["Endpoints", "Rejections"],
         ["Idempotency"],
-        ["ApiDescriptions", "Requests"],
+        ["ApiDescriptions", "Requests", "Transactions"],
         ["SetUp"],
         ["DependencyInjection"]);
 

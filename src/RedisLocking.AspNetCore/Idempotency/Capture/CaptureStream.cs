@@ -71,8 +71,8 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
         if (IsPassedOn || !MustPassOn)
             return;
 
+        BeginStream(); // It may refuse the stream.
         IsPassedOn = true;
-        BeginStream();
         await inner.Stream.WriteAsync(Held, cancellationToken).ConfigureAwait(false);
         _held.SetLength(0);
     }

@@ -45,7 +45,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
 
     /// <param name="context">The request.</param>
     /// <param name="maxBytes">The largest body that is held back.</param>
-    /// <param name="onStream">Called when the answer turns out to be a stream, or larger. It can be called several times.</param>
+    /// <param name="onStream">Called when the answer turns out to be a stream, or larger. It can be called several times. If it throws, nothing is passed on.</param>
     public static CapturedResponse Begin(HttpContext context, int maxBytes, Action? onStream = null)
     {
         var (body, innerHead) = (context.Features.GetRequiredFeature<IHttpResponseBodyFeature>(), context.Features.GetRequiredFeature<IHttpResponseFeature>());

@@ -1,0 +1,30 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.AspNetCore.Routing;
+
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>Converts between the results of controllers and those of minimal APIs.</summary>
+internal static class ControllerResults
+{
+    public static IResult ToResult(IActionResult result) => new OfController(result);
+
+    /// <summary>A result that was not captured is returned as it came, so that the filters of its controller see it.</summary>
+    public static async Task<ActionResult> ToActionResultAsync(Task<IResult> pending)
+    {
+        var result = await pending.ConfigureAwait(false);
+        return result is OfController { Result: ActionResult original } ? original : new ForController(result);
+    }
+
+    private sealed record OfController(IActionResult Result) : IResult
+    {
+        public Task ExecuteAsync(HttpContext httpContext) =>
+            Result.ExecuteResultAsync(new ActionContext(httpContext, httpContext.GetRouteData(), httpContext.GetEndpoint()?.Metadata.GetMetadata<ActionDescriptor>() ?? new()));
+    }
+
+    private sealed class ForController(IResult result) : ActionResult
+    {
+        public override Task ExecuteResultAsync(ActionContext context) => result.ExecuteAsync(context.HttpContext);
+    }
+}

@@ -1,0 +1,67 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.Transactions;
+
+namespace RedisLocking.AspNetCore.Transactions;
+
+/// <summary>Checks the endpoints that have an <see cref="IFencedWork"/>, and gives them their transaction.</summary>
+internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks locks, FencedRequests requests, IdempotentEndpoints? idempotency = null)
+{
+    public static bool Includes(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IFencedWork>() is not null;
+
+    /// <summary>Finds the attribute on handler methods of pages. It has no effect there, because ASP.NET Core chooses the method after all middleware.</summary>
+    public static IEnumerable<string> FindHandlerMistakes(Endpoint endpoint) =>
+        RazorPages.HandlersWith(endpoint, typeof(IFencedWork)).Select(static handler => $"{handler} cannot be [Fenced] by itself. Put the attribute on the page model.");
+
+    /// <summary>Returns what runs the endpoint in its transaction, or what refuses its requests if it has a mistake.</summary>
+    public RequestDelegate Around(Endpoint endpoint, RequestDelegate run)
+    {
+        if (FindMistake(endpoint) is { } mistake)
+            return _ => throw new InvalidOperationException(mistake);
+
+        HandlerFailure.AddFilter(endpoint);
+        var fenced = new FencedEndpoint(endpoint.Metadata.GetRequiredMetadata<IFencedWork>(), locks.Find(endpoint), EndpointLocks.Route(endpoint), run);
+        return context => requests.RunAsync(context, fenced);
+    }
+
+    /// <summary>Returns null if the fenced endpoint can have its transaction.</summary>
+    public string? FindMistake(Endpoint endpoint)
+    {
+        try
+        {
+            var idempotent = idempotency?.Find(endpoint);
+            if (FindRuleBroken(endpoint, locks.Find(endpoint)?.Policy, idempotent?.Policy) is { } rule)
+                return $"The endpoint '{endpoint.DisplayName}' cannot have its transaction: {rule}.";
+
+            var work = endpoint.Metadata.GetRequiredMetadata<IFencedWork>();
+            work.CheckSetUp(services);
+            if (idempotent is not null && services.GetService<IAnswerStore>() is { } answers)
+                work.CheckAnswerStore(services, answers);
+            return null;
+        }
+        catch (InvalidOperationException missing)
+        {
+            return $"The endpoint '{endpoint.DisplayName}' cannot have its transaction. {missing.Message}";
+        }
+    }
+
+    // An endpoint that switches off the lock of its group has said that it needs none. The requests that it sends can still guard it.
+    private static string? FindRuleBroken(Endpoint endpoint, LockPolicy? locked, IdempotencyPolicy? idempotent) => endpoint switch
+    {
+        _ when endpoint.IsHubOrGrpc() => "it is [Fenced], but the status of a SignalR hub or a gRPC method does not say whether to commit; send a fenced request from it",
+        _ when endpoint.Metadata.GetOrderedMetadata<IFencedWork>().Distinct().Count() > 1 => FencingRules.TwoDatabases,
+        _ when !endpoint.Metadata.Any(static one => one is LockedAttribute or IdempotentAttribute) => "it is [Fenced], but nothing could guard its transaction; add [Locked] or [Idempotent]",
+        _ when locked?.WhenUnavailable == WhenUnavailable.Proceed || idempotent?.WhenUnavailable == WhenUnavailable.Proceed => FencingRules.Proceeds,
+        _ when locked?.CanGuard() is false && idempotent is null => FencingRules.ManyHolders,
+        _ => null,
+    };
+}
+
+/// <summary>An endpoint whose requests run in a transaction.</summary>
+/// <param name="Work">Begins the transaction.</param>
+/// <param name="Lock">Its lock, if it has one.</param>
+/// <param name="Route">For the log.</param>
+/// <param name="Run">Its filters and its handler.</param>
+internal sealed record FencedEndpoint(IFencedWork Work, EndpointLock? Lock, string Route, RequestDelegate Run);

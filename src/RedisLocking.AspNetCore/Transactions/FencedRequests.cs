@@ -1,0 +1,112 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Rejections;
+using RedisLocking.Transactions;
+
+namespace RedisLocking.AspNetCore.Transactions;
+
+/// <summary>
+/// Runs a request in its transaction, directly around the endpoint and so inside of its lock and its key. The answer is held back until
+/// the transaction has ended.
+/// </summary>
+internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRequests> logger)
+{
+    // Twice the largest answer that can be kept.
+    private const int MaxAnswerMiB = 32;
+
+    private static readonly TimeSpan UsualHint = new LockPolicy().RetryAfter;
+
+    public Task RunAsync(HttpContext context, FencedEndpoint endpoint)
+    {
+        var lease = endpoint.Lock is null ? null : context.Features.Get<ILockLeaseFeature>()?.Lease;
+        return lease is not null || (IdempotentEndpoint.Includes(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context))
+            ? RunFencedAsync(context, endpoint, lease, PendingAnswer.Of(context))
+            : endpoint.Run(context);
+    }
+
+    private async Task RunFencedAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending)
+    {
+        // The record is written on another connection. Inside the transaction, that would wait for itself in a database with one writer.
+        if (pending is { Policy.AtMostOnce: true } && !await pending.BeginHandlerAsync().ConfigureAwait(false))
+            return;
+
+        KeptAnswer answer;
+        try
+        {
+            answer = await CaptureAsync(context, endpoint, lease, pending).ConfigureAwait(false);
+        }
+        catch (LockException failure) when (failure is LockLostException or LockUnavailableException)
+        {
+            logger.TransactionFailed(endpoint.Route, failure);
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            if (pending is not null)
+                pending.HoldBack(failure as LockUnavailableException); // Its middleware answers, and stores nothing.
+            else
+                await rejections.UnavailableAsync(context, endpoint.Lock?.Policy.RetryAfter ?? UsualHint).ConfigureAwait(false);
+            return;
+        }
+        catch (OperationCanceledException) when (pending is null && context.HasClientHungUp())
+        {
+            context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
+            return;
+        }
+
+        await KeptAnswer.SendBodyAsync(context, answer.Body!.Value).ConfigureAwait(false);
+    }
+
+    private static async Task<KeptAnswer> CaptureAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending)
+    {
+        if (context.WebSockets.IsWebSocketRequest)
+            RefuseStream();
+
+        // The lease of the key needs no row in the fence table beside that of a lock, because the answer is refused by its token.
+        var (guard, other) = lease is not null && endpoint.Lock!.Policy.CanGuard() ? (lease, pending?.Lease) : (pending?.Lease, lease);
+        var run = new FencedRun(endpoint.Work, context.RequestServices);
+        var captured = CapturedResponse.Begin(context, MaxAnswerMiB * 1024 * 1024, RefuseStream);
+        try
+        {
+            return await run.RunAsync(guard, other, AnswerAndCommitAsync, context.RequestAborted).ConfigureAwait(false);
+        }
+        catch
+        {
+            captured.Undo();
+            throw;
+        }
+        finally
+        {
+            captured.Leave();
+        }
+
+        async Task<KeptAnswer> AnswerAndCommitAsync()
+        {
+            await endpoint.Run(context).ConfigureAwait(false);
+            var answer = await captured.EndAsync().ConfigureAwait(false);
+            ThrowIfCutOff(context, answer);
+            if (answer.Status >= StatusCodes.Status400BadRequest)
+                return answer;
+
+            if (HandlerFailure.HasHappened(context))
+            {
+                pending?.Discard();
+                return answer;
+            }
+
+            await run.CommitAsync(pending?.ForTransaction(answer), context.RequestAborted).ConfigureAwait(false);
+            pending?.OnCommitted();
+            return answer;
+        }
+
+        void RefuseStream() => throw new InvalidOperationException(
+            $"The endpoint '{endpoint.Route}' is [Fenced], so its answer waits for the commit. It cannot be a stream, or larger than {MaxAnswerMiB} MiB. Send it from another endpoint.");
+    }
+
+    // Many results return as if they were complete when they are cancelled.
+    private static void ThrowIfCutOff(HttpContext context, KeptAnswer answer)
+    {
+        context.RequestAborted.ThrowIfCancellationRequested();
+        if (!HttpMethods.IsHead(context.Request.Method) && CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, cancelledBeforeStart: false, cancelled: false))
+            throw new InvalidOperationException("The answer of a [Fenced] endpoint was cut off, perhaps by an exception that a filter swallowed. Nothing is committed.");
+    }
+}

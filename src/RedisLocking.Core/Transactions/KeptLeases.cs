@@ -1,0 +1,49 @@
+using RedisLocking.Flows;
+
+namespace RedisLocking.Transactions;
+
+/// <summary>
+/// The leases that nested requests have taken in a transaction. They stay held until it has ended, because the next holder would not see
+/// the writes before. A later request for the same lock borrows the lease.
+/// </summary>
+/// <remarks>Only the request that has the turn calls it. A borrowed lease can be given back at any time, because a stream has no turn.</remarks>
+internal sealed class KeptLeases
+{
+    private readonly List<Kept> _kept = [];
+
+    /// <summary>Takes over the lease of a single lock, and lends it to the request that has acquired it.</summary>
+    public ILockLease Keep(ILockLease single, LockPolicy policy)
+    {
+        _kept.Add(new Kept(single, policy.Permits));
+        return _kept[^1].Lend();
+    }
+
+    /// <summary>Returns null if no lease of this lock is free and serves the policy.</summary>
+    public ILockLease? TryBorrow(LockName name, LockPolicy policy) =>
+        _kept.Find(kept => kept.IsFree && kept.Lease.Name == name && kept.Permits == policy.Permits && kept.Lease.Serves(policy))?.Lend();
+
+    /// <summary>Shows the leases to the rules against deadlocks, until the calling <c>async</c> method returns.</summary>
+    public void LendToFlow() => _kept.ForEach(static kept => FlowLeases.Lend(kept.Lease));
+
+    /// <summary>Call it once, when the transaction has ended. A lease that is still borrowed is released when it is given back.</summary>
+    public Task ReleaseAsync() => Task.WhenAll(_kept.Select(static kept => kept.LeaveAsync().AsTask()));
+
+    private sealed class Kept(ILockLease lease, int permits)
+    {
+        private int _users = 1; // The transaction, and at most one request.
+
+        public ILockLease Lease => lease;
+
+        public int Permits => permits;
+
+        public bool IsFree => Volatile.Read(ref _users) == 1;
+
+        public SharedLease Lend()
+        {
+            Interlocked.Increment(ref _users);
+            return new SharedLease(lease, LeaveAsync);
+        }
+
+        public ValueTask LeaveAsync() => Interlocked.Decrement(ref _users) == 0 ? lease.DisposeAsync() : ValueTask.CompletedTask;
+    }
+}
