@@ -9,29 +9,31 @@ internal static class OldRows
     {
         var database = table.Database ?? throw new NotSupportedException(
             $"Old rows are removed only with a built-in dialect, because the columns of '{table.Name}' are unknown. Delete them with a statement of your own.");
+        var (findFirst, findNext, delete) = Statements(database, table.KeyColumn, timeColumn);
         var session = new SqlSession(connection);
-        var key = table.KeyColumn;
-        var isOld = $"{timeColumn} <= {database.Later}";
         var time = SqlValue.Milliseconds(-age);
-
-        // The age is compared again, because a transaction may have used the row since it was selected.
-        var delete = table.Fill(database.Alone(database.DeleteUnlocked(key, $"{key} BETWEEN @first AND @last AND {isOld}")));
-        return table.UseAsync(session, RemoveAllAsync, cancellationToken);
-
-        async Task<long> RemoveAllAsync()
+        return table.UseAsync(session, async () =>
         {
             long removed = 0;
-            var batch = await FindBatchAsync(isOld, time).ConfigureAwait(false);
+            var batch = await session.FindAsync(table.Fill(findFirst), [time], cancellationToken).ConfigureAwait(false);
             while (batch is [not DBNull and var first, var last])
             {
-                removed += await session.ExecuteAsync(delete, [time, new("@first", first), new("@last", last)], cancellationToken).ConfigureAwait(false);
-                batch = await FindBatchAsync($"{key} > @last AND {isOld}", time, new("@last", last)).ConfigureAwait(false);
+                removed += await session.ExecuteAsync(table.Fill(delete), [time, new("@first", first), new("@last", last)], cancellationToken).ConfigureAwait(false);
+                batch = await session.FindAsync(table.Fill(findNext), [time, new("@last", last)], cancellationToken).ConfigureAwait(false);
             }
 
             return removed;
-        }
+        }, cancellationToken);
+    }
 
-        Task<object[]?> FindBatchAsync(string condition, params SqlValue[] values) =>
-            session.FindAsync(table.Fill(database.Alone($"SELECT min({key}), max({key}) FROM ({database.SelectBatch(key, condition)}) AS batch")), values, cancellationToken);
+    /// <summary>Two statements that return the first and the last key of a batch, and one that deletes it.</summary>
+    public static (string First, string Next, string Delete) Statements(SqlDatabase database, string key, string timeColumn)
+    {
+        var isOld = $"{timeColumn} <= {database.Later}";
+
+        // The delete compares the age again, because a transaction may have used the row since it was selected.
+        return (Find(isOld), Find($"{key} > @last AND {isOld}"), database.Alone(database.DeleteUnlocked(key, $"{key} BETWEEN @first AND @last AND {isOld}")));
+
+        string Find(string condition) => database.Alone($"SELECT min({key}), max({key}) FROM ({database.SelectBatch(key, condition)}) AS batch");
     }
 }

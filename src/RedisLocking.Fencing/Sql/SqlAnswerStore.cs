@@ -17,7 +17,8 @@ public sealed class SqlAnswerStore : IAnswerStore
     // Of the statements that conflict, one always wins, so a few attempts are enough.
     private const int Attempts = 5;
 
-    private readonly DbDataSource _source;
+    private readonly DbDataSource? _source;
+    private readonly DbConnection? _borrowed;
     private readonly SqlDatabase _database;
     private readonly SqlTable _table;
 
@@ -40,28 +41,26 @@ public sealed class SqlAnswerStore : IAnswerStore
         ArgumentNullException.ThrowIfNull(database);
         ArgumentNullException.ThrowIfNull(dialect);
         _source = database;
-        _table = new SqlTable(table, dialect, "name", "table of answers", nameof(SqlAnswerStore));
+        _table = SqlTable.OfAnswers(TableName.Parse(table), dialect);
         _database = _table.Database ?? throw new ArgumentException(
             $"Answers need a built-in dialect: PostgreSql, MySql, Sqlite or SqlServer. For another database, implement {nameof(IAnswerStore)}.", nameof(dialect));
-        CreateTableScript = _table.Fill(_database.ReadScript(DefaultTable));
     }
+
+    /// <summary>A store on an open connection that it does not dispose.</summary>
+    internal SqlAnswerStore(DbConnection open, SqlTable table) => (_borrowed, _table, _database) = (open, table, table.Database!);
 
     /// <summary>The table of the answers.</summary>
     public string Table => _table.Name;
 
     /// <summary>Creates the table if it is missing, for applications whose migrations another tool runs.</summary>
-    public string CreateTableScript { get; }
+    public string CreateTableScript => _table.Fill(_database.ReadScript(DefaultTable));
 
     /// <summary>Creates the table if it is missing. It can run at every start, on several servers at once.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="DbException">The database refused, for example because its user may not create tables.</exception>
     /// <exception cref="InvalidOperationException">The dialect does not fit the database.</exception>
-    public async Task EnsureTableAsync(CancellationToken cancellationToken = default)
-    {
-        var connection = await _source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
-            await _table.EnsureAsync(connection, CreateTableScript, cancellationToken).ConfigureAwait(false);
-    }
+    public Task EnsureTableAsync(CancellationToken cancellationToken = default) =>
+        WithConnectionAsync(connection => _table.EnsureAsync(connection, CreateTableScript, cancellationToken), cancellationToken);
 
     /// <summary>Writes the answer in the transaction of the data. Commit it afterwards.</summary>
     /// <param name="transaction">The open transaction, in the database of this store.</param>
@@ -125,12 +124,8 @@ public sealed class SqlAnswerStore : IAnswerStore
     /// <returns>The number of removed records.</returns>
     /// <exception cref="InvalidOperationException">The table is missing or is another table, or the dialect does not fit the database.</exception>
     /// <exception cref="DbException">The database refused, for example because its user may not delete.</exception>
-    public async Task<long> RemoveOldRowsAsync(CancellationToken cancellationToken = default)
-    {
-        var connection = await _source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
-            return await OldRows.RemoveAsync(connection, _table, "ends_at", TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
-    }
+    public Task<long> RemoveOldRowsAsync(CancellationToken cancellationToken = default) =>
+        WithConnectionAsync(connection => OldRows.RemoveAsync(connection, _table, "ends_at", TimeSpan.Zero, cancellationToken), cancellationToken);
 
     private Task<IAsyncDisposable> KeepCoreAsync(DbTransaction transaction, AnswerToKeep answer, TimeSpan? idleLimit, CancellationToken cancellationToken)
     {
@@ -146,13 +141,10 @@ public sealed class SqlAnswerStore : IAnswerStore
         }, cancellationToken);
     }
 
-    private async Task<AnswerRecord?> FindCoreAsync(SqlSession session, LockName name, CancellationToken cancellationToken)
-    {
-        var find = $"SELECT token, request, answer FROM {{table}} WHERE name = @name AND ends_at > {_database.Now}";
-        return await FindRowAsync(session, find, [new("@name", _table.Key(name))], cancellationToken).ConfigureAwait(false) is { } row
+    private async Task<AnswerRecord?> FindCoreAsync(SqlSession session, LockName name, CancellationToken cancellationToken) =>
+        await FindRowAsync(session, _database.FindAnswer, [new("@name", _table.Key(name))], cancellationToken).ConfigureAwait(false) is { } row
             ? new AnswerRecord(new FencingToken((long)row[0]), (byte[])row[1], row[2] is byte[] answer ? answer : default(ReadOnlyMemory<byte>?))
             : null;
-    }
 
     private Task<object[]?> FindRowAsync(SqlSession session, string statements, SqlValue[] values, CancellationToken cancellationToken) =>
         session.FindAsync(_table.Fill(_database.Alone(statements)), values, cancellationToken);
@@ -168,12 +160,11 @@ public sealed class SqlAnswerStore : IAnswerStore
         {
             try
             {
-                var connection = await _source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
-                await using (connection.ConfigureAwait(false))
+                return await WithConnectionAsync(connection =>
                 {
                     var session = new SqlSession(connection);
-                    return await _table.UseAsync(session, () => ask(session), cancellationToken).ConfigureAwait(false);
-                }
+                    return _table.UseAsync(session, () => ask(session), cancellationToken);
+                }, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is DbException or SocketException or TimeoutException)
             {
@@ -182,5 +173,14 @@ public sealed class SqlAnswerStore : IAnswerStore
                     throw new LockUnavailableException(name, $"The answer of '{name}' could not be read or stored: {failure.Message}", failure);
             }
         }
+    }
+
+    private async Task<T> WithConnectionAsync<T>(Func<DbConnection, Task<T>> use, CancellationToken cancellationToken)
+    {
+        if (_source is null)
+            return await use(_borrowed!).ConfigureAwait(false);
+        var connection = await _source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        await using (connection.ConfigureAwait(false))
+            return await use(connection).ConfigureAwait(false);
     }
 }

@@ -27,6 +27,9 @@ internal abstract class SqlDatabase
 
     public abstract AnswerStatements Answers { get; }
 
+    /// <summary>Reads the record <c>@name</c>, unless it has ended.</summary>
+    public string FindAnswer => $"SELECT token, request, answer FROM {{table}} WHERE name = @name AND ends_at > {Now}";
+
     /// <summary>An expression for the server's time.</summary>
     public abstract string Now { get; }
 

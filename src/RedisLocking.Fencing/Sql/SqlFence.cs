@@ -30,16 +30,17 @@ public sealed class SqlFence
     /// <param name="dialect">The SQL of the database. Null uses PostgreSQL.</param>
     /// <exception cref="ArgumentException"><paramref name="table"/> is not a valid name.</exception>
     public SqlFence(string table = DefaultTable, SqlFenceDialect? dialect = null)
+        : this(SqlTable.OfFences(TableName.Parse(table), dialect ?? SqlFenceDialect.PostgreSql))
     {
-        _table = new SqlTable(table, dialect ?? SqlFenceDialect.PostgreSql, "resource", "fence table", nameof(SqlFence));
-        CreateTableScript = _table.Fill(_table.Dialect.CreateTable);
     }
+
+    internal SqlFence(SqlTable table) => _table = table;
 
     /// <summary>The fence table.</summary>
     public string Table => _table.Name;
 
     /// <summary>The script that creates the fence table if it is missing. Use it if another tool runs your migrations.</summary>
-    public string CreateTableScript { get; }
+    public string CreateTableScript => _table.Fill(_table.Dialect.CreateTable);
 
     /// <summary>Creates the fence table if it is missing. It may run at every start, also on several servers at the same time.</summary>
     /// <param name="connection">An open connection.</param>

@@ -1,35 +1,23 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
-using System.Text.RegularExpressions;
 
 namespace RedisLocking.Sql;
 
 /// <summary>A fence table or a table of answers: its name, its keys, and the errors of a wrong set-up.</summary>
-internal sealed partial class SqlTable
+internal sealed class SqlTable
 {
     private readonly ConcurrentDictionary<(string Server, string Database), bool> _checked = [];
+    private readonly TableName _name;
     private readonly string _kind;
-    private readonly string _owner;
+    private readonly string _remedy;
 
-    /// <param name="table">Statements contain it unquoted, so it must be a plain name.</param>
-    /// <param name="dialect">The dialect.</param>
-    /// <param name="keyColumn">The primary key.</param>
-    /// <param name="kind">What messages call such a table.</param>
-    /// <param name="owner">The class that creates it.</param>
-    public SqlTable(string table, SqlFenceDialect dialect, string keyColumn, string kind, string owner)
+    private SqlTable(TableName name, SqlFenceDialect dialect, string keyColumn, string kind, string remedy)
     {
-        ArgumentNullException.ThrowIfNull(table);
-        if (!TableName().IsMatch(table))
-        {
-            throw new ArgumentException(
-                $"A {kind} is named 'table' or 'schema.table', each of letters (a to z), digits and underscores, 63 at most, not beginning with a digit.", nameof(table));
-        }
-
-        (Name, Dialect, Database, KeyColumn) = (table, dialect, SqlDatabase.Of(dialect), keyColumn);
-        (_kind, _owner) = (kind, owner);
+        (Dialect, Database, KeyColumn) = (dialect, SqlDatabase.Of(dialect), keyColumn);
+        (_name, _kind, _remedy) = (name, kind, remedy);
     }
 
-    public string Name { get; }
+    public string Name => _name.Delimited;
 
     public SqlFenceDialect Dialect { get; }
 
@@ -38,9 +26,16 @@ internal sealed partial class SqlTable
 
     public string KeyColumn { get; }
 
-    private string Remedy => $"Create it with {_owner}.{nameof(SqlFence.EnsureTableAsync)}, or run {nameof(SqlFence.CreateTableScript)} among your migrations.";
+    public static SqlTable OfFences(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
+        new(name, dialect, "resource", "fence table", remedy ?? CreateWith(nameof(SqlFence)));
 
-    public string Fill(string statement) => statement.Replace(SqlFenceDialect.TablePlaceholder, Name, StringComparison.Ordinal);
+    public static SqlTable OfAnswers(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
+        new(name, dialect, "name", "table of answers", remedy ?? CreateWith(nameof(SqlAnswerStore)));
+
+    /// <summary>Puts the name into a statement, also where it stands as a string.</summary>
+    public string Fill(string statement) => statement
+        .Replace($"'{SqlFenceDialect.TablePlaceholder}'", $"'{Name.Replace("'", "''", StringComparison.Ordinal)}'", StringComparison.Ordinal)
+        .Replace(SqlFenceDialect.TablePlaceholder, Name, StringComparison.Ordinal);
 
     /// <summary>
     /// The name of the lock in the table. It is the same text, so that people can find it. PostgreSQL's text type accepts all characters except
@@ -53,11 +48,11 @@ internal sealed partial class SqlTable
     }
 
     /// <summary>Creates the table if it is missing.</summary>
-    public async Task EnsureAsync(DbConnection connection, string script, CancellationToken cancellationToken)
+    public async Task<int> EnsureAsync(DbConnection connection, string script, CancellationToken cancellationToken)
     {
         try
         {
-            await new SqlSession(connection).ExecuteAsync(script, [], cancellationToken).ConfigureAwait(false);
+            return await new SqlSession(connection).ExecuteAsync(script, [], cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (FindOtherDatabase(connection, failure) is { } actual)
         {
@@ -80,20 +75,25 @@ internal sealed partial class SqlTable
         }
         catch (DbException failure) when (Dialect.IsNoFenceTable(failure))
         {
-            throw new InvalidOperationException($"'{Name}' is not a {_kind} of this database. {Remedy}", failure);
+            throw new InvalidOperationException($"'{Name}' is not a {_kind} of this database. {_remedy}", failure);
         }
         catch (DbException failure) when (Database?.IsOutsideOfTransaction(failure) == true)
         {
-            throw new ArgumentException($"The transaction that is to write to '{Name}' has ended.", failure);
+#pragma warning disable CA2208, MA0015 // It is the parameter of the public method.
+            throw new ArgumentException($"The transaction that is to write to '{Name}' has ended.", "transaction", failure);
+#pragma warning restore CA2208, MA0015
         }
     }
+
+    private static string CreateWith(string owner) =>
+        $"Create it with {owner}.{nameof(SqlFence.EnsureTableAsync)}, or run {nameof(SqlFence.CreateTableScript)} among your migrations.";
 
     // Only a failure is explained, because a dialect may work on a database that it was not written for.
     private SqlDatabase? FindOtherDatabase(DbConnection connection, Exception failure) =>
         failure is not OperationCanceledException && Database is not null && SqlDatabase.Of(connection) is { } actual && actual != Database ? actual : null;
 
     private string DoesNotFit(SqlDatabase actual) =>
-        $"This {_owner} has the dialect {Database!.Name}, which does not fit its connection. Create it with 'dialect: {nameof(SqlFenceDialect)}.{actual.Name}'.";
+        $"The dialect for '{Name}' is {Database!.Name}, which does not fit the connection. Pass 'dialect: {nameof(SqlFenceDialect)}.{actual.Name}'.";
 
     private async Task CheckOnceAsync(SqlSession session, CancellationToken cancellationToken)
     {
@@ -103,13 +103,9 @@ internal sealed partial class SqlTable
         if (_checked.ContainsKey(place))
             return;
 
-        var dot = Name.IndexOf('.', StringComparison.Ordinal);
-        SqlValue[] values = [new("@schema", Name[..Math.Max(dot, 0)]), new("@table", Name[(dot + 1)..]), new("@key", KeyColumn)];
+        SqlValue[] values = [new("@schema", _name.Schema), new("@table", _name.Table), new("@key", KeyColumn)];
         if (await session.FindAsync(check, values, cancellationToken).ConfigureAwait(false) is null)
-            throw new InvalidOperationException($"'{Name}' is not a {_kind}: it needs the engine InnoDB, and '{KeyColumn} varbinary(2048)' as its primary key. Drop it. {Remedy}");
+            throw new InvalidOperationException($"'{Name}' is not a {_kind}: it needs the engine InnoDB, and '{KeyColumn} varbinary(2048)' as its primary key. Drop it. {_remedy}");
         _checked[place] = true;
     }
-
-    [GeneratedRegex(@"^[A-Za-z_][A-Za-z0-9_]{0,62}(\.[A-Za-z_][A-Za-z0-9_]{0,62})?\z", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
-    private static partial Regex TableName();
 }

@@ -48,7 +48,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
         $$"""
         DECLARE @status int, @lock nvarchar(255) = CONCAT(N'RedisLocking:', OBJECT_ID(N'{table}'), N':', CONVERT(char(64), HASHBYTES('SHA2_256', {{parameter}}), 2));
         EXEC @status = sp_getapplock @lock, 'Exclusive', 'Transaction';
-        IF @status < 0 THROW 50000, N'RedisLocking could not lock a key of {table}: the wait timed out, or was part of a deadlock. Run the transaction again.', 1;
+        IF @status < 0 THROW 50000, N'RedisLocking could not lock a row: the wait timed out, or was part of a deadlock. Run the transaction again.', 1;
         """;
 
     public override bool IsOtherTable(DbException failure) => Number(failure) is UnknownTable or UnknownColumn;
