@@ -31,9 +31,14 @@ internal sealed class IdleLimit(DbConnection connection, DbTransaction? transact
         try
         {
             var session = (transaction is null ? null : LocalTransaction.Find(transaction)) ?? new SqlSession(connection);
-            await session.ExecuteAsync(undo, [], CancellationToken.None).ConfigureAwait(false);
+
+            // Outside of the caller's flow, because MySql.Data refuses commands once the scope around them is complete.
+            Task undone;
+            using (ExecutionContext.SuppressFlow())
+                undone = Task.Run(() => session.ExecuteAsync(undo, [], CancellationToken.None));
+            await undone.ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is DbException or InvalidOperationException or IOException)
+        catch (Exception failure) when (SqlSession.IsFailureOfConnection(failure))
         {
             // Usually the limit has ended the connection. An exception here would hide the outcome of the transaction.
         }

@@ -50,18 +50,10 @@ internal sealed class LocalTransaction : FencedTransaction
 
         try
         {
-            if (SqlDatabase.Of(Connection) is not { } database)
-            {
-                await DoomWithUnknownDriverAsync(statement).ConfigureAwait(false);
-                return;
-            }
-
-            // The statement of another dialect is not trusted: on MySQL, for example, no error makes a whole transaction fail.
-            if (statement is not null && !string.Equals(statement, database.Doom, StringComparison.Ordinal))
-                await FailAsync(statement).ConfigureAwait(false);
-            await database.DoomAsync(this).ConfigureAwait(false);
+            // What works depends on the driver as much as on the database. On MySQL, for example, no error makes a whole transaction fail.
+            await (SqlDatabase.Of(Connection)?.DoomAsync(this) ?? DoomWithUnknownDriverAsync(statement)).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is DbException or InvalidOperationException or IOException)
+        catch (Exception failure) when (IsFailureOfConnection(failure))
         {
             // The driver failed, so the server has not received the statement. When the connection closes, the server rolls back.
             await Connection.CloseAsync().ConfigureAwait(false);

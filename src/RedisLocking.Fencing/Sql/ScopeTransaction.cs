@@ -39,5 +39,20 @@ internal sealed class ScopeTransaction : FencedTransaction
         // The connection no longer belongs to the transaction, and would commit the next statements.
         if (Connection.State == ConnectionState.Open)
             await Connection.CloseAsync().ConfigureAwait(false);
+        Connection.StateChange += RefuseToOpenInScope;
+    }
+
+    // Dapper and EF Core open a closed connection. With Enlist=false, the driver would not notice that the scope has failed.
+    private void RefuseToOpenInScope(object sender, StateChangeEventArgs change)
+    {
+        if (change.CurrentState != ConnectionState.Open)
+            return;
+        if (_transaction.Equals(System.Transactions.Transaction.Current))
+        {
+            Connection.Close();
+            throw new TransactionAbortedException("A guard has failed in this TransactionScope, so its connection can write nothing more. Dispose the scope.");
+        }
+
+        Connection.StateChange -= RefuseToOpenInScope;
     }
 }

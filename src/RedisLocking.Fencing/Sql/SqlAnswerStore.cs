@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Net.Sockets;
 using RedisLocking.Sql;
 
 namespace RedisLocking;
@@ -166,9 +165,8 @@ public sealed class SqlAnswerStore : IAnswerStore
                     return _table.UseAsync(session, () => ask(session), cancellationToken);
                 }, cancellationToken).ConfigureAwait(false);
             }
-            catch (Exception failure) when (failure is DbException or SocketException or TimeoutException)
+            catch (Exception failure) when (SqlSession.IsUnavailable(failure))
             {
-                // Npgsql does not wrap the failure to resolve the name of the server.
                 if (attempt == Attempts || failure is not DbException error || !_database.IsConflict(error))
                     throw new LockUnavailableException(name, $"The answer of '{name}' could not be read or stored: {failure.Message}", failure);
             }

@@ -69,6 +69,11 @@ internal sealed class SqlTable
             await CheckOnceAsync(session, cancellationToken).ConfigureAwait(false);
             return result;
         }
+        catch (DbException failure) when (cancellationToken.IsCancellationRequested)
+        {
+            // MySql.Data and SqlClient report a cancellation as an error of the server.
+            throw new OperationCanceledException($"The statement on '{Name}' was cancelled.", failure, cancellationToken);
+        }
         catch (Exception failure) when (FindOtherDatabase(session.Connection, failure) is { } actual)
         {
             throw new InvalidOperationException(DoesNotFit(actual), failure);

@@ -21,7 +21,7 @@ public sealed class DialectTests(PostgresServerFixture postgres)
     [Fact]
     public async Task Statements_of_ones_own_refuse_a_stale_holder_too()
     {
-        await using var database = await TestDatabase.CreateAsync(postgres, withFence: false);
+        await using var database = await TestDatabase.CreateAsync(new NpgsqlDriver(postgres), withTables: false);
         var fence = await CreateAsync(database);
         await using (var newer = await database.BeginAsync())
         {
@@ -34,42 +34,21 @@ public sealed class DialectTests(PostgresServerFixture postgres)
     }
 
     [Fact]
-    public async Task Without_a_statement_that_dooms_it_the_transaction_is_rolled_back()
-    {
-        await using var database = await TestDatabase.CreateAsync(postgres, withFence: false);
-        var fence = await CreateAsync(database);
-        await using var writer = await database.BeginAsync();
-        var lost = new TestLease("order:42", 1) { IsLost = true };
-        await writer.WriteAsync(lost);
-
-        await fence.GuardAsync(writer.Transaction, lost).ShouldThrowAsync<LockLostException>();
-
-        (await database.TokensAsync()).ShouldBeEmpty();
-        await writer.CommitAsync().ShouldThrowAsync<InvalidOperationException>();
-    }
-
-    [Fact]
-    public async Task A_statement_that_should_doom_it_and_does_not_is_followed_by_a_rollback()
-    {
-        await using var database = await TestDatabase.CreateAsync(postgres);
-        var fence = new SqlFence(dialect: SqlFenceDialect.PostgreSql with { Doom = "SELECT 1" });
-        await using var writer = await database.BeginAsync();
-        var lost = new TestLease("order:42", 1) { IsLost = true };
-        await writer.WriteAsync(lost);
-
-        await fence.GuardAsync(writer.Transaction, lost).ShouldThrowAsync<LockLostException>();
-
-        await writer.CommitAsync().ShouldThrowAsync<InvalidOperationException>();
-        (await database.TokensAsync()).ShouldBeEmpty();
-    }
-
-    [Fact]
     public async Task An_error_that_the_dialect_does_not_know_is_the_callers()
     {
-        await using var database = await TestDatabase.CreateAsync(postgres, withFence: false);
+        await using var database = await TestDatabase.CreateAsync(new NpgsqlDriver(postgres), withTables: false);
         await using var writer = await database.BeginAsync();
 
         await new SqlFence(dialect: TwoStatements).GuardAsync(writer.Transaction, new TestLease("order:42", 1)).ShouldThrowAsync<Npgsql.PostgresException>();
+    }
+
+    [Fact]
+    public async Task Old_rows_of_such_a_table_are_not_removed_by_a_guess()
+    {
+        await using var database = await TestDatabase.CreateAsync(new NpgsqlDriver(postgres), withTables: false);
+        await using var connection = await database.OpenAsync();
+
+        await Should.ThrowAsync<NotSupportedException>(() => new SqlFence(dialect: TwoStatements).RemoveOldRowsAsync(connection, TimeSpan.FromDays(30)));
     }
 
     private static async Task<SqlFence> CreateAsync(TestDatabase database)

@@ -1,4 +1,3 @@
-using Dapper;
 using RedisLocking.TestSupport;
 using RedisLocking.TestWorker;
 
@@ -20,8 +19,8 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
 
         (await StopBeforeTheWriteAsync(database, "fenced", Holds)).ShouldBe("stale");
 
-        (await CountAsync(database, "users")).ShouldBe(1);
-        (await CountAsync(database, "points")).ShouldBe(1);
+        (await database.CountAsync("users")).ShouldBe(1);
+        (await database.CountAsync("points")).ShouldBe(1);
     }
 
     [Fact]
@@ -31,8 +30,8 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
 
         (await StopBeforeTheWriteAsync(database, "fenced", Leads)).ShouldBe("stale");
 
-        (await CountAsync(database, "users")).ShouldBe(1);
-        (await CountAsync(database, "points")).ShouldBe(1);
+        (await database.CountAsync("users")).ShouldBe(1);
+        (await database.CountAsync("points")).ShouldBe(1);
     }
 
     [Fact]
@@ -42,8 +41,8 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
 
         (await StopBeforeTheWriteAsync(database, "unfenced", Holds)).ShouldBe("registered");
 
-        (await CountAsync(database, "users")).ShouldBe(2);
-        (await CountAsync(database, "points")).ShouldBe(2);
+        (await database.CountAsync("users")).ShouldBe(2);
+        (await database.CountAsync("points")).ShouldBe(2);
     }
 
     private static async Task<string> StopBeforeTheWriteAsync(TestDatabase database, string how, Func<int, string> takes)
@@ -78,15 +77,9 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
 
     private async Task<TestDatabase> CreateAsync()
     {
-        var database = await TestDatabase.CreateAsync(postgres);
+        var database = await TestDatabase.CreateAsync(new NpgsqlDriver(postgres));
         await database.ExecuteAsync("CREATE TABLE users (name text NOT NULL); CREATE TABLE points (name text NOT NULL, points int NOT NULL)");
         return database;
-    }
-
-    private static async Task<long> CountAsync(TestDatabase database, string table)
-    {
-        await using var connection = await database.OpenAsync();
-        return await connection.ExecuteScalarAsync<long>($"SELECT count(*) FROM {table}");
     }
 
     private static FencingToken TokenIn(string line)

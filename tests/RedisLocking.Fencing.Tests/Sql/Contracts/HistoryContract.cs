@@ -1,18 +1,20 @@
+using System.Data.Common;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>The guarantee as a whole: in the order in which writes are committed, tokens never fall.</summary>
-public sealed class RandomHistoryTests(PostgresServerFixture postgres, ITestOutputHelper output)
+public abstract class HistoryContract(Driver driver)
 {
     private const int Histories = 200, AtOnce = 20, Resources = 4, Tokens = 60;
 
     [Fact]
     public async Task Whatever_holders_do_at_once_committed_tokens_never_fall()
     {
+        var output = TestContext.Current.TestOutputHelper!;
         var seed = Environment.TickCount;
         output.WriteLine($"seed {seed}");
-        await using var database = await TestDatabase.CreateAsync(postgres);
+        await using var database = await TestDatabase.CreateAsync(driver);
         var leases = Leases(new Random(seed));
         using var atOnce = new SemaphoreSlim(AtOnce);
 
@@ -43,6 +45,7 @@ public sealed class RandomHistoryTests(PostgresServerFixture postgres, ITestOutp
         Committed,
         RolledBack,
         Refused,
+        Deadlock,
     }
 
     private static string Name(int resource) => $"order:{resource}";
@@ -72,6 +75,11 @@ public sealed class RandomHistoryTests(PostgresServerFixture postgres, ITestOutp
         catch (LockLostException)
         {
             return Outcome.Refused;
+        }
+        catch (DbException failure) when (failure.Data["Server Error Code"] is 1213)
+        {
+            // On MySQL, two have waited for the first row of a lock, which was then rolled back.
+            return Outcome.Deadlock;
         }
 
         for (var write = random.Next(1, 4); write > 0; write--)

@@ -1,13 +1,11 @@
 using System.Data;
 using System.Transactions;
-using Dapper;
-using Npgsql;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>The guard inside a <see cref="TransactionScope"/>, whose connections have no transaction of their own to give to it.</summary>
-public sealed class TransactionScopeTests(PostgresServerFixture postgres)
+public abstract class ScopeContract(Driver driver)
 {
     private static readonly TestLease Stale = new("order:42", 1);
     private static readonly TestLease Latest = new("order:42", 3);
@@ -15,12 +13,12 @@ public sealed class TransactionScopeTests(PostgresServerFixture postgres)
     [Fact]
     public async Task What_is_written_after_the_guard_is_committed_with_the_scope()
     {
-        await using var database = await CreateAsync();
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
         using (var scope = Begin())
         {
             await using var connection = await database.OpenAsync();
             await database.Fence.GuardAsync(connection, Latest);
-            await WriteAsync(connection, Latest);
+            await Writer.WriteAsync(connection, Latest);
             scope.Complete();
         }
 
@@ -31,12 +29,12 @@ public sealed class TransactionScopeTests(PostgresServerFixture postgres)
     [Fact]
     public async Task A_scope_that_is_not_completed_leaves_the_fence_as_it_was()
     {
-        await using var database = await CreateAsync();
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
         using (Begin())
         {
             await using var connection = await database.OpenAsync();
             await database.Fence.GuardAsync(connection, Latest);
-            await WriteAsync(connection, Latest);
+            await Writer.WriteAsync(connection, Latest);
         }
 
         (await database.TokensAsync()).ShouldBeEmpty();
@@ -48,30 +46,48 @@ public sealed class TransactionScopeTests(PostgresServerFixture postgres)
     [InlineData(true)]
     public async Task A_scope_whose_guard_failed_commits_nothing_even_if_the_exception_is_swallowed(bool isKnownToBeLost)
     {
-        await using var database = await CreateAsync();
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
         var lease = new TestLease("order:42", 1) { IsLost = isKnownToBeLost };
         var scope = Begin();
         await using var connection = await database.OpenAsync();
-        await WriteAsync(connection, lease);
+        await Writer.WriteAsync(connection, lease);
 
         await database.Fence.GuardAsync(connection, lease).ShouldThrowAsync<LockLostException>();
 
         connection.State.ShouldBe(ConnectionState.Closed);
-        await WriteAsync(connection, lease).ShouldThrowAsync<TransactionException>(); // Dapper opens it again.
+        (await Record.ExceptionAsync(() => Writer.WriteAsync(connection, lease))).ShouldNotBeNull(); // Dapper opens it again.
         scope.Complete();
         Should.Throw<TransactionAbortedException>(scope.Dispose);
         (await database.TokensAsync()).ShouldBeEmpty();
     }
 
     [Fact]
+    public async Task A_connection_that_does_not_join_by_itself_cannot_be_opened_again_in_the_failed_scope()
+    {
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var source = driver.Factory.CreateDataSource($"{database.ConnectionString};{(driver.Dialect == SqlFenceDialect.MySql ? "AutoEnlist" : "Enlist")}=false");
+        await using var connection = await source.OpenConnectionAsync();
+        using (Begin())
+        {
+            await database.Fence.GuardAsync(connection, Stale).ShouldThrowAsync<LockLostException>();
+
+            (await Record.ExceptionAsync(() => Writer.WriteAsync(connection, Stale))).ShouldNotBeNull();
+            (await Record.ExceptionAsync(() => Writer.WriteAsync(connection, Stale))).ShouldNotBeNull();
+        }
+
+        await Writer.WriteAsync(connection, Latest);
+        (await database.TokensAsync()).ShouldBe([3]);
+    }
+
+    [Fact]
     public async Task A_connection_from_before_the_scope_joins_it()
     {
-        await using var database = await CreateAsync();
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var connection = await database.OpenAsync();
         using (Begin())
         {
             await database.Fence.GuardAsync(connection, Latest);
-            await WriteAsync(connection, Latest);
+            await Writer.WriteAsync(connection, Latest);
         }
 
         (await database.TokensAsync()).ShouldBeEmpty();
@@ -80,12 +96,11 @@ public sealed class TransactionScopeTests(PostgresServerFixture postgres)
     [Fact]
     public async Task Transactions_of_one_lock_run_one_after_the_other()
     {
-        await using var database = await CreateAsync();
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var writer = await database.BeginAsync();
         await database.Fence.GuardAsync(writer.Transaction, Latest);
         var guarded = GuardInScopeAsync(database, new TestLease("order:42", 4));
-        await Eventually.BecomesTrueAsync(
-            async () => await CountWaitingAsync(database) == 1, "the scope waits for the first transaction");
+        await database.UntilWaitingAsync();
 
         await writer.CommitAsync();
 
@@ -96,7 +111,7 @@ public sealed class TransactionScopeTests(PostgresServerFixture postgres)
     [Fact]
     public async Task Without_a_scope_the_guard_says_what_to_do()
     {
-        await using var database = await CreateAsync();
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var connection = await database.OpenAsync();
 
         var refused = await Should.ThrowAsync<InvalidOperationException>(() => database.Fence.GuardAsync(connection, Latest));
@@ -108,9 +123,9 @@ public sealed class TransactionScopeTests(PostgresServerFixture postgres)
     [Fact]
     public async Task A_connection_that_is_not_open_or_has_its_own_transaction_is_refused()
     {
-        await using var database = await CreateAsync();
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
         await using var writer = await database.BeginAsync();
-        await using var closed = new NpgsqlConnection(database.ConnectionString);
+        await using var closed = database.Source.CreateConnection();
         using var scope = Begin();
 
         await Should.ThrowAsync<ArgumentException>(() => database.Fence.GuardAsync(closed, Latest));
@@ -126,23 +141,5 @@ public sealed class TransactionScopeTests(PostgresServerFixture postgres)
         await using var connection = await database.OpenAsync();
         await database.Fence.GuardAsync(connection, lease);
         scope.Complete();
-    }
-
-    private static Task<int> WriteAsync(NpgsqlConnection connection, TestLease lease) =>
-        connection.ExecuteAsync("INSERT INTO writes (resource, token) VALUES (@Resource, @Token)", new { Resource = lease.Name.Value, Token = lease.FencingToken.Value });
-
-    private static async Task<long> CountWaitingAsync(TestDatabase database)
-    {
-        await using var connection = await database.OpenAsync();
-        return await connection.ExecuteScalarAsync<long>(
-            "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%lock_fence%' AND pid IN (SELECT pid FROM pg_locks WHERE relation = 'lock_fence'::regclass)");
-    }
-
-    /// <summary>Another holder has written with token 2.</summary>
-    private async Task<TestDatabase> CreateAsync()
-    {
-        var database = await TestDatabase.CreateAsync(postgres);
-        await database.ExecuteAsync("INSERT INTO lock_fence (resource, token, lease_id) VALUES ('order:42', 2, 'another')");
-        return database;
     }
 }

@@ -1,0 +1,70 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using RedisLocking.Fencing.Tests.Sql;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Fencing.Tests.Cleanup;
+
+/// <summary>The hosted service that removes old fences and answers.</summary>
+public sealed class CleanupTests
+{
+    [Fact]
+    public async Task The_registered_tables_are_cleaned_at_the_start()
+    {
+        var driver = new SqliteDriver();
+        await using var database = await TestDatabase.CreateAsync(driver);
+        await database.ExecuteAsync($"INSERT INTO lock_fence VALUES ('old', 1, 'x', {driver.DaysAgo(8)}), ('young', 1, 'x', {driver.DaysAgo(6)})");
+        await database.Answers.BeginAsync("ended", new(1), new byte[1], -TimeSpan.FromDays(1));
+        using var host = Build(services => services
+            .AddSingleton(database.Source).AddSingleton(database.Fence).AddSingleton<IAnswerStore>(database.Answers)
+            .AddSqlCleanup(cleanup => cleanup.KeepFencesFor = TimeSpan.FromDays(7)));
+
+        await host.StartAsync();
+
+        await Eventually.BecomesTrueAsync(async () => await database.CountAsync("idempotent_answers") == 0, "the answer is removed");
+        (await database.FencesAsync()).ShouldBe(["young 1 x"]);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_step_that_fails_is_logged_and_stops_neither_the_next_step_nor_the_next_run()
+    {
+        var time = new ManualTime();
+        using var log = new RecordedLog(LogLevel.Warning);
+        using var ran = new SemaphoreSlim(0);
+        using var host = Build(services => services
+            .AddSingleton<TimeProvider>(time).AddSingleton<ILoggerFactory>(log)
+            .AddFencingCleanup((_, _, _) => throw new TaskCanceledException("timed out"))
+            .AddFencingCleanup((_, _, _) => Task.FromResult<long>(ran.Release())));
+
+        await host.StartAsync();
+        await ran.WaitAsync().WithPatience();
+        time.Advance(TimeSpan.FromHours(1));
+        await ran.WaitAsync().WithPatience();
+
+        await host.StopAsync();
+        log.Count("timed out").ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_start_fails_if_there_is_nothing_to_clean_or_no_way_to_the_fences(bool hasFence)
+    {
+        using var host = Build(services => (hasFence ? services.AddSingleton(new SqlFence()) : services).AddSqlCleanup());
+
+        (await Should.ThrowAsync<OptionsValidationException>(() => host.StartAsync())).Message.ShouldContain("DbDataSource");
+    }
+
+    [Fact]
+    public async Task The_start_fails_with_an_option_outside_its_range()
+    {
+        using var host = Build(services => services.AddFencingCleanup((_, _, _) => Task.FromResult(0L), cleanup => cleanup.KeepFencesFor = TimeSpan.FromHours(47)));
+
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => host.StartAsync())).ParamName.ShouldBe("KeepFencesFor");
+    }
+
+    private static IHost Build(Action<IServiceCollection> register) => new HostBuilder().ConfigureServices(register).Build();
+}

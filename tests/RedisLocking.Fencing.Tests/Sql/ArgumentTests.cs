@@ -1,0 +1,58 @@
+using System.Data.Common;
+using System.Net.Sockets;
+using Npgsql;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>What is refused before a database is asked.</summary>
+public sealed class ArgumentTests
+{
+    [Theory]
+    [InlineData("lock_fence")]
+    [InlineData("app.Fence2")]
+    [InlineData("_x")]
+    public void SqlFence_NameOfATable_IsTaken(string table) => new SqlFence(table).Table.ShouldBe(table);
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("fence; DROP TABLE users")]
+    [InlineData("a.b.c")]
+    [InlineData("\"fence\"")]
+    [InlineData("2fences")]
+    [InlineData("fénce")]
+    [InlineData("fence\n")]
+    [InlineData(".fence")]
+    [InlineData("a234567890123456789012345678901234567890123456789012345678901234")]
+    public void SqlFence_NoNameOfATable_SaysWhatIsAllowed(string table)
+    {
+        var refused = Should.Throw<ArgumentException>(() => new SqlFence(table));
+
+        refused.ParamName.ShouldBe("table");
+        refused.Message.ShouldContain("schema.table");
+        Should.Throw<ArgumentException>(() => new SqlAnswerStore(new UnknownHost(), table)).ParamName.ShouldBe("table");
+    }
+
+    [Fact]
+    public async Task EnsureTableAsync_ConnectionIsNotOpen_SaysSo()
+    {
+        await using var connection = new NpgsqlConnection();
+
+        (await new SqlFence().EnsureTableAsync(connection).ShouldThrowAsync<ArgumentException>()).ParamName.ShouldBe("connection");
+    }
+
+    [Fact]
+    public void SqlAnswerStore_DialectOfOnesOwn_NamesTheBuiltInOnes() =>
+        Should.Throw<ArgumentException>(() => new SqlAnswerStore(new UnknownHost(), SqlFenceDialect.MySql with { Guard = "SELECT 1" })).Message.ShouldContain("SqlServer");
+
+    [Fact]
+    public async Task A_database_whose_address_is_unknown_is_unavailable() =>
+        (await new SqlAnswerStore(new UnknownHost()).FindAsync("key").AsTask().ShouldThrowAsync<LockUnavailableException>()).InnerException.ShouldBeOfType<SocketException>();
+
+    /// <summary>Fails as Npgsql does if the name of the server cannot be resolved.</summary>
+    private sealed class UnknownHost : DbDataSource
+    {
+        public override string ConnectionString => "";
+
+        protected override DbConnection CreateDbConnection() => throw new SocketException((int)SocketError.HostNotFound);
+    }
+}

@@ -1,0 +1,96 @@
+using Dapper;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>A transaction whose guard or answer was refused commits nothing, even if its owner swallows the exception and goes on.</summary>
+public abstract class DoomContract(Driver driver)
+{
+    private static readonly TestLease Stale = new("order:42", 1);
+
+    [Theory]
+    [InlineData("stale")]
+    [InlineData("known to be lost")]
+    [InlineData("no table")]
+    [InlineData("refused twice")]
+    [InlineData("answer")]
+    public async Task Neither_earlier_writes_nor_later_ones_nor_a_savepoint_reach_a_commit(string why)
+    {
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await database.Answers.BeginAsync("key", new(2), new byte[1], TimeSpan.FromDays(1));
+        await using var writer = await database.BeginAsync();
+        await writer.WriteAsync(Stale);
+        var isSqlServer = driver.Dialect == SqlFenceDialect.SqlServer;
+        await writer.Connection.ExecuteAsync(isSqlServer ? "SAVE TRANSACTION early" : "SAVEPOINT early", transaction: writer.Transaction);
+
+        await (why switch
+        {
+            "known to be lost" => database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 9) { IsLost = true }).ShouldThrowAsync<LockLostException>(),
+            "no table" => new SqlFence("absent", driver.Dialect).GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<InvalidOperationException>(),
+            "answer" => database.Answers.KeepAsync(writer.Transaction, new("key", new(1), new byte[1], new byte[1], TimeSpan.FromDays(1))).ShouldThrowAsync<LockLostException>(),
+            _ => (Task)database.Fence.GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<LockLostException>(),
+        });
+        if (why == "refused twice")
+            (await Record.ExceptionAsync(() => database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 9)))).ShouldNotBeNull();
+
+        await writer.GoOnRegardlessAsync(Stale, isSqlServer ? "ROLLBACK TRANSACTION early" : "ROLLBACK TO SAVEPOINT early");
+        (await database.TokensAsync()).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("SELECT 1")]
+    [InlineData("SIGNAL SQLSTATE '45000'")]
+    [InlineData("ROLLBACK; BEGIN; SIGNAL SQLSTATE '45000'")]
+    public async Task The_same_holds_for_a_dialect_of_ones_own_whatever_it_does_to_fail(string? doom)
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        var fence = new SqlFence(dialect: new SqlFenceDialect { Guard = "SELECT token FROM {table} WHERE token < @token", CreateTable = "", Doom = doom });
+        await using var writer = await database.BeginAsync();
+        await writer.WriteAsync(Stale);
+
+        await fence.GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<LockLostException>();
+
+        await writer.GoOnRegardlessAsync(Stale);
+        (await database.TokensAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_refused_transaction_holds_no_lock_and_its_connection_can_be_used_again()
+    {
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var writer = await database.BeginAsync();
+        await database.Fence.GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<LockLostException>();
+        await database.WriteAsync(new TestLease("order:42", 3));
+
+        if (driver.Dialect == SqlFenceDialect.SqlServer)
+        {
+            await writer.Connection.CloseAsync();
+            await writer.Connection.OpenAsync();
+        }
+        else
+        {
+            await writer.RollbackAsync();
+        }
+
+        var lease = new TestLease("order:42", 4);
+        await using var next = new Writer(writer.Connection, await writer.Connection.BeginTransactionAsync());
+        await database.Fence.GuardAsync(next.Transaction, lease);
+        await next.WriteAsync(lease);
+        await next.CommitAsync();
+        (await database.TokensAsync()).ShouldBe([3, 4]);
+    }
+
+    [Fact]
+    public async Task The_pool_gets_a_usable_connection_back_even_if_the_transaction_is_never_ended()
+    {
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        var writer = await database.BeginAsync();
+        await database.Fence.GuardAsync(writer.Transaction, Stale).ShouldThrowAsync<LockLostException>();
+        await writer.Connection.DisposeAsync();
+
+        await using (var connection = await database.OpenAsync())
+            await Writer.WriteAsync(connection, Stale);
+
+        (await database.TokensAsync()).ShouldBe([1]);
+    }
+}

@@ -1,0 +1,118 @@
+using System.Transactions;
+using Dapper;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>The database ends the transaction of a holder that sends nothing more, and the limit does not outlive its transaction.</summary>
+public abstract class IdleLimitContract(Driver driver)
+{
+    private static readonly TestLease Stale = new("order:42", 1), Paused = new("order:42", 3);
+    private static readonly TimeSpan Short = TimeSpan.FromSeconds(1), Long = TimeSpan.FromMinutes(5);
+    private static readonly AnswerToKeep Answer = new("key", new(3), new byte[1], new byte[1], TimeSpan.FromDays(1));
+
+    [Fact]
+    public async Task A_holder_that_is_paused_after_its_guard_does_not_block_the_next_one()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        var paused = await database.BeginAsync();
+        await using var connection = paused.Connection;
+        await paused.WriteAsync(Paused);
+        await using var limit = await database.Fence.GuardAsync(paused.Transaction, Paused, Short);
+
+        await database.WriteAsync(new TestLease("order:42", 4));
+
+        (await Record.ExceptionAsync(paused.CommitAsync)).ShouldNotBeNull();
+        (await database.TokensAsync()).ShouldBe([4]);
+    }
+
+    [Fact]
+    public async Task A_request_that_is_paused_after_its_answer_does_not_block_the_next_one()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        var paused = await database.BeginAsync();
+        await using var connection = paused.Connection;
+        await using var limit = await database.Answers.KeepAsync(paused.Transaction, Answer, Short);
+
+        var record = await database.Answers.BeginAsync("key", new(4), Answer.Request, Answer.KeepFor).WithPatience();
+
+        (record.Token.Value, record.Answer.HasValue).ShouldBe((4, false));
+        (await Record.ExceptionAsync(paused.CommitAsync)).ShouldNotBeNull();
+    }
+
+    [Theory]
+    [InlineData("committed")]
+    [InlineData("open")]
+    [InlineData("refused")]
+    public async Task The_connection_gets_its_own_setting_back(string how)
+    {
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var writer = await database.BeginAsync();
+        var before = await ReadAsync(writer);
+
+        if (how == "refused")
+        {
+            await database.Fence.GuardAsync(writer.Transaction, Stale, Long).ShouldThrowAsync<LockLostException>();
+        }
+        else
+        {
+            // Disposed in the order in which they were set, which is the wrong one for a stack.
+            await using var second = await GuardAndKeepAsync();
+        }
+
+        await writer.Transaction.DisposeAsync();
+        (await writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit)).ShouldBe(before);
+
+        async Task<IAsyncDisposable> GuardAndKeepAsync()
+        {
+            await using var first = await database.Fence.GuardAsync(writer.Transaction, Paused, 2 * Long);
+            var second = await database.Answers.KeepAsync(writer.Transaction, Answer, Long);
+            (await ReadAsync(writer)).ShouldBeOneOf("5min", "300");
+            if (how == "committed")
+                await writer.CommitAsync();
+            return second;
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_scope_leaves_no_limit_in_the_pool(long token)
+    {
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        string? before;
+        using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        {
+            await using var connection = await database.OpenAsync();
+            before = await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit);
+            var failure = await Record.ExceptionAsync(async () =>
+            {
+                await using var limit = await database.Fence.GuardAsync(connection, new TestLease("order:42", token), Long);
+                (await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit)).ShouldBeOneOf("5min", "300");
+                scope.Complete();
+            });
+            (failure?.GetType()).ShouldBe(token == 1 ? typeof(LockLostException) : null);
+        }
+
+        await using var next = await database.OpenAsync();
+        (await next.ExecuteScalarAsync<string>(driver.ReadIdleLimit)).ShouldBe(before);
+    }
+
+    [Fact]
+    public async Task Without_a_limit_nothing_is_set_and_a_stricter_setting_stays()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        await using var writer = await database.BeginAsync();
+        var before = await ReadAsync(writer);
+        await database.Fence.GuardAsync(writer.Transaction, Paused);
+        (await ReadAsync(writer)).ShouldBe(before);
+
+        await writer.Connection.ExecuteAsync(driver.SetIdleLimit, transaction: writer.Transaction);
+        await using var limit = await database.Fence.GuardAsync(writer.Transaction, Paused, TimeSpan.FromHours(24));
+
+        (await ReadAsync(writer)).ShouldBeOneOf("1min", "60");
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => database.Fence.GuardAsync(writer.Transaction, Paused, TimeSpan.Zero))).Message.ShouldContain("100 ms to 24 h");
+    }
+
+    private Task<string?> ReadAsync(Writer writer) => writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit, transaction: writer.Transaction);
+}

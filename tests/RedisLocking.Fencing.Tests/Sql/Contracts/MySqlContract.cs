@@ -1,0 +1,67 @@
+using System.Data;
+using Dapper;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>The ways in which MySQL would run the statements without an error, and guard nothing.</summary>
+public abstract class MySqlContract(Driver driver)
+{
+    private static readonly TestLease Lease = new("order:42", 1);
+
+    [Theory]
+    [InlineData("MODIFY {0} varbinary(900), ENGINE = MyISAM")]
+    [InlineData("ENGINE = MEMORY")]
+    [InlineData("DROP PRIMARY KEY")]
+    [InlineData("DROP PRIMARY KEY, ADD PRIMARY KEY ({0}, token)")]
+    [InlineData("MODIFY {0} varchar(700)")]
+    [InlineData("MODIFY {0} varbinary(255)")]
+    public async Task A_table_that_cannot_lock_the_row_of_a_name_is_refused(string change)
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        await database.ExecuteAsync($"ALTER TABLE lock_fence MODIFY lease_id varbinary(100), {change.Replace("{0}", "resource", StringComparison.Ordinal)}");
+        await database.ExecuteAsync($"ALTER TABLE idempotent_answers MODIFY request varbinary(9), MODIFY answer varbinary(9), {change.Replace("{0}", "name", StringComparison.Ordinal)}");
+
+        (await database.WriteAsync(Lease).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("InnoDB");
+        (await database.Answers.FindAsync("key").AsTask().ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("InnoDB");
+    }
+
+    [Fact]
+    public async Task A_transaction_that_the_server_has_ended_is_not_guarded()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        await using var writer = await database.BeginAsync();
+        await writer.Connection.ExecuteAsync("CREATE TABLE commits_by_itself (id int)", transaction: writer.Transaction);
+
+        (await database.Fence.GuardAsync(writer.Transaction, Lease).ShouldThrowAsync<ArgumentException>()).Message.ShouldContain("has ended");
+
+        await writer.GoOnRegardlessAsync(Lease);
+        (await database.FencesAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Answers_are_stored_and_removed_on_a_connection_without_automatic_commits()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        await database.ExecuteAsync("SET autocommit = 0");
+
+        await database.Answers.BeginAsync("ended", new(1), new byte[1], -TimeSpan.FromDays(1));
+        await database.Answers.BeginAsync("lasts", new(1), new byte[1], TimeSpan.FromDays(1));
+        (await database.Answers.RemoveOldRowsAsync()).ShouldBe(1);
+
+        await using var pooled = await database.OpenAsync();
+        (await pooled.ExecuteScalarAsync<int>("SELECT @@autocommit")).ShouldBe(0);
+        (await database.CountAsync("idempotent_answers")).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_connection_with_another_character_set_finds_the_same_row()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        await database.GuardAsync(new TestLease("größe:😀", 2));
+        await using var source = driver.Factory.CreateDataSource($"{database.ConnectionString};CharSet=latin1;Pooling=false");
+        await using var connection = await source.OpenConnectionAsync();
+        await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.Serializable);
+
+        await database.Fence.GuardAsync(transaction, new TestLease("größe:😀", 1)).ShouldThrowAsync<LockLostException>();
+    }
+}

@@ -1,0 +1,46 @@
+using System.Data;
+using System.Data.Common;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>Under REPEATABLE READ, a read before the guard fixes what all later reads see.</summary>
+public abstract class SnapshotContract(Driver driver)
+{
+    [Theory]
+    [InlineData("the first row")]
+    [InlineData("an earlier holder")]
+    [InlineData("the same lease")]
+    public async Task A_snapshot_that_lacks_a_commit_under_the_lock_is_a_serialization_failure(string committed)
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        TestLease older = new("order:42", 3), newer = committed == "the same lease" ? older : new("order:42", 4);
+        if (committed != "the first row")
+            await database.GuardAsync(older);
+        await using var writer = await database.BeginAsync(IsolationLevel.RepeatableRead);
+        (await writer.CountAsync()).ShouldBe(0);
+        await database.WriteAsync(older);
+
+        var failure = await database.Fence.GuardAsync(writer.Transaction, newer).ShouldThrowAsync<DbException>();
+
+        (failure.SqlState, failure.IsTransient).ShouldBe(("40001", true));
+        await writer.GoOnRegardlessAsync(newer);
+        (await database.TokensAsync()).ShouldBe([3]);
+    }
+
+    [Theory]
+    [InlineData(IsolationLevel.RepeatableRead, "order:43")]
+    [InlineData(IsolationLevel.ReadCommitted, "order:42")]
+    public async Task An_early_read_is_no_failure_if_later_reads_miss_nothing_under_the_lock(IsolationLevel isolation, string other)
+    {
+        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var writer = await database.BeginAsync(isolation);
+        (await writer.CountAsync()).ShouldBe(0);
+        await database.WriteAsync(new TestLease(other, 3));
+        var lease = new TestLease("order:42", 4);
+
+        await database.Fence.GuardAsync(writer.Transaction, lease);
+        await database.Fence.GuardAsync(writer.Transaction, lease);
+
+        (await writer.CountAsync()).ShouldBe(other == "order:42" ? 1 : 0);
+    }
+}

@@ -1,0 +1,116 @@
+using System.Data.Common;
+using Dapper;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>How the tables are created and kept small, and what a wrong set-up is told.</summary>
+public abstract class TableContract(Driver driver)
+{
+    private static readonly TestLease Lease = new("order:42", 1, "first");
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+
+    [Fact]
+    public async Task Servers_that_start_at_once_create_the_tables_once_and_a_later_start_keeps_their_rows()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(StartAsync))).WithPatience();
+        await database.GuardAsync(Lease);
+        await database.Answers.BeginAsync("key", new(1), new byte[1], Day);
+
+        await StartAsync();
+
+        (await database.FencesAsync()).ShouldBe(["order:42 1 first"]);
+        (await database.Answers.FindAsync("key")).ShouldNotBeNull();
+
+        async Task StartAsync()
+        {
+            await using var connection = await database.OpenAsync();
+            await database.Fence.EnsureTableAsync(connection);
+            await database.Answers.EnsureTableAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_table_may_stand_in_another_schema()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
+        await using var connection = await database.OpenAsync();
+        var fence = new SqlFence($"{await driver.CreateSchemaAsync(connection, $"s{database.Name}")}.App_Fences", driver.Dialect);
+        await fence.EnsureTableAsync(connection);
+
+        await database.GuardAsync(Lease, fence);
+
+        await connection.ExecuteAsync($"UPDATE {fence.Table} SET guarded_at = {driver.DaysAgo(3)}");
+        (await fence.RemoveOldRowsAsync(connection, 2 * Day)).ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_table_that_is_missing_or_has_other_columns_is_named_with_the_remedy(bool exists)
+    {
+        await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
+        if (exists)
+            await database.ExecuteAsync("CREATE TABLE lock_fence (other int); CREATE TABLE idempotent_answers (other int)");
+
+        var fence = await database.WriteAsync(Lease).ShouldThrowAsync<InvalidOperationException>();
+        var answers = await database.Answers.FindAsync("key").AsTask().ShouldThrowAsync<InvalidOperationException>();
+
+        fence.Message.ShouldStartWith("'lock_fence' is not a fence table of this database. Create it with SqlFence.EnsureTableAsync");
+        fence.InnerException.ShouldBeAssignableTo<DbException>();
+        answers.Message.ShouldContain("SqlAnswerStore.EnsureTableAsync");
+        await database.Answers.RemoveOldRowsAsync().ShouldThrowAsync<InvalidOperationException>();
+    }
+
+    [Fact]
+    public async Task Every_other_dialect_is_told_the_right_one()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        var dialects = typeof(SqlFenceDialect).GetProperties().Where(property => property.GetMethod!.IsStatic).ToDictionary(property => (SqlFenceDialect)property.GetValue(null)!, property => property.Name);
+        var remedy = $"'dialect: SqlFenceDialect.{dialects[driver.Dialect]}'";
+
+        foreach (var other in dialects.Keys.Where(dialect => dialect != driver.Dialect))
+        {
+            await using var writer = await database.BeginAsync();
+            (await new SqlFence(dialect: other).GuardAsync(writer.Transaction, Lease).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain(remedy);
+            await writer.GoOnRegardlessAsync(Lease);
+            (await new SqlAnswerStore(database.Source, other).BeginAsync("key", new(1), new byte[1], Day).AsTask().ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain(remedy);
+            (await new SqlAnswerStore(database.Source, other, "others").EnsureTableAsync().ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain(remedy);
+        }
+    }
+
+    [Fact]
+    public async Task Old_rows_are_removed_in_several_batches_and_the_others_stay()
+    {
+        const string Numbers = "(SELECT a.token * 50 + b.token AS n FROM writes AS a, writes AS b) AS numbers";
+        await using var database = await TestDatabase.CreateAsync(driver);
+        await database.ExecuteAsync($"INSERT INTO writes (token) VALUES {string.Join(", ", Enumerable.Range(0, 50).Select(number => $"({number})"))}");
+        await database.ExecuteAsync(
+            $"INSERT INTO lock_fence SELECT concat('lock:', n), 1, 'x', CASE WHEN n % 10 = 0 THEN {driver.DaysAgo(29)} ELSE {driver.DaysAgo(31)} END FROM {Numbers}");
+        await database.Answers.BeginAsync("lasts", new(1), new byte[1], Day);
+        await database.Answers.BeginAsync("\t ended ", new(1), new byte[1], -Day);
+        await using var connection = await database.OpenAsync();
+
+        (await database.Fence.RemoveOldRowsAsync(connection, 30 * Day)).ShouldBe(2250);
+        (await database.Answers.RemoveOldRowsAsync()).ShouldBe(1);
+
+        (await database.CountAsync("lock_fence")).ShouldBe(250);
+        (await database.Answers.FindAsync("lasts")).ShouldNotBeNull();
+        (await database.Fence.RemoveOldRowsAsync(connection, 30 * Day)).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_guard_makes_the_row_of_its_lock_young_again()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        await database.GuardAsync(Lease);
+        await database.ExecuteAsync($"UPDATE lock_fence SET guarded_at = {driver.DaysAgo(3)}");
+        await using var connection = await database.OpenAsync();
+
+        await database.GuardAsync(Lease);
+
+        (await database.Fence.RemoveOldRowsAsync(connection, 2 * Day)).ShouldBe(0);
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => database.Fence.RemoveOldRowsAsync(connection, Day))).ParamName.ShouldBe("olderThan");
+    }
+}

@@ -1,0 +1,45 @@
+using System.Data.Common;
+using Dapper;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>MariaDB or MySQL, with either driver.</summary>
+internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory factory, Func<DbConnection, Task> clearPool, string settings) : Driver
+{
+    public override SqlFenceDialect Dialect => SqlFenceDialect.MySql;
+
+    public override DbProviderFactory Factory => factory;
+
+    public override string Counter => "bigint AUTO_INCREMENT";
+
+    public override string ReadIdleLimit => "SELECT CAST(@@session.wait_timeout AS char)";
+
+    public override string SetIdleLimit => "SET SESSION wait_timeout = 60";
+
+    // Each driver counts rows in another way, and neither resets a pooled connection.
+    public static MySqlDriver Connector(MySqlServerFixture mySql) => new(
+        mySql, MySqlConnector.MySqlConnectorFactory.Instance, _ => Task.CompletedTask, "UseAffectedRows=true;ConnectionReset=false");
+
+    public static MySqlDriver Data(MySqlServerFixture mySql) => new(
+        mySql, MySql.Data.MySqlClient.MySqlClientFactory.Instance, closed => closed is MySql.Data.MySqlClient.MySqlConnection own ? own.ClearPoolAsync(own) : Task.CompletedTask, "UseAffectedRows=false");
+
+    public override async Task<string> CreateAsync(string name)
+    {
+        Assert.SkipWhen(mySql.Server.IsMariaDb && factory is MySql.Data.MySqlClient.MySqlClientFactory, "MySql.Data needs MySQL: run tests/databases.sh.");
+        await ExecuteAsync(mySql.Server.ConnectionString, $"CREATE DATABASE {name}");
+        return $"{mySql.Server.ConnectionString};Database={name};DefaultCommandTimeout=120;ConnectionTimeout=120;{settings}";
+    }
+
+    public override Task RemoveAsync(DbConnection closed, string name) => clearPool(closed);
+
+    public override string DaysAgo(int days) => $"UTC_TIMESTAMP(6) - INTERVAL {days} DAY";
+
+    // The tables of information_schema are not refreshed while tests keep reading them.
+    public override async Task<int> CountWaitingAsync(DbConnection connection)
+    {
+        string status = (await connection.QuerySingleAsync("SHOW ENGINE INNODB STATUS")).Status;
+        return status[status.IndexOf("LIST OF TRANSACTIONS", StringComparison.Ordinal)..].Split("---TRANSACTION")
+            .Count(transaction => transaction.Contains("LOCK WAIT", StringComparison.Ordinal) && transaction.Contains($"`{connection.Database}`", StringComparison.Ordinal));
+    }
+}

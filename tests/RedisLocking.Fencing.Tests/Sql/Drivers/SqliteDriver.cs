@@ -1,0 +1,35 @@
+using System.Data.Common;
+using Microsoft.Data.Sqlite;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+internal sealed class SqliteDriver : Driver
+{
+    public override SqlFenceDialect Dialect => SqlFenceDialect.Sqlite;
+
+    public override DbProviderFactory Factory => SqliteFactory.Instance;
+
+    public override string Counter => "INTEGER";
+
+    public override async Task<string> CreateAsync(string name)
+    {
+        var connectionString = $"Data Source={Directory.CreateDirectory(Folder(name)).FullName}/test.db";
+        await ExecuteAsync(connectionString, "PRAGMA journal_mode = WAL");
+        return connectionString;
+    }
+
+    public override Task RemoveAsync(DbConnection closed, string name)
+    {
+        SqliteConnection.ClearPool((SqliteConnection)closed);
+        Directory.Delete(Folder(name), recursive: true);
+        return Task.CompletedTask;
+    }
+
+    public override string DaysAgo(int days) => $"datetime('now', '-{days} days')";
+
+    public override Task<string> CreateSchemaAsync(DbConnection connection, string name) => Task.FromResult("main");
+
+    public override Task<int> CountWaitingAsync(DbConnection connection) => throw new NotSupportedException("SQLite has no queue of waiting statements.");
+
+    private static string Folder(string name) => Path.Combine(Path.GetTempPath(), $"redis-locking-{name}");
+}

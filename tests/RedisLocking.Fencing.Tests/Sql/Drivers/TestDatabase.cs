@@ -1,0 +1,123 @@
+using System.Data;
+using System.Data.Common;
+using System.Text;
+using Dapper;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>The tables of one test: one to write to and, unless it is told otherwise, those of the fence and of the answers.</summary>
+internal sealed class TestDatabase : IAsyncDisposable
+{
+    private readonly Driver _driver;
+
+    private TestDatabase(Driver driver, string name, string connectionString)
+    {
+        (_driver, Name, ConnectionString) = (driver, name, connectionString);
+        Source = driver.Factory.CreateDataSource(connectionString);
+        Fence = new SqlFence(dialect: driver.Dialect);
+        Answers = new SqlAnswerStore(Source, driver.Dialect);
+    }
+
+    public string Name { get; }
+
+    public string ConnectionString { get; }
+
+    public DbDataSource Source { get; }
+
+    public SqlFence Fence { get; }
+
+    public SqlAnswerStore Answers { get; }
+
+    public static async Task<TestDatabase> CreateAsync(Driver driver, bool withTables = true)
+    {
+        var name = $"t{Guid.NewGuid():N}";
+        var database = new TestDatabase(driver, name, await driver.CreateAsync(name));
+        await using var connection = await database.OpenAsync();
+        await connection.ExecuteAsync($"CREATE TABLE writes (seq {driver.Counter} PRIMARY KEY, resource varchar(100), token bigint)");
+        if (withTables)
+        {
+            await database.Fence.EnsureTableAsync(connection);
+            await connection.ExecuteAsync(database.Answers.CreateTableScript);
+        }
+
+        return database;
+    }
+
+    /// <summary>Another holder has written with token 2.</summary>
+    public static async Task<TestDatabase> CreateUsedAsync(Driver driver)
+    {
+        var database = await CreateAsync(driver);
+        await database.GuardAsync(new TestLease("order:42", 2, "another"));
+        return database;
+    }
+
+    public async Task<DbConnection> OpenAsync() => await Source.OpenConnectionAsync();
+
+    /// <summary>Begins a transaction, by default at the level that the driver chooses.</summary>
+    public async Task<Writer> BeginAsync(IsolationLevel isolation = IsolationLevel.Unspecified)
+    {
+        var connection = await OpenAsync();
+        return new Writer(connection, await connection.BeginTransactionAsync(isolation));
+    }
+
+    /// <summary>Commits a transaction that has only the guard.</summary>
+    public async Task GuardAsync(ILockLease lease, SqlFence? fence = null)
+    {
+        await using var writer = await BeginAsync();
+        await (fence ?? Fence).GuardAsync(writer.Transaction, lease).WithPatience();
+        await writer.CommitAsync();
+    }
+
+    /// <summary>Commits a guarded write.</summary>
+    public async Task WriteAsync(ILockLease lease)
+    {
+        await using var writer = await BeginAsync();
+        await Fence.GuardAsync(writer.Transaction, lease).WithPatience();
+        await writer.WriteAsync(lease);
+        await writer.CommitAsync();
+    }
+
+    public async Task ExecuteAsync(string sql)
+    {
+        await using var connection = await OpenAsync();
+        await connection.ExecuteAsync(sql);
+    }
+
+    public async Task<long> CountAsync(string table)
+    {
+        await using var connection = await OpenAsync();
+        return await connection.ExecuteScalarAsync<long>($"SELECT count(*) FROM {table}");
+    }
+
+    /// <summary>The tokens that were committed, in the order in which they were written.</summary>
+    public async Task<IReadOnlyList<long>> TokensAsync(string resource = "order:42")
+    {
+        await using var connection = await OpenAsync();
+        return [.. await connection.QueryAsync<long>("SELECT token FROM writes WHERE resource = @resource ORDER BY seq", new { resource })];
+    }
+
+    /// <summary>The whole fence table as <c>resource token lease</c>.</summary>
+    public async Task<IReadOnlyList<string>> FencesAsync()
+    {
+        await using var connection = await OpenAsync();
+        var rows = await connection.QueryAsync("SELECT resource, token, lease_id FROM lock_fence ORDER BY resource");
+        return [.. rows.Cast<IDictionary<string, object>>().Select(row => string.Join(' ', row.Values.Select(value => value is byte[] text ? Encoding.UTF8.GetString(text) : value)))];
+    }
+
+    /// <summary>Returns when so many statements wait for a lock that another transaction has.</summary>
+    public Task UntilWaitingAsync(int count = 1) => Eventually.BecomesTrueAsync(
+        async () =>
+        {
+            await using var connection = await OpenAsync();
+            return await _driver.CountWaitingAsync(connection) == count;
+        },
+        $"{count} statements wait for a lock");
+
+    public async ValueTask DisposeAsync()
+    {
+        await using var closed = Source.CreateConnection();
+        await Source.DisposeAsync();
+        await _driver.RemoveAsync(closed, Name);
+    }
+}

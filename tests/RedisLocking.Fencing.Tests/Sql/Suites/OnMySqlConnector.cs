@@ -1,0 +1,27 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>The contracts on MariaDB or MySQL, with MySqlConnector.</summary>
+public static class OnMySqlConnector
+{
+    public sealed class GuardTests(MySqlServerFixture mySql) : GuardContract(MySqlDriver.Connector(mySql));
+
+    public sealed class DoomTests(MySqlServerFixture mySql) : DoomContract(MySqlDriver.Connector(mySql));
+
+    public sealed class TableTests(MySqlServerFixture mySql) : TableContract(MySqlDriver.Connector(mySql));
+
+    public sealed class AnswerTests(MySqlServerFixture mySql) : AnswerContract(MySqlDriver.Connector(mySql));
+
+    public sealed class ConcurrencyTests(MySqlServerFixture mySql) : ConcurrencyContract(MySqlDriver.Connector(mySql));
+
+    public sealed class HistoryTests(MySqlServerFixture mySql) : HistoryContract(MySqlDriver.Connector(mySql));
+
+    public sealed class ScopeTests(MySqlServerFixture mySql) : ScopeContract(MySqlDriver.Connector(mySql));
+
+    public sealed class IdleLimitTests(MySqlServerFixture mySql) : IdleLimitContract(MySqlDriver.Connector(mySql));
+
+    public sealed class SnapshotTests(MySqlServerFixture mySql) : SnapshotContract(MySqlDriver.Connector(mySql));
+
+    public sealed class MySqlTests(MySqlServerFixture mySql) : MySqlContract(MySqlDriver.Connector(mySql));
+}

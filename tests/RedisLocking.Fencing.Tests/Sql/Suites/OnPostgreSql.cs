@@ -1,0 +1,25 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>The contracts on PostgreSQL.</summary>
+public static class OnPostgreSql
+{
+    public sealed class GuardTests(PostgresServerFixture postgres) : GuardContract(new NpgsqlDriver(postgres));
+
+    public sealed class DoomTests(PostgresServerFixture postgres) : DoomContract(new NpgsqlDriver(postgres));
+
+    public sealed class TableTests(PostgresServerFixture postgres) : TableContract(new NpgsqlDriver(postgres));
+
+    public sealed class AnswerTests(PostgresServerFixture postgres) : AnswerContract(new NpgsqlDriver(postgres));
+
+    public sealed class ConcurrencyTests(PostgresServerFixture postgres) : ConcurrencyContract(new NpgsqlDriver(postgres));
+
+    public sealed class HistoryTests(PostgresServerFixture postgres) : HistoryContract(new NpgsqlDriver(postgres));
+
+    public sealed class ScopeTests(PostgresServerFixture postgres) : ScopeContract(new NpgsqlDriver(postgres));
+
+    public sealed class IdleLimitTests(PostgresServerFixture postgres) : IdleLimitContract(new NpgsqlDriver(postgres));
+
+    public sealed class SnapshotTests(PostgresServerFixture postgres) : SnapshotContract(new NpgsqlDriver(postgres));
+}

@@ -1,0 +1,26 @@
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>The contracts on SQL Server.</summary>
+public static class OnSqlServer
+{
+    [Trait("Category", "Databases")]
+    public sealed class GuardTests() : GuardContract(new SqlClientDriver());
+
+    [Trait("Category", "Databases")]
+    public sealed class DoomTests() : DoomContract(new SqlClientDriver());
+
+    [Trait("Category", "Databases")]
+    public sealed class TableTests() : TableContract(new SqlClientDriver());
+
+    [Trait("Category", "Databases")]
+    public sealed class AnswerTests() : AnswerContract(new SqlClientDriver());
+
+    [Trait("Category", "Databases")]
+    public sealed class ConcurrencyTests() : ConcurrencyContract(new SqlClientDriver());
+
+    [Trait("Category", "Databases")]
+    public sealed class HistoryTests() : HistoryContract(new SqlClientDriver());
+
+    [Trait("Category", "Databases")]
+    public sealed class ScopeTests() : ScopeContract(new SqlClientDriver());
+}

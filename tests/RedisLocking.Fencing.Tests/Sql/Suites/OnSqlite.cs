@@ -1,0 +1,13 @@
+namespace RedisLocking.Fencing.Tests.Sql;
+
+/// <summary>The contracts on SQLite, which has one writer at a time, no scopes and no idle limit.</summary>
+public static class OnSqlite
+{
+    public sealed class GuardTests() : GuardContract(new SqliteDriver());
+
+    public sealed class DoomTests() : DoomContract(new SqliteDriver());
+
+    public sealed class TableTests() : TableContract(new SqliteDriver());
+
+    public sealed class AnswerTests() : AnswerContract(new SqliteDriver());
+}
