@@ -100,7 +100,7 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task A_sequence_gives_each_number_once()
     {
-        var (invoices, others) = (OpenStoreFor("invoice").Sequence("invoice"), OpenStoreFor("invoice").Sequence("invoice"));
+        var (invoices, others) = (OpenStore().Sequence("invoice"), OpenStore().Sequence("invoice"));
         await invoices.SetRangeAsync(SequenceOptions.Range(100, 999));
 
         (await invoices.NextAsync(10)).First.ShouldBe(100);

@@ -55,10 +55,10 @@ internal sealed class CallBatch
     /// <exception cref="ArgumentException">The keys are in several hash slots.</exception>
     public RedisKey[] KeysOf(StoreKeys keys, bool cluster, string? lane)
     {
-        int? slot = cluster ? FindSingleSlot(keys.Partition) : null;
-        var found = new List<RedisKey> { lane is null ? _calls[0].Keys[0].Text : keys.Lane(lane, slot) };
+        StoreKey? first = cluster ? FirstOfSingleSlot(keys.Partition) : null;
+        var found = new List<RedisKey> { lane is null ? _calls[0].Keys[0].Text : keys.Lane(lane, first) };
         if (Kind.HasRevision)
-            found.Add(keys.Revision(slot));
+            found.Add(keys.Revision(first));
         foreach (var call in _calls)
         {
             foreach (var key in call.Keys)
@@ -75,7 +75,7 @@ internal sealed class CallBatch
         return part.ToArray();
     }
 
-    private int FindSingleSlot(string? partition)
+    private StoreKey FirstOfSingleSlot(string? partition)
     {
         var first = _calls[0].Keys[0];
         if (first.Tag.Length == 0)
@@ -91,6 +91,6 @@ internal sealed class CallBatch
             throw new ArgumentException($"'{first.Name}' and '{key.Name}' are in different hash slots of the Cluster, but all keys of a transaction must be in one. {advice}", "request");
         }
 
-        return slot;
+        return first;
     }
 }

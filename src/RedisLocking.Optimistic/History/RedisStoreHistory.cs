@@ -109,8 +109,8 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
     {
         using var cursor = new ChangeCursor(this, metrics, after ?? ChangePosition.EndOf(await ReadLastRevisionAsync(cancellationToken).ConfigureAwait(false)));
         ChangePage? page = await cursor.ReadAsync(cancellationToken).ConfigureAwait(false);
-        int? slot = connection.Cluster.IsKnownToBeCluster ? storeKeys.Range(KeyRange.All).Slot : null;
-        var signal = new LeaderChangeSignal(connection, _wheel.Value, clock, storeKeys.ChangedChannel(slot));
+        StoreKey? place = connection.Cluster.IsKnownToBeCluster ? storeKeys.Range(KeyRange.All) : null;
+        var signal = new LeaderChangeSignal(connection, _wheel.Value, clock, storeKeys.ChangedChannel(place));
         await using var listening = signal.ConfigureAwait(false);
         while (true)
         {

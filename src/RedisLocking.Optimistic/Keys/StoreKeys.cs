@@ -53,17 +53,23 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     /// The key of the revision. There is one for each server. In a Cluster there is one for each hash slot, so that it is
     /// in the same slot as its entries.
     /// </summary>
-    public string Revision(int? slot) => slot is { } one ? $"{prefix}:revision:{{{SharedTag(one)}}}" : $"{prefix}:revision";
+    /// <param name="beside">In a Cluster, a key in that slot.</param>
+    /// <exception cref="ArgumentException">The server would need a revision for each tag, which would stay after its entries are gone.</exception>
+    public string Revision(StoreKey? beside) => beside switch
+    {
+        null => $"{prefix}:revision",
+        _ when cluster.NeedsEqualTags && partition is null => throw new ArgumentException(
+            $"This server has shards, but not the hash slots of Redis Cluster. Set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.Partition)}, which keeps all entries on one shard."),
+        { } key => $"{prefix}:revision:{{{SharedTag(key)}}}",
+    };
 
     /// <summary>The channel on which scripts tell the watchers of changes (see <c>History/keep.lua</c>).</summary>
-    public string ChangedChannel(int? slot) => Revision(slot) + ":changed";
+    public string ChangedChannel(StoreKey? beside) => Revision(beside) + ":changed";
 
     /// <summary>The key of the last call in a client's lane (see <c>Calls/record.lua</c>).</summary>
-    public string Lane(string clientAndLane, int? slot) => slot is { } one ? $"{prefix}:call:{{{SharedTag(one)}}}:{clientAndLane}" : $"{prefix}:call:{clientAndLane}";
+    public string Lane(string clientAndLane, StoreKey? beside) => beside is { } key ? $"{prefix}:call:{{{SharedTag(key)}}}:{clientAndLane}" : $"{prefix}:call:{clientAndLane}";
 
-    // A revision for each tag would stay after its entries are gone.
-    private string SharedTag(int slot) => !cluster.NeedsEqualTags ? HashSlot.TagOf(slot) : partition ?? throw new ArgumentException(
-        $"This server has shards, but not the hash slots of Redis Cluster. Set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.Partition)}, which keeps all entries on one shard.");
+    private string SharedTag(StoreKey key) => cluster.NeedsEqualTags ? key.Tag : HashSlot.TagOf(key.Slot);
 
     private static string Escaped(string text) => string.Concat(text.Select(character => character is '*' or '?' or '[' or ']' or '^' or '\\' ? $"\\{character}" : character.ToString()));
 

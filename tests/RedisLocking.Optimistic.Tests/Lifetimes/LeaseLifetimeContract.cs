@@ -124,6 +124,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
     [Fact]
     public async Task Entries_of_a_session_end_with_it_and_so_do_those_of_its_leases()
     {
+        Assert.SkipWhen(VendorProfile.Chosen == VendorProfile.EqualTags, "On a server that needs equal hash tags, no entry can end with a session.");
         var session = await Tested.Locks.OpenSessionAsync(TimeSpan.FromMinutes(1));
         var lease = await session.Mutex(Tested.LockName).AcquireAsync(TimeSpan.Zero).WithPatience();
         await Store.PutAsync("a", 1, Lifetime.Of(session));
