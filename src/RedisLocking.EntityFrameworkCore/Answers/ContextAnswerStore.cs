@@ -1,0 +1,71 @@
+using System.Collections.Concurrent;
+using System.Data.Common;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.EntityFrameworkCore.Configuration;
+using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.Tables;
+
+namespace RedisLocking.EntityFrameworkCore.Answers;
+
+/// <summary>
+/// The answers in the database of a context. Each call has a context of its own, so it connects as the application does: with its data
+/// source, its credentials and its interceptors.
+/// </summary>
+internal sealed class ContextAnswerStore<TContext>(IServiceScopeFactory scopes) : IAnswerStore
+    where TContext : DbContext
+{
+    private readonly ConcurrentDictionary<(string Server, string Database), bool> _databases = [];
+
+    public ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default) =>
+        AskAsync(name, store => store.BeginAsync(name, token, request, keepFor, cancellationToken), cancellationToken);
+
+    public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default) =>
+        AskAsync(name, store => store.FindAsync(name, cancellationToken), cancellationToken);
+
+    public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(answer);
+        return AskAsync(answer.Name, store => store.KeepAsync(answer, cancellationToken), cancellationToken);
+    }
+
+    public bool Reads(DbConnection open) => _databases.ContainsKey((open.DataSource, open.Database));
+
+    private async ValueTask<T> AskAsync<T>(LockName name, Func<SqlAnswerStore, ValueTask<T>> ask, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+
+        // A record must be committed at once, whatever becomes of a transaction around the request.
+        using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+        var scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            var context = FencingRegistration<TContext>.ContextIn(scope.ServiceProvider);
+            var tables = LockingTables.Of(context);
+            await OpenAsync(context, name, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                var connection = context.Database.GetDbConnection();
+                _databases[(connection.DataSource, connection.Database)] = true;
+                return await ask(tables.AnswersOn(connection)).ConfigureAwait(false);
+            }
+            finally
+            {
+                await context.Database.CloseConnectionAsync().ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static Task OpenAsync(DbContext context, LockName name, CancellationToken cancellationToken) => new RunOnce(context).ExecuteAsync(async () =>
+    {
+        try
+        {
+            await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (Outages.Find(failure) is { } outage)
+        {
+            throw new LockUnavailableException(name, $"The answer of '{name}' could not be read or stored: {outage.Message}", outage);
+        }
+    });
+}

@@ -1,0 +1,108 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.Tracking;
+
+namespace RedisLocking.EntityFrameworkCore.Contexts;
+
+/// <summary>Guards the transaction of a context, and makes what the context tracks as current as what it reads from then on.</summary>
+internal static class ContextGuard
+{
+    // A shorter limit would end the transactions of a process that is merely busy.
+    private static readonly TimeSpan LeastDefaultLimit = TimeSpan.FromSeconds(1);
+
+    public static async Task RunAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
+    {
+        var context = watch.Context;
+        watch.ThrowIfFailed();
+        try
+        {
+            await PassAsync(watch, lease, cancellationToken).ConfigureAwait(false);
+            if (TrackedEntities.Unsaved(context) is [_, ..] unsaved)
+            {
+                if (watch.Passed.IsEmpty)
+                    throw ChangedBeforeLock(context, lease, TrackedEntities.Describe(unsaved));
+
+                // These changes were made under the earlier lock, and the reload would lose them.
+                await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            watch.Passed.Add(lease);
+            await TrackedEntities.ReloadAsync(context, only: null, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            watch.Refuse(failure);
+            watch.Scope?.Rollback();
+            throw;
+        }
+    }
+
+    /// <summary>Repeats the guards that a rollback to a savepoint has undone, because the caller still relies on them.</summary>
+    public static async Task RepeatAsync(TransactionWatch watch, string savepoint, CancellationToken cancellationToken)
+    {
+        try
+        {
+            foreach (var lease in watch.Passed.TakeAfter(savepoint))
+            {
+                await PassAsync(watch, lease, cancellationToken).ConfigureAwait(false);
+                watch.Passed.Add(lease);
+            }
+        }
+        catch (Exception failure)
+        {
+            watch.Refuse(failure);
+            throw;
+        }
+    }
+
+    private static TimeSpan? LimitFor(TransactionWatch watch, ILockLease lease)
+    {
+        var idleLimit = watch.IdleLimit ?? watch.Context.GetService<IDbContextOptions>().FindExtension<FencingOptionsExtension>()?.IdleLimit;
+        if (idleLimit is not null)
+            return idleLimit == Timeout.InfiniteTimeSpan ? null : idleLimit;
+        return lease.Ttl is { } ttl ? TimeSpan.FromTicks(Math.Clamp(ttl.Ticks, LeastDefaultLimit.Ticks, LeaseOptions.MaxTtl.Ticks)) : LeaseOptions.DefaultTtl;
+    }
+
+    private static async Task PassAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
+    {
+        var fence = watch.Tables.Fence;
+        var outer = FencingTransactionManager.Of(watch.Context)?.Outer;
+
+        // A limit that cannot be taken off again would end the next user of the pooled connection.
+        var idleLimit = outer is null && watch.Tables.Provider.HasSessionIdleLimit ? null : LimitFor(watch, lease);
+        if (watch.Local is null)
+        {
+            await PassInScopeAsync(watch, lease, idleLimit, cancellationToken).ConfigureAwait(false);
+        }
+        else if (idleLimit is { } limit)
+        {
+            var set = await fence.GuardAsync(watch.Local, lease, limit, cancellationToken).ConfigureAwait(false);
+            if (watch.Tables.Provider.HasSessionIdleLimit)
+                outer!.RemoveAtEnd(set);
+        }
+        else
+        {
+            await fence.GuardAsync(watch.Local, lease, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    // The driver keeps the physical connection for the scope, also while EF has closed it.
+    private static async Task PassInScopeAsync(TransactionWatch watch, ILockLease lease, TimeSpan? idleLimit, CancellationToken cancellationToken)
+    {
+        var (database, fence) = (watch.Context.Database, watch.Tables.Fence);
+        await database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await (idleLimit is { } limit ? fence.GuardAsync(watch.Connection, lease, limit, cancellationToken) : fence.GuardAsync(watch.Connection, lease, cancellationToken)).ConfigureAwait(false);
+        }
+        finally
+        {
+            await database.CloseConnectionAsync().ConfigureAwait(false);
+        }
+    }
+
+    private static InvalidOperationException ChangedBeforeLock(DbContext context, ILockLease lease, string changes) => new(
+        $"{context.GetType().Name} has changes from before the guard of lock '{lease.Name}': {changes}. They may rest on data that an earlier holder has changed since. "
+        + "Make them after the guard, or save or discard them before it.");
+}

@@ -1,0 +1,29 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using RedisLocking;
+using RedisLocking.EntityFrameworkCore.Contexts;
+
+namespace Microsoft.EntityFrameworkCore;
+
+/// <summary>Prepares a context for fencing where <c>AddFencing</c> cannot reach its options.</summary>
+public static class FencingDbContextOptionsBuilderExtensions
+{
+    /// <summary>
+    /// Lets fencing see the commands and transactions of the context. <c>AddFencing</c> does this for options from the container. Call it
+    /// in <c>OnConfiguring</c>, or where you build options yourself.
+    /// </summary>
+    /// <param name="options">The options of the context.</param>
+    /// <param name="idleLimit">See <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="idleLimit"/> is outside its range.</exception>
+    public static DbContextOptionsBuilder UseFencing(this DbContextOptionsBuilder options, TimeSpan? idleLimit = null)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        var limit = DbContextFencingOptions.Checked(idleLimit) ?? options.Options.FindExtension<FencingOptionsExtension>()?.IdleLimit;
+        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new FencingOptionsExtension(limit));
+        return options;
+    }
+
+    /// <inheritdoc cref="UseFencing(DbContextOptionsBuilder, TimeSpan?)"/>
+    public static DbContextOptionsBuilder<TContext> UseFencing<TContext>(this DbContextOptionsBuilder<TContext> options, TimeSpan? idleLimit = null)
+        where TContext : DbContext =>
+        (DbContextOptionsBuilder<TContext>)UseFencing((DbContextOptionsBuilder)options, idleLimit);
+}

@@ -1,0 +1,42 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using RedisLocking.EntityFrameworkCore.Guards;
+
+namespace RedisLocking.EntityFrameworkCore.Contexts;
+
+/// <summary>Refuses the commands that would run beside a guarded transaction.</summary>
+internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransactionInterceptor
+{
+    // EF calls this for every kind of command, and before it opens a closed connection.
+    public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
+    {
+        TransactionWatch.Find(eventData.Context)?.ThrowIfFailed();
+
+        // FromSql counts as a write, because it can be UPDATE … RETURNING.
+        if (eventData.CommandSource is CommandSource.LinqQuery or CommandSource.ValueGenerator)
+            FencedFlow.SharedBy(eventData.Context, result.Transaction)?.ThrowIfFailed();
+        else
+            FencedFlow.ThrowIfBeside(eventData.Context, result.Transaction);
+        return result;
+    }
+
+    public void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>
+        (TransactionWatch.Find(eventData.Context) ?? FencedFlow.SharedBy(eventData.Context, command.Transaction))?.NoteError();
+
+    public Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default)
+    {
+        CommandFailed(command, eventData);
+        return Task.CompletedTask;
+    }
+
+    // On SQLite, the begin itself would wait for the fenced transaction.
+    public InterceptionResult<DbTransaction> TransactionStarting(DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result)
+    {
+        FencedFlow.ThrowIfBeside(eventData.Context, transaction: null);
+        return result;
+    }
+
+    public ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result, CancellationToken cancellationToken = default) =>
+        new(TransactionStarting(connection, eventData, result));
+}

@@ -1,0 +1,104 @@
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Guards;
+
+namespace RedisLocking.EntityFrameworkCore.Contexts;
+
+/// <summary>A transaction that a fenced handler has begun. Its commit lasts only if the fenced transaction commits.</summary>
+/// <param name="inner">The fenced transaction.</param>
+/// <param name="watch">Its watch.</param>
+/// <param name="open">The savepoints that have not ended, the innermost last.</param>
+internal sealed class SavepointTransaction(IDbContextTransaction inner, TransactionWatch watch, List<SavepointTransaction> open) : WrappedTransaction(inner)
+{
+    private readonly string _name = FormattableString.Invariant($"fenced_{open.Count}");
+
+    protected override TransactionWatch Watch => watch;
+
+    public void Begin()
+    {
+        CreateSavepoint(_name);
+        open.Add(this);
+    }
+
+    public async Task BeginAsync(CancellationToken cancellationToken)
+    {
+        await CreateSavepointAsync(_name, cancellationToken).ConfigureAwait(false);
+        open.Add(this);
+    }
+
+    public override void Commit()
+    {
+        BeforeCommit();
+        Inner.ReleaseSavepoint(_name);
+        Leave();
+    }
+
+    public override async Task CommitAsync(CancellationToken cancellationToken = default)
+    {
+        BeforeCommit();
+        await Inner.ReleaseSavepointAsync(_name, cancellationToken).ConfigureAwait(false);
+        Leave();
+    }
+
+    public override void Rollback()
+    {
+        ThrowIfEnded();
+        Dispose();
+    }
+
+    public override async Task RollbackAsync(CancellationToken cancellationToken = default)
+    {
+        ThrowIfEnded();
+        await DisposeAsync().ConfigureAwait(false);
+    }
+
+    public override void Dispose()
+    {
+        try
+        {
+            if (BeforeRollback())
+                RollbackToSavepoint(_name);
+        }
+        catch (Exception failure)
+        {
+            watch.Fail(failure);
+        }
+    }
+
+    // If the rollback fails, the whole transaction must. The failure is thrown at the next use, and hides no exception here.
+    public override async ValueTask DisposeAsync()
+    {
+        try
+        {
+            if (BeforeRollback())
+                await RollbackToSavepointAsync(_name).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            watch.Fail(failure);
+        }
+    }
+
+    private void BeforeCommit()
+    {
+        ThrowIfEnded();
+        watch.ThrowIfFailed();
+    }
+
+    private bool BeforeRollback()
+    {
+        if (!open.Contains(this))
+            return false;
+
+        Leave();
+        return !watch.HasFailed;
+    }
+
+    // The end of a savepoint also ends those inside it.
+    private void Leave() => open.RemoveRange(open.IndexOf(this), open.Count - open.IndexOf(this));
+
+    private void ThrowIfEnded()
+    {
+        if (!open.Contains(this))
+            throw new InvalidOperationException("This transaction has ended.");
+    }
+}

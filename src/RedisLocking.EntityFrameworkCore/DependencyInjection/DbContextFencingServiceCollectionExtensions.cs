@@ -1,0 +1,58 @@
+using Microsoft.EntityFrameworkCore;
+using RedisLocking;
+using RedisLocking.EntityFrameworkCore.Answers;
+using RedisLocking.EntityFrameworkCore.Configuration;
+using RedisLocking.EntityFrameworkCore.Tables;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Registers fencing for a <see cref="DbContext"/>.</summary>
+public static class DbContextFencingServiceCollectionExtensions
+{
+    /// <summary>
+    /// Lets endpoints and messages be <c>[Fenced&lt;TContext&gt;]</c>, and stores the answers of idempotent requests in the context's database.
+    /// Call it before or after the registration of the context and of the locks. The model needs <c>AddLockingTables</c>.
+    /// </summary>
+    /// <typeparam name="TContext">The context.</typeparam>
+    /// <param name="services">The services.</param>
+    /// <param name="configure">Sets the options. It runs at once.</param>
+    /// <exception cref="ArgumentOutOfRangeException">An option is outside its range.</exception>
+    /// <exception cref="InvalidOperationException">An earlier call for this context has set the options.</exception>
+    public static IServiceCollection AddFencing<TContext>(this IServiceCollection services, Action<DbContextFencingOptions>? configure = null)
+        where TContext : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        if (services.Any(service => service.ServiceType == typeof(FencingRegistration<TContext>)))
+            return configure is null ? services : throw new InvalidOperationException($"AddFencing<{typeof(TContext).Name}> was called before. Set its options in the first call.");
+
+        var options = new DbContextFencingOptions();
+        configure?.Invoke(options);
+        services.AddSingleton(new FencingRegistration<TContext>(options));
+        services.ConfigureDbContext<TContext>(context => context.UseFencing(options.IdleLimit));
+
+        // A lock provider registers its store only if there is none, and the last registration wins.
+        if (options.StoreAnswers && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(IsOfLockProvider))
+            services.AddSingleton<IAnswerStore, ContextAnswerStore<TContext>>();
+        return options.RemoveOldRows ? services.AddFencingCleanup(RemoveOldRowsAsync<TContext>) : services;
+    }
+
+    private static bool IsOfLockProvider(ServiceDescriptor store) => store.ImplementationFactory?.Method.Module.Assembly.GetName().Name == "RedisLocking.Core";
+
+    private static async Task<long> RemoveOldRowsAsync<TContext>(IServiceProvider scope, FencingCleanupOptions options, CancellationToken cancellationToken)
+        where TContext : DbContext
+    {
+        var context = FencingRegistration<TContext>.ContextIn(scope);
+        var tables = LockingTables.Of(context);
+        await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var connection = context.Database.GetDbConnection();
+            return await tables.Fence.RemoveOldRowsAsync(connection, options.KeepFencesFor, cancellationToken).ConfigureAwait(false)
+                + await tables.AnswersOn(connection).RemoveOldRowsAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await context.Database.CloseConnectionAsync().ConfigureAwait(false);
+        }
+    }
+}

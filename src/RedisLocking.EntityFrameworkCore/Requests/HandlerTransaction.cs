@@ -1,0 +1,157 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.Tracking;
+
+namespace RedisLocking.EntityFrameworkCore.Requests;
+
+/// <summary>
+/// The transaction of a fenced handler. If the application has begun one before the lock, the handler runs in a savepoint of it. That
+/// commit may follow the release of the lock, because the fence row keeps the next holder waiting.
+/// </summary>
+/// <param name="watch">The watch of the transaction.</param>
+/// <param name="own">The transaction, if it was begun for the handler.</param>
+/// <param name="hasAnswers">Whether repeated requests read the database of a connection.</param>
+internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? own, Func<DbConnection, bool> hasAnswers) : IFencedTransaction
+{
+    private const string Savepoint = "fenced_handler", FailedTransaction = "25P02";
+
+    private readonly FencingTransactionManager _manager = FencedRun.ManagerOf(watch.Context);
+    private IDbContextTransaction? _joined;
+
+    public bool HasCommitted { get; private set; }
+
+    private DbContext Context => watch.Context;
+
+    private string Name => Context.GetType().Name;
+
+    public async Task BeginAsync(CancellationToken cancellationToken)
+    {
+        watch.ThrowIfFailed();
+        if (own is not null || _manager.Outer is not { } outer)
+            return;
+
+        // The guard would save these changes inside the savepoint, where a failure of the handler would undo them.
+        if (!watch.Passed.IsEmpty && TrackedEntities.Unsaved(Context).Count > 0)
+            await Context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
+        await outer.CreateSavepointAsync(Savepoint, cancellationToken).ConfigureAwait(false);
+        _joined = outer.Inner;
+    }
+
+    public Task GuardAsync(ILockLease lease, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(lease);
+        return ContextGuard.RunAsync(watch, lease, cancellationToken);
+    }
+
+    public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default) => OrFailAsync(() =>
+    {
+        if (own is null)
+        {
+            throw new InvalidOperationException(
+                $"An [Idempotent] endpoint that is [Fenced<{Name}>] must commit before it answers, but a transaction was begun before it. Remove that transaction, or begin it inside the handler.");
+        }
+
+        return hasAnswers(watch.Connection)
+            ? watch.Tables.AnswersOn(watch.Connection).KeepAsync(watch.Local!, answer, cancellationToken)
+            : throw new InvalidOperationException(
+                $"The {Name} of this request uses another database than a {Name} in a new scope, where repeated requests look for the answer. "
+                + "Choose the database by something that flows with the request, such as IHttpContextAccessor, and not by a scoped service.");
+    });
+
+    public Task CommitAsync() => OrFailAsync(async () =>
+    {
+        ThrowIfUnfinished();
+        await ThrowIfRolledBackAsync().ConfigureAwait(false);
+        watch.HasHandler = false;
+        await (own?.CommitAsync(CancellationToken.None) ?? _joined?.ReleaseSavepointAsync(Savepoint, CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
+        HasCommitted = true;
+    });
+
+    /// <summary>Undoes what the handler has written, unless it was committed. Never throws, because that would hide the handler's outcome.</summary>
+    public async Task EndAsync()
+    {
+        watch.HasHandler = false;
+        _manager.DropSavepoints();
+        if (own is not null)
+            await DisposeAsync(own).ConfigureAwait(false);
+        else if (!HasCommitted)
+            await LeaveJoinedAsync().ConfigureAwait(false);
+    }
+
+    private async Task DisposeAsync(IDbContextTransaction transaction)
+    {
+        try
+        {
+            await transaction.DisposeAsync().ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is DbException or InvalidOperationException or IOException)
+        {
+            // The rollback has failed, and EF still has the transaction. When the connection closes, the server rolls back.
+            await Context.Database.UseTransactionAsync(null).ConfigureAwait(false);
+            await Context.Database.CloseConnectionAsync().ConfigureAwait(false);
+            await watch.Connection.CloseAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task LeaveJoinedAsync()
+    {
+        // The savepoint takes the handler's guards with it.
+        watch.Passed.TakeAfter(Savepoint);
+        try
+        {
+            watch.Scope?.Rollback();
+            if (_joined is not null && !watch.HasFailed)
+                await _joined.RollbackToSavepointAsync(Savepoint).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            watch.Fail(failure);
+        }
+    }
+
+    private void ThrowIfUnfinished()
+    {
+        if (_manager.HasOpenSavepoint)
+            throw new InvalidOperationException($"A fenced handler has returned without ending a transaction that it began on {Name}. Commit it, or dispose it.");
+
+        var unsaved = TrackedEntities.Unsaved(Context).FindAll(entry => !watch.Abandoned.Contains(entry.Entity));
+        if (unsaved.Count > 0)
+        {
+            throw new InvalidOperationException(
+                $"A fenced handler has returned with unsaved changes in {Name}: {TrackedEntities.Describe(unsaved)}. A later save would be outside of the lock. "
+                + "Call SaveChangesAsync inside the handler, or ChangeTracker.Clear() to discard them.");
+        }
+    }
+
+    // A command that EF did not send may have failed, and the commit of a transaction that the database has rolled back reports no error.
+    private async Task ThrowIfRolledBackAsync()
+    {
+        if (watch.Tables.Provider.Probe is not null)
+            await watch.ProbeAsync().ConfigureAwait(false);
+        else if (watch.Local is { } local)
+            await local.SaveAsync("fenced_probe", CancellationToken.None).ConfigureAwait(false); // Npgsql sends it with the commit.
+    }
+
+    private async Task OrFailAsync(Func<Task> act)
+    {
+        watch.ThrowIfFailed();
+        try
+        {
+            await act().ConfigureAwait(false);
+        }
+        catch (DbException failure) when (failure.SqlState == FailedTransaction)
+        {
+            var rolledBack = watch.RolledBack(failure);
+            watch.Refuse(rolledBack);
+            throw rolledBack;
+        }
+        catch (Exception failure)
+        {
+            watch.Refuse(failure);
+            throw;
+        }
+    }
+}

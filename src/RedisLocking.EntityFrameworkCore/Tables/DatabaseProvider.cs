@@ -1,0 +1,70 @@
+using System.Data;
+
+namespace RedisLocking.EntityFrameworkCore.Tables;
+
+/// <summary>What differs between the providers of EF. The types are those of the scripts in RedisLocking.Fencing.</summary>
+internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Types)
+{
+    private static readonly DatabaseProvider PostgreSql = new(SqlFenceDialect.PostgreSql, new("text", "bigint", "text", "timestamp with time zone", "bytea", "bytea")
+    {
+        KeyCollation = "C",
+        GuardedAtDefault = "now()",
+        PrimaryKeySuffix = "_pkey",
+    });
+
+    private static readonly DatabaseProvider MySql = new(SqlFenceDialect.MySql, new("varbinary(2048)", "bigint", "blob", "datetime(6)", "blob", "longblob") { HasBinaryNames = true })
+    {
+        Probe = "SAVEPOINT fenced_probe; RELEASE SAVEPOINT fenced_probe",
+        HasSessionIdleLimit = true,
+    };
+
+    private static readonly DatabaseProvider Sqlite = new(SqlFenceDialect.Sqlite, new("TEXT", "INTEGER", "TEXT", "TEXT", "BLOB", "BLOB"))
+    {
+        IsolationLevel = IsolationLevel.Serializable,
+    };
+
+    private static readonly DatabaseProvider SqlServer = new(SqlFenceDialect.SqlServer, new("nvarchar(450)", "bigint", "nvarchar(max)", "datetime2", "varbinary(max)", "varbinary(max)")
+    {
+        KeyCollation = "Latin1_General_100_BIN2",
+        LeaseIdCollation = "Latin1_General_100_BIN2",
+    })
+    {
+        Probe = "SAVE TRANSACTION fenced_probe",
+    };
+
+    /// <summary>The level of a fenced handler. With a snapshot, the guard of a nested request could not show what earlier holders committed.</summary>
+    public IsolationLevel IsolationLevel { get; init; } = IsolationLevel.ReadCommitted;
+
+    /// <summary>Fails outside of a transaction. Null if the database or its driver refuses all statements after a rollback of its own.</summary>
+    public string? Probe { get; init; }
+
+    /// <summary>Whether the idle limit stays on the connection after the transaction.</summary>
+    public bool HasSessionIdleLimit { get; init; }
+
+    /// <param name="assembly">The name of the provider's assembly.</param>
+    public static DatabaseProvider Named(string? assembly) => assembly switch
+    {
+        "Npgsql.EntityFrameworkCore.PostgreSQL" => PostgreSql,
+        "Pomelo.EntityFrameworkCore.MySql" or "Microting.EntityFrameworkCore.MySql" or "MySql.EntityFrameworkCore" => MySql,
+        "Microsoft.EntityFrameworkCore.Sqlite" => Sqlite,
+        "Microsoft.EntityFrameworkCore.SqlServer" => SqlServer,
+        _ => throw new InvalidOperationException(
+            $"Fencing does not support the provider '{assembly}'. Use PostgreSQL, MySQL, MariaDB, SQL Server or SQLite, which also suits tests. "
+            + $"For another relational database, guard its transactions with a {nameof(SqlFence)} that has your own {nameof(SqlFenceDialect)}."),
+    };
+}
+
+/// <summary>The columns of the two tables in one database.</summary>
+internal sealed record ColumnTypes(string Key, string Token, string LeaseId, string Time, string Request, string Answer)
+{
+    public bool HasBinaryNames { get; init; }
+
+    public string? KeyCollation { get; init; }
+
+    public string? LeaseIdCollation { get; init; }
+
+    public string? GuardedAtDefault { get; init; }
+
+    /// <summary>What the database appends to the table to name its primary key. Null if that name does not matter.</summary>
+    public string? PrimaryKeySuffix { get; init; }
+}

@@ -1,0 +1,60 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.EntityFrameworkCore.Metadata.Builders;
+using Microsoft.EntityFrameworkCore.Metadata.Internal;
+using RedisLocking;
+using RedisLocking.EntityFrameworkCore.Tables;
+
+namespace Microsoft.EntityFrameworkCore;
+
+/// <summary>Adds the tables of fencing to a model.</summary>
+public static class LockingTablesModelBuilderExtensions
+{
+    /// <summary>
+    /// Adds the fence table and the table of answers, so that migrations and <c>EnsureCreated</c> create them. They are the same tables as
+    /// those of <see cref="SqlFence"/> and <see cref="SqlAnswerStore"/>. Naming conventions do not change them.
+    /// </summary>
+    /// <param name="modelBuilder">The builder that <c>OnModelCreating</c> gets.</param>
+    /// <param name="schema">The schema of both tables. Null uses the default schema of the model.</param>
+    /// <param name="fenceTable">The fence table. Applications whose locks are in different stores, or have different key prefixes, need different ones.</param>
+    /// <param name="answersTable">The table of answers.</param>
+    /// <param name="excludeFromMigrations">True if a script or another context creates the tables.</param>
+    /// <exception cref="InvalidOperationException">Fencing does not support the provider of the context.</exception>
+    public static ModelBuilder AddLockingTables(
+        this ModelBuilder modelBuilder, string? schema = null, string fenceTable = SqlFence.DefaultTable, string answersTable = SqlAnswerStore.DefaultTable, bool excludeFromMigrations = false)
+    {
+        ArgumentNullException.ThrowIfNull(modelBuilder);
+        ArgumentException.ThrowIfNullOrWhiteSpace(fenceTable);
+        ArgumentException.ThrowIfNullOrWhiteSpace(answersTable);
+        var types = ProviderOf(modelBuilder).Types;
+        var text = types.HasBinaryNames ? typeof(byte[]) : typeof(string);
+
+        var fence = Table(LockingTables.FenceEntity, fenceTable, "resource");
+        Column(fence, text, "lease_id", types.LeaseId).UseCollation(types.LeaseIdCollation);
+        var guardedAt = Column(fence, typeof(DateTime), "guarded_at", types.Time);
+        if (types.GuardedAtDefault is { } now)
+            guardedAt.HasDefaultValueSql(now);
+
+        var answers = Table(LockingTables.AnswerEntity, answersTable, "name");
+        Column(answers, typeof(byte[]), "request", types.Request);
+        Column(answers, typeof(byte[]), "answer", types.Answer).IsRequired(false);
+        Column(answers, typeof(DateTime), "ends_at", types.Time);
+        return modelBuilder;
+
+        EntityTypeBuilder Table(string entity, string table, string key)
+        {
+            var builder = modelBuilder.SharedTypeEntity<Dictionary<string, object>>(entity);
+            builder.ToTable(table, schema, mapping => mapping.ExcludeFromMigrations(excludeFromMigrations));
+            Column(builder, text, key, types.Key).UseCollation(types.KeyCollation).ValueGeneratedNever();
+            Column(builder, typeof(long), "token", types.Token);
+            builder.HasKey(key).HasName(types.PrimaryKeySuffix is { } suffix ? table + suffix : $"PK_{table}");
+            return builder;
+        }
+    }
+
+    private static PropertyBuilder Column(EntityTypeBuilder table, Type type, string name, string columnType) =>
+        table.IndexerProperty(type, name).HasColumnName(name).HasColumnType(columnType).HasColumnOrder(table.Metadata.GetProperties().Count() - 1).IsRequired();
+
+    [SuppressMessage("Usage", "EF1001", Justification = "No public member of a ModelBuilder tells its provider.")]
+    private static DatabaseProvider ProviderOf(ModelBuilder modelBuilder) =>
+        DatabaseProvider.Named(((Model)modelBuilder.Model).ScopedModelDependencies?.Logger.Definitions.GetType().Assembly.GetName().Name);
+}

@@ -1,0 +1,261 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
+
+/// <summary>What a fenced handler writes is committed whole, or not at all.</summary>
+public abstract class HandlerContract(Databases databases, Provider provider) : ShopTest(databases, provider)
+{
+    [Fact]
+    public async Task Every_kind_of_write_is_in_the_one_commit()
+    {
+        await RunAsync(async _ =>
+        {
+            await BuyInEachWayAsync();
+            await StockShouldBeAsync(100);
+        });
+
+        await StockShouldBeAsync(96);
+        Db.Database.GetDbConnection().State.ShouldBe(System.Data.ConnectionState.Closed);
+    }
+
+    [Fact]
+    public async Task A_handler_that_throws_leaves_nothing_in_the_database_or_the_context()
+    {
+        var held = await Db.Products.FindAsync(Id);
+
+        await Should.ThrowAsync<FormatException>(() => RunAsync(async _ =>
+        {
+            Db.Add(new Product { Id = -Id });
+            await BuyInEachWayAsync();
+            Db.Remove(held!);
+            throw new FormatException();
+        }));
+
+        await StockShouldBeAsync(100);
+        Db.ChangeTracker.Entries().ShouldHaveSingleItem().State.ShouldBe(EntityState.Unchanged);
+        held!.Stock.ShouldBe(100);
+        await RunAsync(_ => BuyAsync(Db));
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task Work_that_returns_without_a_commit_is_rolled_back()
+    {
+        await Fenced.RunAsync(Scope, async transaction =>
+        {
+            await transaction.GuardAsync(Lease);
+            await BuyAsync(Db);
+            return 400;
+        });
+
+        await StockShouldBeAsync(100);
+        Db.ChangeTracker.Entries().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Changes_that_are_left_unsaved_fail_the_commit()
+    {
+        await ShouldRefuseAsync(() => RunAsync(async _ =>
+        {
+            await BuyAsync(Db);
+            (await Db.Products.FindAsync(Id))!.Stock--;
+        }), "unsaved changes in ShopDb: Product is Modified");
+
+        await Db.SaveChangesAsync();
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
+    public async Task A_handler_may_go_on_after_a_unique_index_has_refused_a_save()
+    {
+        await RunAsync(async _ =>
+        {
+            await BuyInBulkAsync(Db);
+            Db.Add(new Product { Id = Id });
+            await Should.ThrowAsync<DbUpdateException>(() => Db.SaveChangesAsync());
+            await BuyInSqlAsync(Db);
+        });
+
+        await StockShouldBeAsync(98);
+        Db.ChangeTracker.HasChanges().ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task A_refusal_that_is_swallowed_lets_nothing_through()
+    {
+        var nested = FakeLease.New();
+        await BuyElsewhereAsync(nested.Next);
+
+        await Should.ThrowAsync<LockLostException>(() => RunAsync(async transaction =>
+        {
+            await BuyAsync(Db);
+            await Should.ThrowAsync<LockLostException>(() => transaction.GuardAsync(nested));
+            await ShouldRefuseWritesAsync(Db);
+        }));
+
+        await StockShouldBeAsync(99);
+        await RunAsync(_ => BuyAsync(Db));
+        await StockShouldBeAsync(98);
+    }
+
+    [Fact]
+    public async Task A_broken_connection_is_not_opened_again()
+    {
+        await Should.ThrowAsync<DbException>(() => RunAsync(async _ =>
+        {
+            await BuyAsync(Db);
+            await Database.BreakAsync(Db);
+            await ShouldRefuseWritesAsync(Db);
+            await Should.ThrowAsync<Exception>(() => TestDatabase.ScalarAsync(Db, "UPDATE products SET stock = 0"));
+        }));
+
+        await StockShouldBeAsync(100);
+        await RunAsync(_ => BuyAsync(Db));
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task A_connection_that_breaks_before_the_commit_is_an_outage()
+    {
+        await Should.ThrowAsync<DbException>(() => RunAsync(async _ =>
+        {
+            await BuyAsync(Db);
+            await Database.BreakAsync(Db);
+        }));
+
+        await RunAsync(_ => BuyAsync(Db));
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task A_connection_that_breaks_unnoticed_does_not_hide_the_exception_of_the_handler()
+    {
+        await Should.ThrowAsync<FormatException>(() => RunAsync(async _ =>
+        {
+            await Database.BreakAsync(Db);
+            throw new FormatException();
+        }));
+
+        await RunAsync(_ => BuyAsync(Db));
+        await StockShouldBeAsync(99);
+    }
+
+    // MySQL does this after a deadlock. PostgreSQL does it after any error.
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_transaction_that_the_database_has_rolled_back_is_not_reported_as_committed(bool throughEf)
+    {
+        var fails = Database.Provider switch
+        {
+            Provider.PostgreSql => "SELECT 1 / 0",
+            Provider.Sqlite => "INSERT OR ROLLBACK INTO products SELECT * FROM products",
+            _ => "ROLLBACK; SELECT missing",
+        };
+
+        await Should.ThrowAsync<InvalidOperationException>(() => RunAsync(async _ =>
+        {
+            await BuyAsync(Db);
+            await Should.ThrowAsync<DbException>(throughEf ? Db.Database.ExecuteSqlRawAsync(fails) : TestDatabase.ScalarAsync(Db, fails));
+            if (throughEf)
+                await Should.ThrowAsync<Exception>(() => BuyInBulkAsync(Db));
+        }));
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
+    public async Task A_retrying_strategy_repeats_nothing_inside_the_handler()
+    {
+        Scope = NewScope(database: Database with { Retries = true });
+        var runs = 0;
+
+        await RunAsync(_ => BuyAsync(Db));
+        await Should.ThrowAsync<FormatException>(() => RunAsync(_ => Db.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
+        {
+            runs++;
+            await BuyAsync(Db);
+            throw new FormatException();
+        })));
+
+        runs.ShouldBe(1);
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task A_second_context_reads_but_does_not_write()
+    {
+        await using var second = await Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContextAsync();
+
+        await RunAsync(async _ =>
+        {
+            await BuyAsync(Db);
+            (await second.Products.FindAsync(Id))!.Stock.ShouldBe(100);
+            await ShouldRefuseAsync(() => BuyAsync(second), "A second ShopDb cannot write");
+            await ShouldRefuseAsync(() => BuyInBulkAsync(second), "A second ShopDb cannot write");
+            await ShouldRefuseAsync(() => BuyInSqlAsync(second), "A second ShopDb cannot write");
+            await ShouldRefuseAsync(() => RunAsync(_ => Task.CompletedTask, FakeLease.New(), NewScope()), "A second ShopDb cannot write");
+        });
+
+        await BuyInBulkAsync(second);
+        await StockShouldBeAsync(98);
+    }
+
+    [Fact]
+    public async Task A_second_context_may_join_the_transaction()
+    {
+        await RunAsync(async _ =>
+        {
+            await using var second = await Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContextAsync();
+            second.Database.SetDbConnection(Db.Database.GetDbConnection());
+            await second.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
+            await BuyAsync(second);
+            await StockShouldBeAsync(100);
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task A_pooled_context_comes_back_without_the_failure_of_its_last_request()
+    {
+        var services = Build(new ServiceCollection().AddFencing<ShopDb>().AddDbContextPool<ShopDb>(Database.Configure, poolSize: 1));
+        ShopDb first;
+        await using (var scope = services.CreateAsyncScope())
+        {
+            first = scope.ServiceProvider.GetRequiredService<ShopDb>();
+            await first.Database.BeginTransactionAsync();
+            await first.GuardAsync(Lease);
+            await first.Database.GetDbConnection().CloseAsync();
+        }
+
+        (await services.GetRequiredService<IAnswerStore>().FindAsync(Lease.Name)).ShouldBeNull();
+        Scope = Own(services.CreateAsyncScope()).ServiceProvider;
+
+        Db.ShouldBeSameAs(first);
+        await RunAsync(_ => BuyAsync(Db));
+        await StockShouldBeAsync(99);
+        Db.Database.GetDbConnection().State.ShouldBe(System.Data.ConnectionState.Closed);
+    }
+
+    [Fact]
+    public Task Two_handlers_cannot_use_one_context_at_once() =>
+        RunAsync(_ => ShouldRefuseAsync(() => RunAsync(_ => Task.CompletedTask), "Give each its own scope"));
+
+    private async Task BuyInEachWayAsync()
+    {
+        await BuyAsync(Db);
+        await BuyAsync(Db);
+        await BuyInBulkAsync(Db);
+        await BuyInSqlAsync(Db);
+    }
+}
+
+public sealed class PostgreSqlHandlerTests(Databases databases) : HandlerContract(databases, Provider.PostgreSql);
+
+public sealed class MySqlConnectorHandlerTests(Databases databases) : HandlerContract(databases, Provider.MySqlConnector);
+
+public sealed class MySqlDataHandlerTests(Databases databases) : HandlerContract(databases, Provider.MySqlData);
+
+public sealed class SqliteHandlerTests(Databases databases) : HandlerContract(databases, Provider.Sqlite);

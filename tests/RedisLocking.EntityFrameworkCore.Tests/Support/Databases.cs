@@ -1,0 +1,54 @@
+using System.Collections.Concurrent;
+using RedisLocking.TestSupport;
+
+[assembly: AssemblyFixture(typeof(Databases))]
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Support;
+
+public enum Provider
+{
+    PostgreSql,
+    MySqlConnector,
+    MySqlData,
+    Sqlite,
+}
+
+/// <summary>The servers of the tests. Each starts when it is first needed.</summary>
+public sealed class Databases : IAsyncDisposable
+{
+    private readonly Lazy<Task<PostgresServer>> _postgres = new(PostgresServer.StartAsync);
+    private readonly Lazy<Task<MySqlServer>> _mySql = new(MySqlServer.StartAsync);
+    private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("redis-locking-ef-");
+    private readonly ConcurrentDictionary<Type, Task<TestDatabase>> _shops = [];
+
+    /// <summary>Names a database that does not exist yet.</summary>
+    public async Task<TestDatabase> NewAsync(Provider provider)
+    {
+        var name = $"shop_{Guid.NewGuid():N}";
+        return provider switch
+        {
+            Provider.PostgreSql => new(provider, $"{(await _postgres.Value).ConnectionString};Database={name}"),
+            Provider.Sqlite => new(provider, $"Data Source={Path.Combine(_files.FullName, name)}"),
+            _ => new(provider, $"{(await _mySql.Value).ConnectionString};Database={name}", (await _mySql.Value).IsMariaDb),
+        };
+    }
+
+    /// <summary>The database of a test class, with the tables of <see cref="ShopDb"/>. The tests of a class run one after the other.</summary>
+    public Task<TestDatabase> ShopAsync(Provider provider, Type testClass) => _shops.GetOrAdd(testClass, async _ =>
+    {
+        var database = await NewAsync(provider);
+        await using var db = database.NewShop();
+        await db.Database.EnsureCreatedAsync();
+        return database;
+    });
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_postgres.IsValueCreated)
+            await (await _postgres.Value).DisposeAsync();
+        if (_mySql.IsValueCreated)
+            await (await _mySql.Value).DisposeAsync();
+        Microsoft.Data.Sqlite.SqliteConnection.ClearAllPools();
+        _files.Delete(recursive: true);
+    }
+}

@@ -1,0 +1,23 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Support;
+
+/// <summary>The lease of a holder that never learns of its loss, as in a paused process.</summary>
+public sealed record FakeLease(LockName Name, long Token = 1, TimeSpan? Ttl = null) : ILockLease
+{
+    public string LeaseId => $"lease {Token}";
+
+    public FencingToken FencingToken => new(Token);
+
+    public CancellationToken Lost => CancellationToken.None;
+
+    public FakeLease Next => this with { Token = Token + 1 };
+
+    public static FakeLease New() => new(Guid.NewGuid().ToString());
+
+    public void ThrowIfLost()
+    {
+    }
+
+    public ValueTask<bool> ReleaseAsync() => new(true);
+
+    public ValueTask DisposeAsync() => default;
+}

@@ -1,0 +1,101 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Support;
+
+/// <summary>A test with a product of its own, whose stock is 100, and an application that has called <c>AddFencing</c>.</summary>
+public abstract class ShopTest(Databases databases, Provider provider) : IAsyncLifetime
+{
+    private static int _lastId;
+
+    private readonly Stack<IAsyncDisposable> _opened = [];
+
+    protected static IFencedWork Fenced { get; } = new FencedAttribute<ShopDb>();
+
+    protected TestDatabase Database { get; private set; } = null!;
+
+    protected int Id { get; } = NewId();
+
+    protected FakeLease Lease { get; } = FakeLease.New();
+
+    /// <summary>The services of one request.</summary>
+    protected IServiceProvider Scope { get => field ??= NewScope(); set; }
+
+    protected ShopDb Db => Scope.GetRequiredService<ShopDb>();
+
+    public async ValueTask InitializeAsync()
+    {
+        Database = await databases.ShopAsync(provider, GetType());
+        await using var db = Database.NewShop();
+        db.Add(new Product { Id = Id, Stock = 100 });
+        await db.SaveChangesAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        while (_opened.TryPop(out var opened))
+            await opened.DisposeAsync();
+        GC.SuppressFinalize(this);
+    }
+
+    protected static int NewId() => Interlocked.Increment(ref _lastId);
+
+    protected T Own<T>(T opened)
+        where T : IAsyncDisposable
+    {
+        _opened.Push(opened);
+        return opened;
+    }
+
+    protected ServiceProvider Build(IServiceCollection services) => Own(services.BuildServiceProvider(validateScopes: true));
+
+    protected IServiceProvider NewScope(Action<DbContextFencingOptions>? configure = null, TestDatabase? database = null) =>
+        Own(Build(new ServiceCollection().AddDbContextFactory<ShopDb>((database ?? Database).Configure).AddFencing<ShopDb>(configure)).CreateAsyncScope()).ServiceProvider;
+
+    /// <summary>Does what an adapter does: guards, calls the handler, and commits.</summary>
+    protected Task RunAsync(Func<IFencedTransaction, Task> handler, ILockLease? lease = null, IServiceProvider? scope = null) =>
+        Fenced.RunAsync(scope ?? Scope, async transaction =>
+        {
+            await transaction.GuardAsync(lease ?? Lease);
+            await handler(transaction);
+            await transaction.CommitAsync();
+            return true;
+        });
+
+    protected async Task BuyAsync(ShopDb db)
+    {
+        (await db.Products.SingleAsync(product => product.Id == Id)).Stock--;
+        await db.SaveChangesAsync();
+    }
+
+    protected Task BuyInBulkAsync(ShopDb db) =>
+        db.Products.Where(product => product.Id == Id).ExecuteUpdateAsync(set => set.SetProperty(product => product.Stock, product => product.Stock - 1));
+
+    protected Task BuyInSqlAsync(ShopDb db) => db.Database.ExecuteSqlAsync($"UPDATE products SET stock = stock - 1 WHERE id = {Id}");
+
+    /// <summary>A purchase by another process.</summary>
+    protected async Task BuyElsewhereAsync(ILockLease lease)
+    {
+        await using var db = Database.NewShop();
+        await using var transaction = await db.Database.BeginTransactionAsync();
+        await db.GuardAsync(lease);
+        await BuyAsync(db);
+        await transaction.CommitAsync();
+    }
+
+    /// <summary>Tries each way to write, as code does that has swallowed an exception.</summary>
+    protected async Task ShouldRefuseWritesAsync(ShopDb db)
+    {
+        await Should.ThrowAsync<Exception>(() => BuyInBulkAsync(db));
+        await Should.ThrowAsync<Exception>(() => BuyInSqlAsync(db));
+        db.ChangeTracker.Clear();
+        db.Update(new Product { Id = Id, Stock = 0 });
+        await Should.ThrowAsync<Exception>(() => db.SaveChangesAsync());
+        await Should.ThrowAsync<Exception>(() => BuyInBulkAsync(db));
+    }
+
+    protected async Task StockShouldBeAsync(int stock)
+    {
+        await using var db = Database.NewShop();
+        (await db.Products.FindAsync(Id))!.Stock.ShouldBe(stock);
+    }
+
+    protected static async Task ShouldRefuseAsync(Func<Task> act, string reason) => (await Should.ThrowAsync<InvalidOperationException>(act)).Message.ShouldContain(reason);
+}

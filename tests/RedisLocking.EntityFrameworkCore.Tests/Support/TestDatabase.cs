@@ -1,0 +1,83 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Support;
+
+public sealed record TestDatabase(Provider Provider, string ConnectionString, bool IsMariaDb = false)
+{
+    public bool IsMySql => Provider is Provider.MySqlConnector or Provider.MySqlData;
+
+    /// <summary>Whether contexts get a strategy that retries every failure.</summary>
+    public bool Retries { get; init; }
+
+    public void Configure(DbContextOptionsBuilder options)
+    {
+        options.ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning));
+        _ = Provider switch
+        {
+            Provider.PostgreSql => options.UseNpgsql(ConnectionString, npgsql => Retry(npgsql.ExecutionStrategy)),
+            Provider.MySqlConnector => options.UseMySql(ConnectionString, ServerVersion.Parse(IsMariaDb ? "10.6.0-mariadb" : "8.4.0"), mySql => Retry(mySql.ExecutionStrategy)),
+            Provider.MySqlData => options.UseMySQL(ConnectionString, mySql => Retry(mySql.ExecutionStrategy)),
+            _ => options.UseSqlite(ConnectionString, sqlite => Retry(sqlite.ExecutionStrategy)),
+        };
+    }
+
+    public DbContextOptionsBuilder<TContext> Options<TContext>()
+        where TContext : DbContext
+    {
+        var options = new DbContextOptionsBuilder<TContext>();
+        Configure(options);
+        return options;
+    }
+
+    /// <summary>A context as <c>new</c> creates it, which fencing has not configured.</summary>
+    public ShopDb NewShop() => new(Options<ShopDb>().Options);
+
+    /// <summary>Ends the connection of a context from outside, as a restart of the server would.</summary>
+    public async Task BreakAsync(DbContext victim)
+    {
+        if (Provider == Provider.Sqlite)
+        {
+            await victim.Database.GetDbConnection().CloseAsync();
+            return;
+        }
+
+        var id = await ScalarAsync(victim, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
+        await using var other = NewShop();
+        await ScalarAsync(other, IsMySql ? $"KILL {id}" : $"SELECT pg_terminate_backend({id}, 30000)");
+    }
+
+    /// <summary>Runs a statement on the connection of a context, as Dapper would: EF does not see it.</summary>
+    public static async Task<object?> ScalarAsync(DbContext db, string sql)
+    {
+        await db.Database.OpenConnectionAsync();
+        try
+        {
+            await using var command = Command(db, sql);
+            return await command.ExecuteScalarAsync();
+        }
+        finally
+        {
+            await db.Database.CloseConnectionAsync();
+        }
+    }
+
+    public static DbCommand Command(DbContext db, string sql)
+    {
+        var command = db.Database.GetDbConnection().CreateCommand();
+        (command.Transaction, command.CommandText) = (db.Database.CurrentTransaction?.GetDbTransaction(), sql);
+        return command;
+    }
+
+    private void Retry<TBuilder>(Func<Func<ExecutionStrategyDependencies, IExecutionStrategy>, TBuilder> use)
+    {
+        if (Retries)
+            use(dependencies => new RetryEverything(dependencies));
+    }
+
+    private sealed class RetryEverything(ExecutionStrategyDependencies dependencies) : ExecutionStrategy(dependencies, 3, TimeSpan.Zero)
+    {
+        protected override bool ShouldRetryOn(Exception exception) => true;
+    }
+}
