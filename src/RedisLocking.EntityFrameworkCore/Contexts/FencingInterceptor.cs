@@ -1,11 +1,12 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Guards;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>Refuses the commands that would run beside a guarded transaction.</summary>
-internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransactionInterceptor
+internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransactionInterceptor, ISaveChangesInterceptor
 {
     // EF calls this for every kind of command, and before it opens a closed connection.
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
@@ -28,6 +29,17 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         CommandFailed(command, eventData);
         return Task.CompletedTask;
     }
+
+    // The refusal of its command would arrive as a DbUpdateException, which handlers take for a duplicate.
+    public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
+    {
+        if (eventData.Context is { } context && FencedFlow.IsInside && TransactionWatch.Find(context) is not { HasHandler: true } && context.ChangeTracker.HasChanges())
+            FencedFlow.ThrowIfBeside(context, context.Database.CurrentTransaction?.GetDbTransaction());
+        return result;
+    }
+
+    public ValueTask<InterceptionResult<int>> SavingChangesAsync(DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
+        new(SavingChanges(eventData, result));
 
     // On SQLite, the begin itself would wait for the fenced transaction.
     public InterceptionResult<DbTransaction> TransactionStarting(DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result)

@@ -22,6 +22,8 @@ internal sealed class FencedFlow : IDisposable
         Innermost.Value = this;
     }
 
+    public static bool IsInside => Innermost.Value is not null;
+
     /// <summary>The fenced transaction that another context has joined with <c>UseTransaction</c>.</summary>
     public static TransactionWatch? SharedBy(DbContext? context, DbTransaction? transaction)
     {

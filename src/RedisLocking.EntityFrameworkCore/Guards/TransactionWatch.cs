@@ -68,7 +68,7 @@ internal sealed class TransactionWatch
 
     private string Name => Context.GetType().Name;
 
-    private bool IsCurrent => _local is null ? Transaction.Current == Scope : _relational.CurrentTransaction == _local;
+    private bool IsCurrent => _local is null ? IsInScope() : _relational.CurrentTransaction == _local;
 
     // EF drops a transaction whose connection is lost in the same way as its owner would. Only End tells that it was the owner.
     private bool IsOver => !HasHandler && (_hasLostConnection ? !IsSameRental() : !IsCurrent);
@@ -94,8 +94,7 @@ internal sealed class TransactionWatch
         Watches.Add(context, watch);
         context.SavingChanges += watch.OnSaving;
         context.SaveChangesFailed += watch.OnSaveFailed;
-        if (watch.Local is not null)
-            watch.Connection.StateChange += watch.OnStateChange;
+        watch.Connection.StateChange += watch.OnStateChange;
         return watch;
     }
 
@@ -126,7 +125,7 @@ internal sealed class TransactionWatch
     {
         if (_failure is null && Local is not null && Connection.State != ConnectionState.Open)
             LoseConnection();
-        if (_failure is null && !(IsCurrent && IsOpenForDriver()))
+        if (_failure is null && !(IsCurrent && IsOpenForDriver() && Transaction.Current == Scope))
             Fail(new InvalidOperationException($"The guarded transaction of {Name} was ended or left before its work was done. Let its owner commit it, and begin no TransactionScope inside it."));
         _failure?.Throw();
 
@@ -176,6 +175,18 @@ internal sealed class TransactionWatch
         }
     }
 
+    private bool IsInScope()
+    {
+        try
+        {
+            return Transaction.Current == Scope;
+        }
+        catch (InvalidOperationException)
+        {
+            return false; // The scope is complete.
+        }
+    }
+
     private bool IsSameRental()
     {
         try
@@ -207,9 +218,9 @@ internal sealed class TransactionWatch
     {
         if (IsOver)
             End();
-        else if (change.CurrentState is ConnectionState.Closed or ConnectionState.Broken)
+        else if (Local is not null && change.CurrentState is ConnectionState.Closed or ConnectionState.Broken)
             LoseConnection();
-        else if (change.CurrentState == ConnectionState.Open && _hasLostConnection)
+        else if (change.CurrentState == ConnectionState.Open && HasFailed)
             Connection.Close();
     }
 }

@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
@@ -14,13 +15,14 @@ internal sealed class LockingTables
 
     private static readonly ConditionalWeakTable<IModel, LockingTables> OfModel = [];
 
-    private readonly string _answers;
+    private readonly SqlTable _answers;
 
     private LockingTables(DbContext context)
     {
         Provider = DatabaseProvider.Named(context.Database.ProviderName);
-        Fence = new SqlFence(NameOf(context, FenceEntity), Provider.Dialect);
-        _answers = NameOf(context, AnswerEntity);
+        var remedy = $"Add a migration to {context.GetType().Name} and apply it. EnsureCreated adds no table to a database that has any.";
+        Fence = new SqlFence(SqlTable.OfFences(NameOf(context, FenceEntity), Provider.Dialect, remedy));
+        _answers = SqlTable.OfAnswers(NameOf(context, AnswerEntity), Provider.Dialect, remedy);
     }
 
     public DatabaseProvider Provider { get; }
@@ -30,9 +32,9 @@ internal sealed class LockingTables
     /// <exception cref="InvalidOperationException">The provider is not supported, or the model lacks the tables.</exception>
     public static LockingTables Of(DbContext context) => OfModel.GetOrAdd(context.Model, static (_, context) => new LockingTables(context), context);
 
-    public SqlAnswerStore AnswersOn(DbConnection open) => new(new BorrowedConnection.Source(open), Provider.Dialect, _answers);
+    public SqlAnswerStore AnswersOn(DbConnection open) => new(open, _answers);
 
-    private static string NameOf(DbContext context, string entity)
+    private static TableName NameOf(DbContext context, string entity)
     {
         var type = context.Model.FindEntityType(entity)
             ?? throw new InvalidOperationException($"The model of {context.GetType().Name} has no tables for fencing. Call modelBuilder.AddLockingTables() in OnModelCreating, and add a migration.");
@@ -41,6 +43,6 @@ internal sealed class LockingTables
         var delimited = sql.DelimitIdentifier(table, schema);
 
         // A provider without schemas leaves the schema out.
-        return delimited == sql.DelimitIdentifier(table) ? table : $"{schema}.{table}";
+        return new TableName(delimited, delimited == sql.DelimitIdentifier(table) ? "" : schema ?? "", table);
     }
 }

@@ -206,6 +206,7 @@ public sealed class PostgreSqlGuardTests(Databases databases) : GuardContract(da
 
 public sealed class MySqlConnectorGuardTests(Databases databases) : GuardContract(databases, Provider.MySqlConnector);
 
+[Trait("Category", "Databases")]
 public sealed class MySqlDataGuardTests(Databases databases) : GuardContract(databases, Provider.MySqlData);
 
 public sealed class SqliteGuardTests(Databases databases) : GuardContract(databases, Provider.Sqlite);

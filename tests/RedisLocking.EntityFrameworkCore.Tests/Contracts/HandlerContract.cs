@@ -256,6 +256,7 @@ public sealed class PostgreSqlHandlerTests(Databases databases) : HandlerContrac
 
 public sealed class MySqlConnectorHandlerTests(Databases databases) : HandlerContract(databases, Provider.MySqlConnector);
 
+[Trait("Category", "Databases")]
 public sealed class MySqlDataHandlerTests(Databases databases) : HandlerContract(databases, Provider.MySqlData);
 
 public sealed class SqliteHandlerTests(Databases databases) : HandlerContract(databases, Provider.Sqlite);

@@ -167,6 +167,7 @@ public sealed class PostgreSqlOwnTransactionTests(Databases databases) : OwnTran
 
 public sealed class MySqlConnectorOwnTransactionTests(Databases databases) : OwnTransactionContract(databases, Provider.MySqlConnector);
 
+[Trait("Category", "Databases")]
 public sealed class MySqlDataOwnTransactionTests(Databases databases) : OwnTransactionContract(databases, Provider.MySqlData);
 
 public sealed class SqliteOwnTransactionTests(Databases databases) : OwnTransactionContract(databases, Provider.Sqlite);

@@ -19,11 +19,12 @@ public sealed class Databases : IAsyncDisposable
     private readonly Lazy<Task<PostgresServer>> _postgres = new(PostgresServer.StartAsync);
     private readonly Lazy<Task<MySqlServer>> _mySql = new(MySqlServer.StartAsync);
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("redis-locking-ef-");
-    private readonly ConcurrentDictionary<Type, Task<TestDatabase>> _shops = [];
+    private readonly ConcurrentDictionary<Type, Task<TestDatabase>> _ofClass = [];
 
     /// <summary>Names a database that does not exist yet.</summary>
     public async Task<TestDatabase> NewAsync(Provider provider)
     {
+        Assert.SkipWhen(provider == Provider.MySqlData && (await _mySql.Value).IsMariaDb, "MySql.Data cannot connect to MariaDB: run tests/databases.sh.");
         var name = $"shop_{Guid.NewGuid():N}";
         return provider switch
         {
@@ -33,11 +34,11 @@ public sealed class Databases : IAsyncDisposable
         };
     }
 
-    /// <summary>The database of a test class, with the tables of <see cref="ShopDb"/>. The tests of a class run one after the other.</summary>
-    public Task<TestDatabase> ShopAsync(Provider provider, Type testClass) => _shops.GetOrAdd(testClass, async _ =>
+    /// <summary>The database of a test class, with the tables of a context. The tests of a class run one after the other.</summary>
+    public Task<TestDatabase> OfClassAsync(Provider provider, Type testClass, Func<TestDatabase, DbContext> create) => _ofClass.GetOrAdd(testClass, async _ =>
     {
         var database = await NewAsync(provider);
-        await using var db = database.NewShop();
+        await using var db = create(database);
         await db.Database.EnsureCreatedAsync();
         return database;
     });

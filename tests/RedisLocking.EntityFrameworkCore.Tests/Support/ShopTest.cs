@@ -22,7 +22,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 
     public async ValueTask InitializeAsync()
     {
-        Database = await databases.ShopAsync(provider, GetType());
+        Database = await databases.OfClassAsync(provider, GetType(), database => database.NewShop());
         await using var db = Database.NewShop();
         db.Add(new Product { Id = Id, Stock = 100 });
         await db.SaveChangesAsync();

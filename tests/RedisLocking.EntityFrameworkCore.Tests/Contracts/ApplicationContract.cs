@@ -1,0 +1,66 @@
+using System.Net;
+using RedisLocking.EntityFrameworkCore.Tests.Applications;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
+
+/// <summary>Requests over HTTP, through the adapters.</summary>
+public abstract class ApplicationContract(Databases databases, Provider provider) : ShopTest(databases, provider)
+{
+    [Fact]
+    public async Task Twenty_purchases_at_once_leave_eighty_on_each_route()
+    {
+        using var http = await StartAsync();
+
+        foreach (var route in "messages nested endpoints controller".Split(' '))
+        {
+            await using var db = Database.NewShop();
+            await db.Products.Where(product => product.Id == Id).ExecuteUpdateAsync(set => set.SetProperty(product => product.Stock, 100));
+
+            var answers = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => PostAsync(http, $"/{route}/{Id}", Guid.NewGuid())));
+
+            answers.ShouldAllBe(answer => answer.Status == HttpStatusCode.OK, route);
+            answers.Distinct().Count().ShouldBe(20, route);
+            await StockShouldBeAsync(80);
+        }
+    }
+
+    [Fact]
+    public async Task A_controller_answers_in_its_own_JSON_and_another_server_repeats_that()
+    {
+        using HttpClient first = await StartAsync(), second = await StartAsync();
+        var key = Guid.NewGuid();
+
+        foreach (var http in new[] { first, second })
+            (await PostAsync(http, $"/controller/{Id}", key)).ShouldBe((HttpStatusCode.OK, """{"tier":"Gold","stock":99}"""));
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task An_endpoint_that_answers_with_an_error_commits_nothing()
+    {
+        using var http = await StartAsync();
+
+        (await PostAsync(http, $"/endpoints/{Id}?status=400", Guid.NewGuid())).Status.ShouldBe(HttpStatusCode.BadRequest);
+
+        await StockShouldBeAsync(100);
+    }
+
+    private async Task<HttpClient> StartAsync() => new() { BaseAddress = new(Own(await Shop.StartAsync(Database with { Retries = true })).Urls.Single()) };
+
+    private static async Task<(HttpStatusCode Status, string Body)> PostAsync(HttpClient http, string path, Guid key)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Headers = { { "Idempotency-Key", key.ToString() } } };
+        using var response = await http.SendAsync(request);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+}
+
+public sealed class PostgreSqlApplicationTests(Databases databases) : ApplicationContract(databases, Provider.PostgreSql);
+
+public sealed class MySqlConnectorApplicationTests(Databases databases) : ApplicationContract(databases, Provider.MySqlConnector);
+
+[Trait("Category", "Databases")]
+public sealed class MySqlDataApplicationTests(Databases databases) : ApplicationContract(databases, Provider.MySqlData);
+
+public sealed class SqliteApplicationTests(Databases databases) : ApplicationContract(databases, Provider.Sqlite);

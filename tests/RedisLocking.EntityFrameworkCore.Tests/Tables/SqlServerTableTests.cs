@@ -1,0 +1,48 @@
+using Microsoft.Data.SqlClient;
+using Microsoft.SqlServer.TransactSql.ScriptDom;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Tables;
+
+/// <summary>What can be checked of SQL Server without a server.</summary>
+public sealed class SqlServerTableTests
+{
+    [Fact]
+    public void The_model_has_the_columns_and_keys_of_the_scripts()
+    {
+        using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlServer().UseFencing().Options);
+        using var source = SqlClientFactory.Instance.CreateDataSource("");
+        var scripts = new SqlFence(dialect: SqlFenceDialect.SqlServer).CreateTableScript + new SqlAnswerStore(source, SqlFenceDialect.SqlServer).CreateTableScript;
+
+        var columns = ColumnsIn(scripts);
+
+        columns.Count.ShouldBe(9);
+        ColumnsIn(db.Database.GenerateCreateScript()).Where(column => !column.StartsWith("products.", StringComparison.Ordinal)).ShouldBe(columns, ignoreOrder: true);
+    }
+
+    private static List<string> ColumnsIn(string script)
+    {
+        var columns = new Columns();
+        new TSql160Parser(initialQuotedIdentifiers: true).Parse(new StringReader(script), out var errors).Accept(columns);
+        errors.ShouldBeEmpty();
+        return columns.Found;
+    }
+
+    private sealed class Columns : TSqlFragmentVisitor
+    {
+        public List<string> Found { get; } = [];
+
+        public override void Visit(CreateTableStatement node)
+        {
+            var keys = node.Definition.TableConstraints.OfType<UniqueConstraintDefinition>().SelectMany(key => key.Columns).Select(key => key.Column.MultiPartIdentifier[0].Value);
+            foreach (var column in node.Definition.ColumnDefinitions)
+            {
+                var (name, type) = (column.ColumnIdentifier.Value, (SqlDataTypeReference)column.DataType);
+                var isKey = keys.Contains(name) || column.Constraints.OfType<UniqueConstraintDefinition>().Any();
+                var isNullable = column.Constraints.OfType<NullableConstraintDefinition>().Single().Nullable;
+                Found.Add(
+                    $"{node.SchemaObjectName.BaseIdentifier.Value}.{name} {type.SqlDataTypeOption}({type.Parameters.SingleOrDefault()?.Value}) {column.Collation?.Value} "
+                    + $"key {isKey}, null {isNullable}, generated {column.DefaultConstraint is not null || column.IdentityOptions is not null}");
+            }
+        }
+    }
+}

@@ -1,0 +1,178 @@
+using System.Text.Json;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
+
+/// <summary>After a guard or a rollback, a tracked order is what a new context would load.</summary>
+public abstract class ReloadTests(Databases databases, Provider provider) : IAsyncLifetime
+{
+    private static readonly Dictionary<string, Action<Order>> Changes = new()
+    {
+        ["nothing"] = _ => { },
+        ["a list of values"] = order => order.Labels.Add("new"),
+        ["an owned object"] = order => order.Address!.Number++,
+        ["an owned object is removed"] = order => order.Address = null,
+        ["an owned object is replaced"] = order => order.Address = new() { Number = 9 },
+        ["an owned object is added"] = order => order.Notes[1].Author = new() { Number = 9 },
+        ["an owned element"] = order => (order.Notes[1].Number, order.Notes[0].Author!.Number) = (8, 9),
+        ["what an owned element owns is removed"] = order => order.Notes[0].Author = null,
+        ["an owned element is removed"] = order => order.Notes.RemoveAt(0),
+        ["an owned element is added"] = order => order.Notes.Add(new() { Number = 9 }),
+        ["JSON"] = order => (order.Document!.Number, order.Document.Pages[1].Number) = (8, 9),
+        ["JSON is removed"] = order => order.Document = null,
+        ["a JSON element is removed"] = order => order.Document!.Pages.RemoveAt(0),
+        ["a JSON element is added"] = order => order.Document!.Pages.Insert(0, new() { Number = 9 }),
+        ["a complex value"] = order => order.Price!.Number++,
+        ["a complex value is removed"] = order => order.Price = null,
+        ["a complex element is added"] = order => order.Discounts.Add(new() { Number = 9 }),
+        ["a referenced entity"] = order => order.Customer!.Number++,
+        ["a reference is replaced"] = order => order.Customer = new() { Number = 9 },
+        ["a dependent"] = order => order.Lines[0].Number++,
+        ["a dependent is removed"] = order => order.Lines.RemoveAt(0),
+        ["a dependent is added"] = order => order.Lines.Add(new() { Number = 9 }),
+        ["a link is removed"] = order => order.Tags.RemoveAt(0),
+        ["a link is added"] = order => order.Tags.Add(new() { Number = 9 }),
+    };
+
+    private readonly OrderId _id = new(Guid.NewGuid());
+    private TestDatabase _database = null!;
+    private OrdersDb _db = null!;
+    private Order _order = null!;
+
+    public static TheoryData<string> Names => [.. Changes.Keys];
+
+    public async ValueTask InitializeAsync()
+    {
+        _database = await databases.OfClassAsync(provider, GetType(), database => new OrdersDb(database.Options<OrdersDb>().Options));
+        await using var other = NewDb();
+        other.Add(new Order
+        {
+            Id = _id,
+            Address = new() { Number = 1 },
+            Notes = { new() { Number = 1, Author = new() { Number = 1 } }, new() { Number = 2 } },
+            Document = new() { Number = 1, Pages = { new() { Number = 1 }, new() { Number = 2 } } },
+            Price = new() { Number = 1 },
+            Discounts = [new() { Number = 1 }],
+            Customer = new() { Number = 1 },
+            Lines = { new() { Number = 1 }, new() { Number = 3 } },
+            Tags = { new() { Number = 1 }, new() { Number = 2 } },
+        });
+        await other.SaveChangesAsync();
+        _db = NewDb();
+        _order = await LoadAsync(_db);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        return _db.DisposeAsync();
+    }
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public async Task The_guard_shows_what_another_holder_has_changed(string change)
+    {
+        await ChangeElsewhereAsync((_, order) => Changes[change](order));
+
+        await GuardAsync();
+
+        await ShouldBeAsStoredAsync();
+    }
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public async Task A_rollback_takes_back_what_the_handler_has_changed(string change)
+    {
+        await using var services = new ServiceCollection().AddSingleton(_db).AddFencing<OrdersDb>().BuildServiceProvider();
+        foreach (var saves in new[] { false, true })
+        {
+            await ((IFencedWork)new FencedAttribute<OrdersDb>()).RunAsync(services, async _ =>
+            {
+                Changes[change](_order);
+                return saves ? await _db.SaveChangesAsync() : 0;
+            });
+
+            await ShouldBeAsStoredAsync();
+        }
+    }
+
+    [Fact]
+    public async Task The_objects_that_the_application_holds_stay_tracked()
+    {
+        var (address, note, page, discount, line) = (_order.Address!, _order.Notes[1], _order.Document!.Pages[1], _order.Discounts[0], _order.Lines[1]);
+        await ChangeElsewhereAsync((_, order) => Changes["JSON"](order));
+
+        await GuardAsync();
+        (address.Number, note.Number, page.Number, discount.Number, line.Number) = (11, 12, 13, 14, 15);
+        await _db.SaveChangesAsync();
+
+        (_order.Address, _order.Notes[1], _order.Document.Pages[1], _order.Discounts[0], _order.Lines[1]).ShouldBe((address, note, page, discount, line));
+        await ShouldBeAsStoredAsync();
+    }
+
+    [Fact]
+    public async Task A_shadow_property_is_reloaded()
+    {
+        await ChangeElsewhereAsync((db, order) => db.Entry(order).Property("Shadow").CurrentValue = "new");
+
+        await GuardAsync();
+
+        _db.Entry(_order).Property("Shadow").OriginalValue.ShouldBe("new");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_order_that_was_deleted_is_no_longer_found(bool softly)
+    {
+        await ChangeElsewhereAsync((db, order) => _ = softly ? order.IsCancelled = true : db.Remove(order) is null);
+
+        await GuardAsync();
+
+        (await _db.Orders.FindAsync(_id)).ShouldBeNull();
+        _db.ChangeTracker.HasChanges().ShouldBeFalse();
+    }
+
+    private OrdersDb NewDb() => new(_database.Options<OrdersDb>().UseFencing().Options);
+
+    private async Task<Order> LoadAsync(OrdersDb db)
+    {
+        var order = await db.Orders.Include(order => order.Customer).Include(order => order.Lines).Include(order => order.Tags).AsSplitQuery().SingleAsync(order => order.Id == _id);
+        Sort(order);
+        return order;
+    }
+
+    private async Task ChangeElsewhereAsync(Action<OrdersDb, Order> change)
+    {
+        await using var other = NewDb();
+        change(other, await LoadAsync(other));
+        await other.SaveChangesAsync();
+    }
+
+    private async Task GuardAsync()
+    {
+        await using var transaction = await _db.Database.BeginTransactionAsync();
+        await _db.GuardAsync(FakeLease.New());
+        await transaction.CommitAsync();
+    }
+
+    private async Task ShouldBeAsStoredAsync()
+    {
+        await using var other = NewDb();
+        Sort(_order);
+        JsonSerializer.Serialize(_order).ShouldBe(JsonSerializer.Serialize(await LoadAsync(other)));
+        _db.Entry(_order).State.ShouldBe(EntityState.Unchanged);
+        _db.ChangeTracker.HasChanges().ShouldBeFalse(_db.ChangeTracker.DebugView.ShortView);
+    }
+
+    // Rows have no order.
+    private static void Sort(Order order)
+    {
+        order.Notes.Sort((left, right) => left.Number - right.Number);
+        order.Lines.Sort((left, right) => left.Number - right.Number);
+        order.Tags.Sort((left, right) => left.Number - right.Number);
+    }
+}
+
+public sealed class PostgreSqlReloadTests(Databases databases) : ReloadTests(databases, Provider.PostgreSql);
+
+public sealed class SqliteReloadTests(Databases databases) : ReloadTests(databases, Provider.Sqlite);
