@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 using Microsoft.EntityFrameworkCore.Metadata.Internal;
+using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
 using RedisLocking;
 using RedisLocking.EntityFrameworkCore.Tables;
 
@@ -51,8 +52,15 @@ public static class LockingTablesModelBuilderExtensions
         }
     }
 
-    private static PropertyBuilder Column(EntityTypeBuilder table, Type type, string name, string columnType) =>
-        table.IndexerProperty(type, name).HasColumnName(name).HasColumnType(columnType).HasColumnOrder(table.Metadata.GetProperties().Count() - 1).IsRequired();
+    private static PropertyBuilder Column(EntityTypeBuilder table, Type type, string name, string columnType)
+    {
+        var column = table.IndexerProperty(type, name).HasColumnName(name).HasColumnType(columnType).IsRequired();
+
+        // The application's conversions for all properties of a type would not fit the column.
+        column.Metadata.SetValueConverter((ValueConverter?)null);
+        column.Metadata.SetProviderClrType(null);
+        return column.HasColumnOrder(table.Metadata.GetProperties().Count() - 1);
+    }
 
     [SuppressMessage("Usage", "EF1001", Justification = "No public member of a ModelBuilder tells its provider.")]
     private static DatabaseProvider ProviderOf(ModelBuilder modelBuilder) =>

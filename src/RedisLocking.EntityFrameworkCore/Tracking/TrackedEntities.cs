@@ -59,7 +59,7 @@ internal static class TrackedEntities
         // Tracking queries add the rows that are new.
         foreach (var entry in roots.Where(entry => entry.State != EntityState.Detached && EntityReload.Owned(entry).Any()))
             await RowQuery.Of(entry).TrackAsync(cancellationToken).ConfigureAwait(false);
-        foreach (var navigation in loaded.Where(navigation => navigation.EntityEntry.State != EntityState.Detached))
+        foreach (var navigation in loaded.Where(navigation => navigation.EntityEntry.State != EntityState.Detached && navigation is not ReferenceEntry { CurrentValue: not null }))
         {
             navigation.IsLoaded = false;
             await navigation.LoadAsync(cancellationToken).ConfigureAwait(false);

@@ -1,5 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Hosting;
-using RedisLocking.Testing;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 
@@ -21,7 +22,7 @@ public sealed class SetUpTests
     [MemberData(nameof(Registrations))]
     public async Task The_order_of_the_registrations_does_not_matter(string registration)
     {
-        Action<IServiceCollection>[] others = [Contexts[registration], services => services.AddRedisLocking("127.0.0.1:1"), services => services.AddTestLocking()];
+        Action<IServiceCollection>[] others = [Contexts[registration], services => services.AddRedisLocking(_ => { }), services => services.AddTestLocking()];
         for (var place = 0; place <= others.Length; place++)
         {
             var services = new ServiceCollection();
@@ -106,7 +107,9 @@ public sealed class SetUpTests
     [Fact]
     public async Task A_database_that_does_not_answer_is_an_outage()
     {
-        var closed = new TestDatabase(Provider.PostgreSql, $"Host=127.0.0.1;Port={TestSupport.LoopbackPort.Pick()};Username=shop");
+        using var deaf = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        deaf.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var closed = new TestDatabase(Provider.PostgreSql, $"Host=127.0.0.1;Port={((IPEndPoint)deaf.LocalEndPoint!).Port};Username=shop");
         foreach (var database in new[] { closed, closed with { Retries = true } })
         {
             await using var services = new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(database.Configure).BuildServiceProvider();

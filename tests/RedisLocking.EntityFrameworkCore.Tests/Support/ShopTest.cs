@@ -47,7 +47,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
     protected ServiceProvider Build(IServiceCollection services) => Own(services.BuildServiceProvider(validateScopes: true));
 
     protected IServiceProvider NewScope(Action<DbContextFencingOptions>? configure = null, TestDatabase? database = null) =>
-        Own(Build(new ServiceCollection().AddDbContextFactory<ShopDb>((database ?? Database).Configure).AddFencing<ShopDb>(configure)).CreateAsyncScope()).ServiceProvider;
+        Own(Build(new ServiceCollection().AddLogging().AddDbContextFactory<ShopDb>((database ?? Database).Configure).AddFencing<ShopDb>(configure)).CreateAsyncScope()).ServiceProvider;
 
     /// <summary>Does what an adapter does: guards, calls the handler, and commits.</summary>
     protected Task RunAsync(Func<IFencedTransaction, Task> handler, ILockLease? lease = null, IServiceProvider? scope = null) =>

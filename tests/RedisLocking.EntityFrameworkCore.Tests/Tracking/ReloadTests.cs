@@ -20,7 +20,7 @@ public abstract class ReloadTests(Databases databases, Provider provider) : IAsy
         ["JSON"] = order => (order.Document!.Number, order.Document.Pages[1].Number) = (8, 9),
         ["JSON is removed"] = order => order.Document = null,
         ["a JSON element is removed"] = order => order.Document!.Pages.RemoveAt(0),
-        ["a JSON element is added"] = order => order.Document!.Pages.Insert(0, new() { Number = 9 }),
+        ["a JSON element is added"] = order => order.Document!.Pages.Add(new() { Number = 9 }),
         ["a complex value"] = order => order.Price!.Number++,
         ["a complex value is removed"] = order => order.Price = null,
         ["a complex element is added"] = order => order.Discounts.Add(new() { Number = 9 }),

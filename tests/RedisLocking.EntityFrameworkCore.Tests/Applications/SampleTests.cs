@@ -1,0 +1,43 @@
+using System.Net;
+using System.Net.Http.Json;
+using Microsoft.AspNetCore.Mvc.Testing;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
+
+/// <summary>samples/ExactlyOnce.</summary>
+public sealed class SampleTests(Databases databases)
+{
+    [Fact]
+    public void It_has_under_a_hundred_lines() => RepositoryRoot.Read("samples/ExactlyOnce/Program.cs").Split('\n').Length.ShouldBeLessThan(100);
+
+    [Theory]
+    [InlineData(Provider.Sqlite, "Sqlite")]
+    [InlineData(Provider.PostgreSql, "Postgres")]
+    public async Task It_registers_an_address_once_and_another_server_repeats_the_answer(Provider provider, string setting)
+    {
+        var database = await databases.NewAsync(provider);
+        await using var sample = new WebApplicationFactory<Program>();
+        using HttpClient first = Start(), second = Start();
+
+        var answers = await Task.WhenAll(Enumerable.Range(0, 5).Select(key => RegisterAsync(first, key)));
+
+        var created = answers.Index().Where(answer => answer.Item.Status != HttpStatusCode.Conflict).ShouldHaveSingleItem();
+        created.Item.Status.ShouldBe(HttpStatusCode.Created);
+        (await RegisterAsync(second, created.Index)).ShouldBe(created.Item);
+        (await second.GetStringAsync("/users")).ShouldBe("""[{"id":1,"email":"ann@example.com"}]""");
+
+        HttpClient Start() => sample.WithWebHostBuilder(host => host
+            .UseSetting("ConnectionStrings:Redis", "")
+            .UseSetting("ConnectionStrings:Postgres", "")
+            .UseSetting($"ConnectionStrings:{setting}", database.ConnectionString)
+            .UseSetting("Logging:LogLevel:Default", "None")).CreateClient();
+    }
+
+    private static async Task<(HttpStatusCode Status, string Body)> RegisterAsync(HttpClient http, int key)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/users") { Content = JsonContent.Create(new { email = " Ann@example.com" }), Headers = { { "Idempotency-Key", $"key-{key}" } } };
+        using var response = await http.SendAsync(request);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+}
