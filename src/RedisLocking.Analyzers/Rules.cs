@@ -71,9 +71,9 @@ internal static class Rules
     public static readonly DiagnosticDescriptor UnreadAttribute = Make(
         "RL0009",
         "An attribute that nothing reads",
-        "Nothing reads [{0}] on {1}; {2} [assembly: ReadsLockAttributes(AttributePlaces.{3})]",
+        "Nothing reads [{0}] on {1}; {2}",
         DiagnosticSeverity.Warning,
-        "RedisLocking reads [Locked] on endpoints and on requests of MediatR, and [Idempotent] on endpoints. In other places they have no effect.");
+        "RedisLocking reads [Locked] and [Fenced] on endpoints and on requests of MediatR, and [Idempotent] on endpoints. In other places they have no effect.");
 
     public static readonly DiagnosticDescriptor MissingRegistration = Make(
         "RL0010",

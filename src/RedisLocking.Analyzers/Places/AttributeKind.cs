@@ -5,4 +5,5 @@ internal enum AttributeKind
 {
     Locked,
     Idempotent,
+    Fenced,
 }

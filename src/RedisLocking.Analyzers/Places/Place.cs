@@ -1,6 +1,6 @@
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>A kind of place where <c>[Locked]</c> or <c>[Idempotent]</c> can stand.</summary>
+/// <summary>A kind of place where <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c> can stand.</summary>
 /// <param name="Kinds">The declarations that cover it. One of them is enough.</param>
 /// <param name="Name">What a message calls it.</param>
 /// <param name="ForLocked">The advice for <c>[Locked]</c>, or null if RedisLocking reads the attribute here.</param>
@@ -42,7 +42,12 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? ForLock
     /// <summary>The declaration that a message suggests.</summary>
     public AttributePlaces Declaration => Kinds.HasFlag(AttributePlaces.Services) ? AttributePlaces.Services : Kinds;
 
-    public string? AdviceFor(AttributeKind attribute) => attribute is AttributeKind.Locked ? ForLocked : ForIdempotent;
+    public string? AdviceFor(AttributeKind attribute) => attribute switch
+    {
+        AttributeKind.Idempotent => ForIdempotent,
+        AttributeKind.Fenced when ForLocked?.Contains(TakeLock) is true => "put it on the endpoint or the request, or guard a transaction in the method",
+        _ => ForLocked,
+    };
 
     private static Place InsideOfEndpoint(string name, string advice) => new(AttributePlaces.Services, name, advice, advice);
 }

@@ -15,7 +15,7 @@ internal sealed class TypePlaces(AnalyzedProject project)
             return null;
 
         var isRequest = family.Exists(Frameworks.IsRequest);
-        if (isRequest && attribute is AttributeKind.Locked)
+        if (isRequest && attribute is not AttributeKind.Idempotent)
             return Place.Request;
         if (family.Exists(IsEndpoint))
             return Place.Endpoint;

@@ -7,8 +7,9 @@ internal sealed class Library
 {
     private static readonly HashSet<string> Packages = new(StringComparer.Ordinal)
     {
-        "RedisLocking", "RedisLocking.Abstractions", "RedisLocking.AspNetCore", "RedisLocking.Core", "RedisLocking.DistributedLock", "RedisLocking.Fencing",
-        "RedisLocking.Hosting", "RedisLocking.InMemory", "RedisLocking.MediatR", "RedisLocking.Optimistic", "RedisLocking.RedLock", "RedisLocking.Testing",
+        "RedisLocking", "RedisLocking.Abstractions", "RedisLocking.AspNetCore", "RedisLocking.Core", "RedisLocking.DistributedLock",
+        "RedisLocking.EntityFrameworkCore", "RedisLocking.Fencing", "RedisLocking.Hosting", "RedisLocking.InMemory", "RedisLocking.MediatR",
+        "RedisLocking.MongoDB", "RedisLocking.Optimistic", "RedisLocking.RedLock", "RedisLocking.Testing",
     };
 
     private readonly Func<string, bool> _names;

@@ -38,8 +38,11 @@ internal sealed class AttributeCheck
         if (_ownReaders.MayRead(attribute, place))
             return null;
 
-        var declare = place == Place.Message && attribute is AttributeKind.Locked ? ", and declare" : "; if your own code reads it, declare";
-        return Diagnostic.Create(Rules.UnreadAttribute, location, attribute, place.Name, advice + declare, place.Declaration);
+        var declare = $"declare [assembly: ReadsLockAttributes(AttributePlaces.{place.Declaration})]";
+        var remedy = place == Place.Message && attribute is not AttributeKind.Idempotent ? $"{advice}, and {declare}"
+            : attribute is AttributeKind.Fenced ? advice
+            : $"{advice}; if your own code reads it, {declare}";
+        return Diagnostic.Create(Rules.UnreadAttribute, location, attribute, place.Name, remedy);
     }
 
     /// <summary>Returns RL0010, or null if something may read the attribute.</summary>

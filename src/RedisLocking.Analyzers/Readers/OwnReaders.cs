@@ -10,15 +10,19 @@ internal sealed class OwnReaders(AnalyzedProject project, LockingTypes types)
     private readonly Lazy<AttributePlaces> _declared = new(() =>
         project.Libraries.Select(library => library.Assembly).Prepend(project.Assembly).SelectMany(types.PlacesDeclaredBy).Aggregate(AttributePlaces.None, (all, one) => all | one));
 
+    // Code that takes the locks itself does not begin transactions. Only IMessageLocks does that for it.
     public bool MayRead(AttributeKind attribute, Place place) =>
-        (_declared.Value & place.Kinds) != AttributePlaces.None
+        attribute is AttributeKind.Fenced ? place.Kinds.HasFlag(AttributePlaces.Messages) && (_declared.Value.HasFlag(AttributePlaces.Messages) || UsesMessageLocks())
+        : (_declared.Value & place.Kinds) != AttributePlaces.None
         || LooksFor($"{attribute}Attribute")
         || (attribute is AttributeKind.Locked && MayLock(place))
         || project.Libraries.Any(library => library.Names("ILockProvider", "IDistributedLock")); // Its code is not visible, and a reader needs these types.
 
     private bool MayLock(Place place) =>
         (place == Place.Request && (LooksFor("ILockedRequest") || project.Names.Has("LockingBehavior", "LockingStreamBehavior")))
-        || (place.Kinds.HasFlag(AttributePlaces.Messages) && (project.Names.Has("IMessageLocks") || project.Libraries.Any(library => library.Names("IMessageLocks"))));
+        || (place.Kinds.HasFlag(AttributePlaces.Messages) && UsesMessageLocks());
+
+    private bool UsesMessageLocks() => project.Names.Has("IMessageLocks") || project.Libraries.Any(library => library.Names("IMessageLocks"));
 
     // As in GetMetadata<T>(), typeof(T) or 'is T'.
     private bool LooksFor(string type) =>

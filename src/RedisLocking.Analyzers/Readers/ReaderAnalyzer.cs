@@ -42,16 +42,20 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
     private static Diagnostic? FindInAttribute(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
     {
         var attribute = (AttributeSyntax)context.Node;
-        if (SourceNames.Unqualified(attribute.Name)?.Identifier.ValueText is not ("Locked" or "LockedAttribute" or "Idempotent" or "IdempotentAttribute"))
+        if (SourceNames.Unqualified(attribute.Name)?.Identifier.ValueText is not ("Locked" or "LockedAttribute" or "Idempotent" or "IdempotentAttribute" or "Fenced" or "FencedAttribute"))
             return null;
 
         var type = Bind(context, attribute)?.ContainingType;
-        if (!types.IsLocked(type) && !types.IsIdempotent(type))
+        AttributeKind? kind = types.IsLocked(type) ? AttributeKind.Locked
+            : types.IsIdempotent(type) ? AttributeKind.Idempotent
+            : type?.Is("RedisLocking.IFencedWork") is true ? AttributeKind.Fenced
+            : null;
+        if (kind is null)
             return null;
 
         var declaration = attribute.Parent!.Parent!;
         var owner = declaration is LambdaExpressionSyntax ? Bind(context, declaration) : context.SemanticModel.GetDeclaredSymbol(declaration, context.CancellationToken);
-        return check.FindMistake(types.IsLocked(type) ? AttributeKind.Locked : AttributeKind.Idempotent, owner, attribute.GetLocation());
+        return check.FindMistake(kind.Value, owner, attribute.GetLocation());
     }
 
     private static Diagnostic? FindInConvention(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check) =>

@@ -23,7 +23,7 @@ internal sealed class Registrations(AnalyzedProject project)
     }
 
     private string? ForEndpoints(AttributeKind attribute) =>
-        Calls(Endpoints, "AddEndpointLocking") || Calls(Idempotency, "AddIdempotency") || (attribute is AttributeKind.Locked && Calls(Endpoints, "AddLocking"))
+        Calls(Endpoints, "AddEndpointLocking") || Calls(Idempotency, "AddIdempotency") || (attribute is not AttributeKind.Idempotent && Calls(Endpoints, "AddLocking"))
         || !project.Names.Has("WebApplication", "WebHost", "WebHostBuilder", "ConfigureWebHost", "ConfigureWebHostDefaults")
             ? null
             : Advise("AddEndpointLocking", "RedisLocking.AspNetCore");

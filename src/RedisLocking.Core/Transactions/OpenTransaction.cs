@@ -73,7 +73,7 @@ internal sealed class OpenTransaction
         }
     }
 
-    /// <summary>Runs a nested fenced request. What it has written cannot be rolled back alone, so its failure prevents the commit.</summary>
+    /// <summary>Runs the handler of a fenced request. What it has written cannot be rolled back alone, so its exception prevents the commit, even if it is caught.</summary>
     public async Task<TResult> JoinAsync<TResult>(Func<Task<TResult>> work)
     {
         try
@@ -137,7 +137,9 @@ internal sealed class OpenTransaction
         if (_failure is not null)
         {
             throw new InvalidOperationException(
-                "The fenced transaction can commit nothing, because a request inside of it has failed. Do not go on after that exception, or let the request return its failure as a result.", _failure);
+                "The fenced transaction commits nothing, because a handler in it has thrown, and the exception was caught. Catch or retry outside of the "
+                + "transaction, such as in a behavior before cfg.AddLocking(), or let the handler return its failure as a result.",
+                _failure);
         }
     }
 }

@@ -20,7 +20,10 @@ internal sealed class TransactionFlow
     private TransactionFlow(OpenTransaction transaction) => Transaction = transaction;
 
     /// <summary>Whether the current flow runs in a transaction of any scope.</summary>
-    public static bool Exists => Innermost(Current.Value) is not null;
+    public static bool Exists => Open is not null;
+
+    /// <summary>The innermost transaction of the current flow, or null.</summary>
+    public static OpenTransaction? Open => Innermost(Current.Value)?.Transaction;
 
     public OpenTransaction Transaction { get; }
 

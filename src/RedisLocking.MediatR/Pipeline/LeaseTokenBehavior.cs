@@ -1,16 +1,20 @@
 using MediatR;
+using RedisLocking.Messages;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.Pipeline;
 
 /// <summary>
 /// Runs directly before the handler, and cancels its token when the lease is lost. Without it, a behavior in between that
-/// calls <c>next()</c> without a token would give the handler the sender's token.
+/// calls <c>next()</c> without a token would give the handler the sender's token. It also sees the exception of a fenced handler
+/// before a behavior can turn it into a result, which would commit half of the work.
 /// </summary>
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">The response.</typeparam>
 internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {
+    private static readonly bool IsFenced = typeof(TRequest).IsFenced();
     private static readonly AsyncLocal<CancellationToken> Lease = new();
 
     /// <summary>Sets the token for the request that the current flow sends through the rest of its pipeline.</summary>
@@ -23,10 +27,10 @@ internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavio
     {
         // A request of the same type that the handler sends has its own lease, or none.
         Lease.Value = default;
-        if (cancellationToken == lease)
-            return await next(cancellationToken).ConfigureAwait(false);
-
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease);
-        return await next(either.Token).ConfigureAwait(false);
+        using var either = cancellationToken == lease ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease);
+        var token = either?.Token ?? lease;
+        return await (IsFenced && TransactionFlow.Open is { } transaction ? JoinAsync(transaction, next, token) : next(token)).ConfigureAwait(false);
     }
+
+    private static Task<TResponse> JoinAsync(OpenTransaction transaction, RequestHandlerDelegate<TResponse> next, CancellationToken token) => transaction.JoinAsync(() => next(token));
 }

@@ -1,12 +1,8 @@
-using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
-using Microsoft.AspNetCore.Mvc.ApplicationParts;
-using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
@@ -87,11 +83,7 @@ public sealed class StartTests
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(
             app => app.MapControllers(),
-            services: services => services.AddControllers().ConfigureApplicationPartManager(parts =>
-            {
-                parts.ApplicationParts.Clear();
-                parts.FeatureProviders.Add(new OneController(typeof(WrongController)));
-            })));
+            services: services => OneController.Add<WrongController>(services)));
 
         failure.Message.ShouldContain($"The endpoint '{typeof(WrongController).FullName}.Get");
         failure.Message.ShouldContain("has no parameter of that name");
@@ -133,11 +125,6 @@ public sealed class StartTests
         [HttpGet]
         [Locked("{route:id}")]
         public string Get() => "";
-    }
-
-    private sealed class OneController(Type controller) : IApplicationFeatureProvider<ControllerFeature>
-    {
-        public void PopulateFeature(IEnumerable<ApplicationPart> parts, ControllerFeature feature) => feature.Controllers.Add(controller.GetTypeInfo());
     }
 
     private sealed class ChangingEndpoints : EndpointDataSource, IDisposable

@@ -74,6 +74,21 @@ public sealed class RequestRecordsTests : IDisposable
         new RequestRecords(_locks.Answers, request, KeepFor).BeginAsync(new FencingToken(token), CancellationToken.None);
 
     private ValueTask<bool> KeepAsync(IdempotentRequest request, Verdict verdict, long token) =>
-        new PendingAnswer(_locks.Answers, new IdempotencyPolicy(), request, verdict.ShouldBeOfType<Verdict.Run>().Record, new FencingToken(token))
+        new PendingAnswer(_locks.Answers, new IdempotencyPolicy(), request, verdict.ShouldBeOfType<Verdict.Run>().Record, new Lease(new FencingToken(token)))
             .KeepAsync(new KeptAnswer(200, [], Array.Empty<byte>()));
+
+    private sealed record Lease(FencingToken FencingToken) : ILockLease
+    {
+        public LockName Name => "key";
+
+        public string LeaseId => $"{FencingToken}";
+
+        public CancellationToken Lost => CancellationToken.None;
+
+        public void ThrowIfLost() => Lost.ThrowIfCancellationRequested();
+
+        public ValueTask<bool> ReleaseAsync() => new(true);
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
 }

@@ -1,0 +1,40 @@
+using RedisLocking.Analyzers.Tests.Harness;
+
+namespace RedisLocking.Analyzers.Tests.Readers;
+
+public sealed class FencedAttributeTests
+{
+    private const string Fenced = "{|RL0009:Fenced<int>|}";
+    private const string Guard = "put it on the endpoint or the request, or guard a transaction in the method";
+
+    private const string Attribute = """
+        public sealed class FencedAttribute<T> : Attribute, IFencedWork
+        {
+            public void CheckSetUp(IServiceProvider services) { }
+            public void CheckAnswerStore(IServiceProvider services, IAnswerStore answers) { }
+            public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken ct) => throw new NotSupportedException();
+        }
+        """;
+
+    [Theory]
+    [InlineData($"public class Orders {{ [{Fenced}] public void Pay() {{ }} }}", Guard)]
+    [InlineData($"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Fenced}] public void Send() {{ }} }}", Guard)]
+    [InlineData($"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Fenced}] public void OnPost() {{ }} }}", "put it on the class of the page")]
+    [InlineData($"record Pay : IRequest; [{Fenced}] class Handler : IRequestHandler<Pay> {{ public Task Handle(Pay request, CancellationToken ct) => Task.CompletedTask; }}", "put it on the request")]
+    [InlineData($"[{Fenced}] record Pay(int Id);", "and declare [assembly: ReadsLockAttributes(AttributePlaces.Messages)]")]
+    public async Task A_place_that_nothing_reads_is_reported_even_if_the_application_reads_its_locks(string source, string advice)
+    {
+        var message = (await Verify.FoundAsync($"[assembly: ReadsLockAttributes(AttributePlaces.Services)] {source} {Attribute}")).ShouldHaveSingleItem();
+
+        message.ShouldStartWith("Nothing reads [Fenced] on ");
+        message.ShouldEndWith(advice);
+    }
+
+    [Theory]
+    [InlineData("""[Locked("a"), Fenced<int>] record Pay : IRequest;""")]
+    [InlineData("""public class Orders : ControllerBase { [Idempotent, Fenced<int>] public void Pay() { } }""")]
+    [InlineData("""static class Routes { static void Map(WebApplication app) => app.MapPost("/", [Idempotent, Fenced<int>] () => 1); }""")]
+    [InlineData("""[assembly: ReadsLockAttributes(AttributePlaces.Messages)] [Locked("a"), Fenced<int>] record Pay;""")]
+    [InlineData("""class FencedAttribute : Attribute; class Garden { [Fenced] public void Dig() { } }""")]
+    public Task Other_places_and_other_attributes_are_not_reported(string source) => Verify.FoundAsync($"{source} {Attribute}");
+}

@@ -1,0 +1,38 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Transactions;
+
+/// <summary>Applications whose transactions and answers are in a <see cref="RecordedDatabase"/>.</summary>
+internal static class FencedApp
+{
+    /// <summary>Starts it on Kestrel, which answers an exception with 500. <paramref name="withMiddleware"/> calls <c>UseIdempotency</c> and <c>UseLocking</c>.</summary>
+    public static Task<TestApp> StartAsync(Action<WebApplication> map, Action<IServiceCollection>? services = null, bool withMiddleware = false) =>
+        TestApp.StartBareAsync(
+            app =>
+            {
+                if (withMiddleware)
+                    app.UseIdempotency().UseLocking();
+                map(app);
+            },
+            collection =>
+            {
+                collection.AddSingleton(provider => new RecordedDatabase(((DirectedLocks)provider.GetRequiredService<ILockProvider>()).Answers));
+                collection.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<RecordedDatabase>());
+                _ = withMiddleware ? collection.AddIdempotency() : collection.AddEndpointLocking();
+                services?.Invoke(collection);
+            },
+            onKestrel: true);
+
+    public static RecordedDatabase Database(this TestApp app) => app.Services.GetRequiredService<RecordedDatabase>();
+
+    /// <summary>A handler that writes, and answers 201.</summary>
+    public static async Task<IResult> CreateAsync(RecordedDatabase database)
+    {
+        await database.StepAsync("write");
+        return Results.Created("/users/1", new { Id = 1 });
+    }
+}

@@ -1,0 +1,122 @@
+using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Filters;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+using RedisLocking.AspNetCore.Tests.Pages;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Transactions;
+
+public sealed class FencedControllerTests
+{
+    private const string Gold = """{"tier":"Gold"}""";
+
+    public enum Tier
+    {
+        Basic,
+        Gold,
+    }
+
+    [Theory]
+    [InlineData("fenced", "begin, guard key, keep, commit")]
+    [InlineData("once", "store, begin, guard key, keep, commit")] // Another connection must not write during the transaction.
+    [InlineData("result", "own, store")]
+    [InlineData("value", "own, store")]
+    public async Task The_stored_answer_has_the_JSON_of_the_controller(string path, string steps)
+    {
+        await using var app = await StartAsync();
+
+        (await app.Http.PostAsync(path, ["k"]).TextAsync()).ShouldBe(Gold);
+        (await app.Http.PostAsync(path, ["k"]).TextAsync()).ShouldBe(Gold);
+        app.Database().Steps.ShouldBe(steps);
+    }
+
+    [Fact]
+    public async Task KeepAnswerAsync_keeps_the_location_and_needs_no_key()
+    {
+        await using var app = await StartAsync();
+
+        using var kept = await app.Http.PostAsync("value", ["k"]);
+        using var plain = await app.Http.PostAsync("value", []);
+
+        (kept.Headers.Location!.AbsolutePath, plain.Headers.Location!.AbsolutePath, await plain.Content.ReadAsStringAsync()).ShouldBe(("/result", "/result", Gold));
+        app.Database().Steps.ShouldBe("own, store");
+    }
+
+    [Fact]
+    public async Task A_result_of_both_kinds_stays_that_of_a_minimal_API()
+    {
+        await using var app = await StartAsync();
+
+        (await app.Http.PostAsync("both", ["k"]).TextAsync()).ShouldBe("""{"tier":1}""");
+    }
+
+    [Fact]
+    public async Task An_exception_that_a_filter_answers_with_200_commits_and_keeps_nothing()
+    {
+        await using var app = await StartAsync();
+
+        (await app.Http.PostAsync("throws", ["k"]).TextAsync()).ShouldBe("sorry");
+        app.Database().Steps.ShouldBe("begin, guard key, rollback");
+    }
+
+    [Fact]
+    public async Task A_page_has_a_transaction_for_its_form()
+    {
+        await using var app = await FencedApp.StartAsync(app => app.MapRazorPages(), OnlyPages.Add("/Stock"));
+
+        (await app.Http.GetAsync("stock").StatusAsync(), await app.Http.PostAsync("stock", []).StatusAsync()).ShouldBe((200, 200));
+        app.Database().Steps.ShouldBe("begin, guard stock, commit");
+    }
+
+    private static Task<TestApp> StartAsync() => FencedApp.StartAsync(app => app.MapControllers(), services =>
+    {
+        services.AddEndpointLocking(idempotency: options => options.AddPolicy("once", new IdempotencyPolicy { AtMostOnce = true }));
+        OneController.Add<UsersController>(services).AddJsonOptions(json => json.JsonSerializerOptions.Converters.Add(new JsonStringEnumConverter()));
+    });
+
+    public sealed record Member(Tier Tier);
+
+    [ApiController]
+    [Idempotent(RequireKey = false)]
+    public sealed class UsersController : ControllerBase
+    {
+        [HttpPost("fenced"), Fenced]
+        public IActionResult Fenced() => Ok(new Member(Tier.Gold));
+
+        [HttpPost("once"), Fenced, Idempotent(Policy = "once")]
+        public IActionResult Once() => Ok(new Member(Tier.Gold));
+
+        [HttpPost("throws"), Fenced, Sorry]
+        public IActionResult Throws() => throw new FormatException(Request.Path);
+
+        [HttpPost("result")]
+        public async Task<IActionResult> Result() => await HttpContext.KeepAnswerAsync(Ok(new Member(Tier.Gold)), KeepAsync);
+
+        [HttpPost("value")]
+        public async Task<ActionResult<Member>> Value()
+        {
+            ActionResult<Member> created = CreatedAtAction(nameof(Result), new Member(Tier.Gold));
+            return await HttpContext.KeepAnswerAsync(created, KeepAsync);
+        }
+
+        [HttpPost("both")]
+        public Task<IResult> Both() => HttpContext.KeepAnswerAsync(new OfBothKinds(), KeepAsync);
+
+        private Task KeepAsync(AnswerToKeep answer) => HttpContext.RequestServices.GetRequiredService<RecordedDatabase>().StepAsync("own");
+    }
+
+    private sealed class OfBothKinds() : ObjectResult(new Member(Tier.Gold)), IResult
+    {
+        public Task ExecuteAsync(HttpContext httpContext) => Results.Ok(Value).ExecuteAsync(httpContext);
+    }
+
+    private sealed class SorryAttribute : ExceptionFilterAttribute
+    {
+        public override void OnException(ExceptionContext context) => context.Result = new OkObjectResult("sorry");
+    }
+}

@@ -1,0 +1,202 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Transactions;
+
+/// <summary>What a fenced endpoint commits, and what its client sees.</summary>
+public sealed class FencedEndpointTests
+{
+    private const string Written = "begin, guard a, write";
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_commit_comes_before_the_release_and_before_the_first_byte(bool withMiddleware)
+    {
+        var hasStarted = false;
+        await using var app = await FencedApp.StartAsync(
+            app => app.MapPost("/", [Locked("a"), Fenced] async (HttpContext context, RecordedDatabase database) =>
+            {
+                await database.StepAsync("write");
+                await context.Response.WriteAsync(new string('x', 1_000_000));
+                await context.Response.CompleteAsync();
+            }),
+            services => services.AddSingleton<IStartupFilter>(new OnStart(() => hasStarted = true)),
+            withMiddleware);
+        (bool, int)? atCommit = null;
+        app.Database().Before["commit"] = () => Task.FromResult(atCommit = (hasStarted, app.Locks.Released));
+
+        (await app.Http.PostAsync("", []).TextAsync()).Length.ShouldBe(1_000_000);
+
+        app.Database().Steps.ShouldBe($"{Written}, commit");
+        atCommit.ShouldBe((false, 0));
+        (hasStarted, app.Locks.Released).ShouldBe((true, 1));
+    }
+
+    [Theory]
+    [InlineData(204, "commit")]
+    [InlineData(302, "commit")]
+    [InlineData(400, "rollback")]
+    [InlineData(409, "rollback")]
+    [InlineData(502, "rollback")]
+    public async Task Only_a_status_below_400_commits(int status, string end)
+    {
+        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => Results.StatusCode(status)));
+
+        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(status);
+        app.Database().Steps.ShouldBe($"begin, guard a, {end}");
+    }
+
+    [Theory]
+    [InlineData("begin", "outage", 503, "begin")]
+    [InlineData("guard a", "outage", 503, "begin, guard a, rollback")]
+    [InlineData("guard a", "refusal", 503, "begin, guard a, rollback")]
+    [InlineData("guard a", "mistake", 500, "begin, guard a, rollback")]
+    [InlineData("write", "outage", 500, $"{Written}, rollback")]
+    [InlineData("commit", "outage", 500, $"{Written}, commit, rollback")] // It may have happened, so the client must not just repeat it.
+    [InlineData("commit", "serialization", 503, $"{Written}, commit, rollback")]
+    public async Task A_failure_never_shows_the_success_of_the_handler(string step, string failure, int status, string steps)
+    {
+        await using var app = await StartAsync();
+        app.Database().FailOnce(step, failure switch
+        {
+            "outage" => new RecordedDatabaseException(),
+            "serialization" => new RecordedDatabaseException(sqlState: "40001"),
+            "refusal" => new LockLostException("a", "A later holder has written."),
+            _ => new InvalidOperationException("There is no fence table."),
+        });
+
+        using var response = await app.Http.PostAsync("", []);
+
+        ((int)response.StatusCode, response.Headers.Location, response.Headers.RetryAfter is not null).ShouldBe((status, null, status == 503));
+        (app.Database().Steps, app.Locks.Released).ShouldBe((steps, 1));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_lost_lease_commits_nothing_also_if_the_database_has_ended_the_transaction(bool isEnded)
+    {
+        await using var app = await StartAsync();
+        app.Database().Before["write"] = () =>
+        {
+            app.Locks.Lose("a");
+            return isEnded ? Task.FromException(new RecordedDatabaseException()) : Task.CompletedTask;
+        };
+
+        using var response = await app.Http.PostAsync("", []);
+
+        await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
+        app.Database().Steps.ShouldBe($"{Written}, rollback");
+        app.Logs.Ours(LogLevel.Warning).ShouldContain(line => line.Id == 18);
+    }
+
+    [Fact]
+    public async Task A_request_whose_client_has_hung_up_commits_nothing()
+    {
+        using var client = new CancellationTokenSource();
+        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] async (CancellationToken aborted) =>
+        {
+            await client.CancelAsync();
+            await aborted.CancelledAsync();
+        }));
+
+        await Should.ThrowAsync<OperationCanceledException>(() => app.Http.PostAsync("", [], cancellationToken: client.Token));
+
+        await app.Locks.ReleaseAsked.WithPatience();
+        app.Database().Steps.ShouldBe("begin, guard a, rollback");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_request_that_has_timed_out_commits_nothing(bool isIdempotent)
+    {
+        await using var app = await FencedApp.StartAsync(
+            app =>
+            {
+                app.UseRequestTimeouts();
+                app.MapPost("/", [Locked("a"), Fenced, Idempotent(RequireKey = false)] (HttpContext context) =>
+                {
+                    context.PassTimeout();
+                    return Results.Ok(new { Id = 1 });
+                }).WithRequestTimeout(TimeSpan.FromHours(1));
+            },
+            services => services.AddRequestTimeouts());
+
+        (await app.Http.PostAsync("", isIdempotent ? ["k"] : []).StatusAsync()).ShouldBe(504);
+        app.Database().Steps.ShouldBe("begin, guard a, rollback");
+    }
+
+    [Theory]
+    [InlineData("text/event-stream", 1)]
+    [InlineData("text/plain", (32 * 1024 * 1024) + 1)]
+    public async Task A_stream_or_a_huge_answer_is_refused_even_if_the_handler_swallows_that(string type, int length)
+    {
+        InvalidOperationException? refusal = null;
+        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] async (HttpResponse response) =>
+        {
+            response.ContentType = type;
+            refusal = await Should.ThrowAsync<InvalidOperationException>(() => response.Body.WriteAsync(new byte[length]).AsTask());
+        }));
+
+        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(500);
+        refusal!.Message.ShouldContain("It cannot be a stream, or larger than 32 MiB");
+        app.Database().Steps.ShouldBe("begin, guard a, rollback");
+    }
+
+    [Fact]
+    public async Task An_answer_that_is_cut_off_commits_nothing()
+    {
+        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] (HttpResponse response) =>
+        {
+            response.ContentType = "application/json";
+            return response.WriteAsync("""{"id":""");
+        }));
+
+        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(500);
+        app.Database().Steps.ShouldBe("begin, guard a, rollback");
+    }
+
+    [Theory]
+    [InlineData("GET", "write")]
+    [InlineData("POST", $"{Written}, commit")]
+    [InlineData("PUT", "begin, write, commit")]
+    public async Task Without_its_lock_only_a_method_that_changes_something_has_a_transaction(string method, string steps)
+    {
+        await using var app = await FencedApp.StartAsync(app =>
+            app.MapGroup("").RequireLock(new LockedAttribute("a") { Methods = ["POST"] }).WithMetadata(new FencedAttribute()).Map("/", FencedApp.CreateAsync));
+
+        (await app.Http.SendAsync(new HttpRequestMessage(new HttpMethod(method), "")).StatusAsync()).ShouldBe(201);
+        app.Database().Steps.ShouldBe(steps);
+    }
+
+    [Fact]
+    public async Task A_request_that_is_refused_its_lock_begins_nothing()
+    {
+        await using var app = await StartAsync();
+        await using var other = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
+
+        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(409);
+        app.Database().Steps.ShouldBeEmpty();
+    }
+
+    private static Task<TestApp> StartAsync() => FencedApp.StartAsync(app => app.MapPost("/", FencedApp.CreateAsync).RequireLock("a").WithMetadata(new FencedAttribute()));
+
+    /// <summary>Tells when the server begins to send a response.</summary>
+    private sealed class OnStart(Action started) : IStartupFilter
+    {
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use((context, rest) =>
+        {
+            context.Response.OnStarting(() => Task.Run(started));
+            return rest(context);
+        }));
+    }
+}

@@ -1,0 +1,87 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+using RedisLocking.AspNetCore.Tests.Pages;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Transactions;
+
+/// <summary>An endpoint that cannot have its transaction stops the start.</summary>
+public sealed class FencedStartTests
+{
+    private static readonly Dictionary<string, Action<WebApplication>> Mistakes = new()
+    {
+        ["add [Locked] or [Idempotent]"] = app => app.MapPost("/", [Fenced] () => ""),
+        ["two different [Fenced]"] = app => app.MapGroup("").WithMetadata(new FencedAttribute("audit")).MapPost("/", [Locked("a"), Fenced] () => ""),
+        ["readers and the holders"] = app => app.MapPost("/", [Locked("a", Mode = LockMode.Read), Fenced] () => ""),
+        ["of a semaphore"] = app => app.MapPost("/", [Locked("a", Permits = 2), Fenced] () => ""),
+        ["WhenUnavailable.Proceed"] = app => app.MapPost("/", [Fenced] () => "").RequireLock("a", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
+        ["without a guard"] = app => app.MapPost("/", [Fenced] () => "").RequireIdempotency(new IdempotencyPolicy { WhenUnavailable = WhenUnavailable.Proceed }),
+        ["a SignalR hub"] = app => app.MapHub<Chat>("/chat"),
+    };
+
+    public static TheoryData<string> Remedies => [.. Mistakes.Keys];
+
+    [Theory]
+    [MemberData(nameof(Remedies))]
+    public async Task A_mistake_stops_the_start(string remedy) =>
+        (await RefusalAsync(Mistakes[remedy], services => services.AddSignalR())).ShouldContain(remedy);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_database_checks_its_registration(bool withMiddleware) =>
+        (await RefusalAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => ""), services => OtherStore(services.RemoveAll<RecordedDatabase>()), withMiddleware))
+            .ShouldEndWith("cannot have its transaction. Register the database.");
+
+    [Fact]
+    public async Task Only_an_idempotent_endpoint_needs_the_answers_of_its_database()
+    {
+        (await RefusalAsync(app => app.MapPost("/", [Idempotent, Fenced] () => ""), OtherStore)).ShouldEndWith("Its answers are not read.");
+
+        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => ""), OtherStore);
+        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(200);
+    }
+
+    [Fact]
+    public async Task The_attribute_on_the_handler_of_a_page_stops_the_start() =>
+        (await RefusalAsync(app => app.MapRazorPages(), OnlyPages.Add("/Wrong/Transaction"))).ShouldContain("TransactionModel.OnPost of the page '/Wrong/Transaction' cannot be [Fenced]");
+
+    [Fact]
+    public async Task A_class_passes_the_attribute_on_to_its_endpoint()
+    {
+        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", () => "").WithLockAttributesOf(typeof(Chat)));
+
+        await app.Http.PostAsync("", []).TextAsync();
+        app.Database().Steps.ShouldBe("begin, guard chat, commit");
+    }
+
+    [Fact]
+    public async Task An_endpoint_that_routing_did_not_choose_is_refused()
+    {
+        await using var app = await FencedApp.StartAsync(app =>
+        {
+            app.MapGet("/other", () => "");
+            app.Use((context, next) =>
+            {
+                context.SetEndpoint(new Endpoint(_ => Task.CompletedTask, new EndpointMetadataCollection(new LockedAttribute("a"), new FencedAttribute()), "own"));
+                return next(context);
+            }).UseLocking();
+        });
+
+        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(500);
+        app.Locks.Granted.ShouldBeEmpty();
+    }
+
+    private static void OtherStore(IServiceCollection services) => services.AddSingleton(provider => ((DirectedLocks)provider.GetRequiredService<ILockProvider>()).Answers);
+
+    private static async Task<string> RefusalAsync(Action<WebApplication> map, Action<IServiceCollection> services, bool withMiddleware = false) =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => FencedApp.StartAsync(map, services, withMiddleware))).Message;
+
+    [Locked("chat"), Fenced]
+    private sealed class Chat : Hub;
+}

@@ -1,0 +1,64 @@
+using MediatR;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.MediatR.Tests.Transactions;
+
+/// <summary>Requests that bring their handler along, and an application with a <see cref="RecordedDatabase"/> for them.</summary>
+internal static class FencedApp
+{
+    public static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);
+
+    public static TestApp Create(Action<MediatRServiceConfiguration>? configure = null)
+    {
+        var app = new TestApp(configure);
+        app.Services.AddSingleton(provider => new RecordedDatabase(provider.GetRequiredService<IAnswerStore>()));
+        app.Services.Configure<LockPolicies>(policies => policies.Add("short", new LockPolicy { MaxHold = MaxHold, WhenLost = WhenLost.Abort }));
+        return app.Run<Fence>().Run<ShortFence>().Run<SharingFence>().Run<Audit>().Run<Plain>().Run<ShortPlain>().Run<Pair>().Run<Read>().Run<Write>().Run<Permit>();
+    }
+
+    public static RecordedDatabase Database(this TestApp app) => app.Get<RecordedDatabase>();
+
+    /// <summary>A handler that records a step.</summary>
+    public static Func<Task> Step(this TestApp app, string step) => () => app.Database().StepAsync(step);
+
+    private static TestApp Run<TRequest>(this TestApp app)
+        where TRequest : Work =>
+        app.Handle<TRequest, string>(async (request, _) =>
+        {
+            await request.Handler();
+            return "done";
+        });
+}
+
+internal abstract record Work(Func<Task> Handler) : IRequest<string>;
+
+[Locked("{Name}"), Fenced]
+internal sealed record Fence(string Name, Func<Task> Handler) : Work(Handler);
+
+[Locked("{Name}", Policy = "short"), Fenced]
+internal sealed record ShortFence(string Name, Func<Task> Handler) : Work(Handler);
+
+[Locked("{Name}", ShareHeld = true), Fenced]
+internal sealed record SharingFence(string Name, Func<Task> Handler) : Work(Handler);
+
+[Locked("{Name}"), Fenced("audit")]
+internal sealed record Audit(string Name, Func<Task> Handler) : Work(Handler);
+
+[Locked("{Name}")]
+internal sealed record Plain(string Name, Func<Task> Handler) : Work(Handler);
+
+[Locked("{Name}", Policy = "short")]
+internal sealed record ShortPlain(string Name, Func<Task> Handler) : Work(Handler);
+
+[Locked("{First}", "{Second}")]
+internal sealed record Pair(string First, string Second, Func<Task> Handler) : Work(Handler);
+
+[Locked("{Name}", Mode = LockMode.Read)]
+internal sealed record Read(string Name, Func<Task> Handler) : Work(Handler);
+
+[Locked("{Name}", Mode = LockMode.Write)]
+internal sealed record Write(string Name, Func<Task> Handler) : Work(Handler);
+
+[Locked("{Name}", Permits = 2)]
+internal sealed record Permit(string Name, Func<Task> Handler) : Work(Handler);

@@ -1,0 +1,214 @@
+using MediatR;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.MediatR.Tests.Transactions;
+
+/// <summary>A fenced handler sends locked requests.</summary>
+public sealed class NestedTransactionTests : IAsyncDisposable
+{
+    private readonly TestApp _app = FencedApp.Create().Stream<Rows, int>((_, _) => AsyncEnumerable.Range(1, 2));
+
+    private string Steps => _app.Database().Steps;
+
+    public ValueTask DisposeAsync() => _app.DisposeAsync();
+
+    [Theory]
+    [InlineData(false, "commit")]
+    [InlineData(true, "rollback")]
+    public async Task Their_locks_guard_the_transaction_once_and_are_held_until_it_has_ended(bool fails, string end)
+    {
+        _app.Database().Before[end] = () => Task.WhenAll(_app.ShouldBeHeldAsync("b"), _app.ShouldBeHeldAsync("c"), _app.ShouldBeHeldAsync("d"));
+
+        var failure = await Record.ExceptionAsync(() => InTransactionAsync(async () =>
+        {
+            await SendAsync(new Plain("b", _app.Step("1")));
+            await SendAsync(new Fence("c", _app.Step("2")));
+            await SendAsync(new Fence("b", () => SendAsync(new Plain("c", _app.Step("3")))));
+            await SendAsync(new Pair("d", "b", _app.Step("4")));
+            await SendAsync(new SharingFence("a", _app.Step("5")));
+            if (fails)
+                throw new FormatException();
+        }));
+
+        (failure?.GetType()).ShouldBe(fails ? typeof(FormatException) : null);
+        Steps.ShouldBe($"begin, guard a, guard b, 1, guard c, 2, 3, guard d+b, 4, 5, {end}");
+        await Task.WhenAll(_app.ShouldBeFreeAsync("b"), _app.ShouldBeFreeAsync("c"), _app.ShouldBeFreeAsync("d"));
+    }
+
+    [Fact]
+    public Task A_handler_cannot_release_its_lock_before_the_commit() => InTransactionAsync(async () =>
+    {
+        await SendAsync(new Plain("b", () => _app.Accessor.Lease!.ReleaseAsync().AsTask()));
+        await _app.ShouldBeHeldAsync("b");
+    });
+
+    [Fact]
+    public async Task A_conflict_leaves_the_transaction_and_its_leases_usable()
+    {
+        await using var other = await _app.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero);
+
+        await InTransactionAsync(async () =>
+        {
+            await SendAsync(new Plain("b", _app.Step("1")));
+            await Should.ThrowAsync<LockConflictException>(SendAsync(new Pair("b", "c", _app.Step("never"))));
+            await SendAsync(new Plain("b", _app.Step("2")));
+        });
+
+        Steps.ShouldBe("begin, guard a, guard b, 1, 2, commit");
+        await _app.ShouldBeFreeAsync("b");
+    }
+
+    [Theory]
+    [InlineData("guard b", typeof(LockUnavailableException))]
+    [InlineData("write", typeof(InvalidOperationException))]
+    public async Task A_swallowed_failure_of_a_guard_or_a_fenced_request_prevents_the_commit(string step, Type thrown)
+    {
+        _app.Database().FailOnce(step, new RecordedDatabaseException());
+
+        await Should.ThrowAsync(InTransactionAsync(() => Record.ExceptionAsync(() => SendAsync(new Fence("b", _app.Step("write")))).AsTask()), thrown);
+
+        Steps.ShouldEndWith($"{step}, rollback");
+        await _app.ShouldBeFreeAsync("b");
+    }
+
+    [Fact]
+    public async Task A_lease_that_is_lost_after_its_request_prevents_the_commit()
+    {
+        var lost = await Should.ThrowAsync<LockLostException>(InTransactionAsync(async () =>
+        {
+            await SendAsync(new ShortPlain("b", _app.Step("write")));
+            _app.Time.Advance(FencedApp.MaxHold);
+        }));
+
+        (lost.Name.Value, Steps).ShouldBe(("b", "begin, guard a, guard b, write, rollback"));
+    }
+
+    [Fact]
+    public async Task Parallel_requests_take_turns()
+    {
+        await InTransactionAsync(() => Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(() => SendAsync(new Fence("b", async () =>
+        {
+            await _app.Database().StepAsync("read");
+            await SendAsync(new Plain("c", _app.Step("write")));
+        }))))));
+
+        Steps.ShouldBe($"begin, guard a, guard b, read, guard c, write, {string.Concat(Enumerable.Repeat("read, write, ", 19))}commit");
+    }
+
+    [Fact]
+    public async Task The_commit_waits_for_a_request_that_was_not_awaited()
+    {
+        var goOn = new TaskCompletionSource();
+        Task? unawaited = null;
+
+        var outer = InTransactionAsync(() => Task.FromResult(unawaited = SendAsync(new Plain("b", async () =>
+        {
+            await goOn.Task;
+            await _app.Database().StepAsync("late");
+        }))));
+        await Eventually.BecomesTrueAsync(() => Steps.Contains("guard b"), "the nested request has begun");
+        goOn.SetResult();
+        await outer.WithPatience();
+
+        await unawaited!.WithPatience();
+        Steps.ShouldBe("begin, guard a, guard b, late, commit");
+    }
+
+    [Fact]
+    public async Task A_request_that_comes_during_the_commit_has_its_own_transaction_afterwards()
+    {
+        var (commits, isSent) = (new TaskCompletionSource(), new TaskCompletionSource());
+        Task? late = null;
+        _app.Database().Before["commit"] = () =>
+        {
+            commits.TrySetResult();
+            return isSent.Task;
+        };
+
+        await InTransactionAsync(async () =>
+        {
+            await SendAsync(new Plain("b", _app.Step("1")));
+            late = Task.Run(async () =>
+            {
+                await commits.Task;
+                var sent = SendAsync(new Fence("b", _app.Step("2")));
+                isSent.SetResult();
+                await sent;
+            });
+        });
+
+        await late!.WithPatience();
+        Steps.ShouldBe("begin, guard a, guard b, 1, commit, begin, guard b, 2, commit");
+    }
+
+    [Fact]
+    public async Task A_request_in_another_scope_is_no_part_of_the_transaction()
+    {
+        await using var scope = _app.Get<IServiceScopeFactory>().CreateAsyncScope();
+        var other = scope.ServiceProvider.GetRequiredService<ISender>();
+
+        await InTransactionAsync(async () =>
+        {
+            await other.Send(new Plain("b", _app.Step("1")));
+            await other.Send(new Fence("b", _app.Step("2")));
+            await other.CreateStream(new Rows()).ToListAsync();
+            await Task.WhenAll(_app.ShouldBeFreeAsync("b"), _app.ShouldBeFreeAsync("rows"));
+            await Should.ThrowAsync<LockHeldByFlowException>(other.Send(new SharingFence("a", _app.Step("never"))));
+        });
+
+        Steps.ShouldBe("begin, guard a, 1, begin, guard b, 2, commit, commit");
+    }
+
+    [Fact]
+    public async Task A_request_of_another_database_guards_both_and_keeps_its_lock_to_the_end()
+    {
+        _app.Database().Before["commit"] = () => Task.WhenAll(_app.ShouldBeHeldAsync("b"), _app.ShouldBeHeldAsync("c"));
+
+        await InTransactionAsync(() => SendAsync(new Audit("b", () => SendAsync(new Fence("c", _app.Step("write"))))));
+
+        Steps.ShouldBe("begin, guard a, guard b, audit begin, audit guard b, guard c, audit guard c, write, audit commit, commit");
+    }
+
+    [Fact]
+    public async Task Readers_and_permits_are_kept_but_do_not_guard()
+    {
+        await InTransactionAsync(async () =>
+        {
+            for (var count = 0; count < 3; count++)
+                await SendAsync(new Permit("mail", () => SendAsync(new Permit("mail", () => SendAsync(new Read("b", () => Task.CompletedTask))))));
+            await Should.ThrowAsync<LockHeldByFlowException>(SendAsync(new Write("b", _app.Step("never"))));
+            await SendAsync(new Write("c", _app.Step("write")));
+            await SendAsync(new Read("c", _app.Step("read")));
+        });
+
+        Steps.ShouldBe("begin, guard a, guard c, write, read, commit");
+    }
+
+    [Fact]
+    public async Task A_stream_guards_the_transaction_and_keeps_its_lock_if_it_lasts_longer()
+    {
+        IAsyncEnumerator<int>? rows = null;
+
+        await InTransactionAsync(async () =>
+        {
+            await foreach (var row in _app.Sender.CreateStream(new Rows()))
+                await SendAsync(new Plain("b", _app.Step($"{row}")));
+            await _app.ShouldBeHeldAsync("rows");
+            rows = _app.Sender.CreateStream(new Rows()).GetAsyncEnumerator();
+            await rows.MoveNextAsync();
+        });
+
+        Steps.ShouldBe("begin, guard a, guard rows, guard b, 1, 2, commit");
+        await _app.ShouldBeHeldAsync("rows");
+        await rows!.DisposeAsync();
+        await _app.ShouldBeFreeAsync("rows");
+    }
+
+    private Task<string> InTransactionAsync(Func<Task> handler) => SendAsync(new Fence("a", handler));
+
+    private Task<string> SendAsync(Work request) => _app.Sender.Send(request).WithPatience();
+
+    [Locked("rows")]
+    private sealed record Rows : IStreamRequest<int>;
+}

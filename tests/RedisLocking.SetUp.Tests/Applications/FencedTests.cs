@@ -1,0 +1,38 @@
+namespace RedisLocking.SetUp.Tests.Applications;
+
+/// <summary>An application that reads <c>[Locked]</c> itself has no transactions by that, so its declaration does not cover <c>[Fenced]</c>.</summary>
+public sealed class FencedTests
+{
+    private const string Declaration = "[assembly: ReadsLockAttributes(AttributePlaces.Endpoints | AttributePlaces.MediatRRequests)]";
+
+    private const string Attribute = """
+        public sealed class FencedAttribute<T> : Attribute, IFencedWork
+        {
+            public void CheckSetUp(IServiceProvider services) { }
+            public void CheckAnswerStore(IServiceProvider services, IAnswerStore answers) { }
+            public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken ct) => throw new NotSupportedException();
+        }
+        """;
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("RedisLocking.AspNetCore")]
+    public async Task An_endpoint_without_the_adapter_stops_the_start(string? without)
+    {
+        var application = new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced<int>] () => Work.Run());""", Types: Attribute) { Head = Declaration, Without = without };
+
+        await application.ShouldNotStartAsync("is [Fenced], but nothing is registered that reads the attribute. Call builder.Services.AddEndpointLocking().");
+        (await application.WarningsAsync()).ShouldBe(["RL0010"]);
+    }
+
+    [Fact]
+    public Task A_request_without_the_adapter_is_refused() =>
+        new Application(
+            ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())",
+            """app.MapPost("/", (ISender sender) => sender.Send(new Pay()));""",
+            Attribute + """
+                [Locked("a"), Fenced<int>] public record Pay : IRequest;
+                public class Handler : IRequestHandler<Pay> { public Task Handle(Pay request, CancellationToken ct) => Work.Run(); }
+                """)
+        { Head = $"using MediatR; {Declaration}" }.ShouldRefuseTheRequestAsync("is [Fenced], but the pipeline of MediatR takes no locks.");
+}

@@ -1,0 +1,105 @@
+using MediatR;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Testing;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.SetUp.Tests.Pipelines;
+
+/// <summary>Endpoints, MediatR and <see cref="IMessageLocks"/> share one transaction.</summary>
+public sealed class FencedMessageTests
+{
+    [Fact]
+    public async Task A_fenced_message_needs_the_services_of_a_scope()
+    {
+        await using var root = AddDatabase(new ServiceCollection()).BuildServiceProvider();
+        await using var scope = root.CreateAsyncScope();
+        var (locks, database) = (root.GetRequiredService<IMessageLocks>(), root.GetRequiredService<RecordedDatabase>());
+
+        (await Should.ThrowAsync<InvalidOperationException>(() => locks.RunAsync(new Buy(1), WriteAsync))).Message.ShouldContain("RunAsync(message, services, work)");
+        await Should.ThrowAsync<InvalidOperationException>(() => locks.RunAsync(new Buy(1), root, WriteAsync));
+        await RunAsync(new Buy(1), scope.ServiceProvider, CancellationToken.None);
+
+        database.Steps.ShouldBe("begin, guard product:1, write, commit");
+
+        Task RunAsync(object message, IServiceProvider services, CancellationToken cancellationToken)
+        {
+            #region pipelines-fenced
+            return locks.RunAsync(message, services, WriteAsync, cancellationToken);
+            #endregion
+        }
+
+        Task WriteAsync(CancellationToken _) => database.StepAsync("write");
+    }
+
+    [Fact]
+    public async Task Another_provider_of_the_same_scope_joins_its_transaction()
+    {
+        await using var root = AddDatabase(new ServiceCollection()).BuildServiceProvider();
+        await using var scope = root.CreateAsyncScope();
+        var locks = root.GetRequiredService<IMessageLocks>();
+
+        await locks.RunAsync(new Buy(1), scope.ServiceProvider, token => locks.RunAsync(new Buy(2), new Wrapper(scope.ServiceProvider), _ => Task.CompletedTask, token));
+
+        root.GetRequiredService<RecordedDatabase>().Steps.ShouldBe("begin, guard product:1, guard product:2, commit");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_endpoint_commits_its_answer_under_the_locks_of_the_requests_that_it_has_sent(bool ownPlace)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Logging.ClearProviders();
+        builder.Services.AddTransient<IRequestHandler<Buy>, Handler>().AddMediatR(configuration =>
+        {
+            configuration.TypeEvaluator = _ => false;
+            configuration.RegisterServicesFromAssemblyContaining<Buy>();
+            if (ownPlace)
+                configuration.AddLocking();
+        });
+        _ = ownPlace ? builder.Services : builder.Services.AddMediatRLocking();
+        AddDatabase(builder.Services).AddEndpointLocking();
+        await using var app = builder.Build();
+        app.MapPost("/", [Idempotent, Fenced] async (ISender sender, IMessageLocks messages) =>
+        {
+            await sender.Send(new Buy(1));
+            await sender.Send(new Buy(1));
+            await messages.RunAsync(new Count(), _ => Task.CompletedTask);
+        });
+        await app.StartAsync();
+        var (database, locks) = (app.Services.GetRequiredService<RecordedDatabase>(), app.Services.GetRequiredService<TestLocks>());
+        IReadOnlyList<LockName> held = [];
+        database.Before["commit"] = () => Task.FromResult(held = locks.Held);
+
+        using var http = new HttpClient { DefaultRequestHeaders = { { "Idempotency-Key", "k" } } };
+        using var answer = (await http.PostAsync(app.Urls.Single(), null)).EnsureSuccessStatusCode();
+
+        database.Steps.ShouldBe("begin, guard key, guard product:1, write, write, guard count, keep, commit");
+        new LockName[] { "count", "product:1" }.ShouldBeSubsetOf(held);
+        locks.Held.Intersect(["count", "product:1"]).ShouldBeEmpty();
+    }
+
+    private static IServiceCollection AddDatabase(IServiceCollection services) => services.AddTestLocking()
+        .AddSingleton(provider => new RecordedDatabase(provider.GetRequiredService<TestLocks>().Answers))
+        .AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<RecordedDatabase>());
+
+    [Locked("product:{Id}"), Fenced]
+    private sealed record Buy(int Id) : IRequest;
+
+    [Locked("count")]
+    private sealed record Count;
+
+    private sealed class Handler(RecordedDatabase database) : IRequestHandler<Buy>
+    {
+        public Task Handle(Buy request, CancellationToken cancellationToken) => database.StepAsync("write");
+    }
+
+    private sealed class Wrapper(IServiceProvider scope) : IServiceProvider
+    {
+        public object? GetService(Type serviceType) => scope.GetService(serviceType);
+    }
+}

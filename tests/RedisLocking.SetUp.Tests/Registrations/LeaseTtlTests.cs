@@ -1,0 +1,27 @@
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.SetUp.Tests.Registrations;
+
+/// <summary>A database limits an idle transaction by the TTL of its lease.</summary>
+public sealed class LeaseTtlTests
+{
+    private static readonly TimeSpan Short = TimeSpan.FromSeconds(20);
+
+    [Theory]
+    [InlineData("redis")]
+    [InlineData("memory")]
+    [InlineData("test")]
+    public async Task A_lease_of_every_provider_tells_its_TTL_and_that_of_several_locks_the_shortest(string provider)
+    {
+        await using var redis = provider == "redis" ? await RedisServer.StartAsync() : null;
+        var services = new ServiceCollection();
+        _ = redis is not null ? services.AddRedisLocking(redis.ConnectionString) : provider == "memory" ? services.AddInMemoryLocking() : services.AddTestLocking();
+        await using var root = services.BuildServiceProvider();
+        var locks = root.GetRequiredService<ILockProvider>();
+
+        await using var lease = await locks.AllOf(locks.Mutex("a"), locks.Mutex("b", new LeaseOptions { Ttl = Short })).AcquireAsync(TimeSpan.Zero);
+
+        (lease.Parts[0].Ttl, lease.Parts[1].Ttl, lease.Ttl).ShouldBe((LeaseOptions.DefaultTtl, Short, Short));
+    }
+}

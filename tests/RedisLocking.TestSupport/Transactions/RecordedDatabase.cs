@@ -1,0 +1,107 @@
+using System.Collections.Concurrent;
+using System.Data.Common;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RedisLocking.TestSupport;
+
+/// <summary>A database that records what its fenced transactions are asked to do, and keeps their answers only with the commit.</summary>
+/// <param name="answers">Where committed answers go.</param>
+internal sealed class RecordedDatabase(IAnswerStore answers) : IAnswerStore
+{
+    private readonly ConcurrentQueue<string> _steps = new();
+
+    /// <summary>The steps so far. Those of a named database begin with its name.</summary>
+    public string Steps => string.Join(", ", _steps);
+
+    /// <summary>Runs before a step has its effect. It can throw, or wait.</summary>
+    public ConcurrentDictionary<string, Func<Task>> Before { get; } = new();
+
+    public void FailOnce(string step, Exception failure) => Before[step] = () =>
+    {
+        Before.TryRemove(step, out _);
+        return Task.FromException(failure);
+    };
+
+    public async Task StepAsync(string step)
+    {
+        _steps.Enqueue(step);
+        await Task.Yield();
+        if (Before.TryGetValue(step, out var before))
+            await before();
+    }
+
+    public ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default) =>
+        answers.BeginAsync(name, token, request, keepFor, cancellationToken);
+
+    public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default) => answers.FindAsync(name, cancellationToken);
+
+    public async ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
+    {
+        await StepAsync("store");
+        return await answers.KeepAsync(answer, cancellationToken);
+    }
+
+    public async Task<TResult> RunAsync<TResult>(string prefix, Func<IFencedTransaction, Task<TResult>> work)
+    {
+        await StepAsync($"{prefix}begin");
+        var transaction = new Transaction(this, prefix, answers);
+        try
+        {
+            return await work(transaction);
+        }
+        finally
+        {
+            if (!transaction.IsCommitted)
+                await StepAsync($"{prefix}rollback");
+        }
+    }
+
+    private sealed class Transaction(RecordedDatabase database, string prefix, IAnswerStore answers) : IFencedTransaction
+    {
+        private AnswerToKeep? _answer;
+
+        public bool IsCommitted { get; private set; }
+
+        public Task GuardAsync(ILockLease lease, CancellationToken cancellationToken = default) =>
+            database.StepAsync($"{prefix}guard {string.Join('+', lease.Parts.DefaultIfEmpty(lease).Select(part => part.Name.Value.StartsWith("idempotency:", StringComparison.Ordinal) ? "key" : part.Name.Value))}");
+
+        public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
+        {
+            _answer = answer;
+            return database.StepAsync($"{prefix}keep");
+        }
+
+        public async Task CommitAsync()
+        {
+            await database.StepAsync($"{prefix}commit");
+            if (_answer is not null)
+                await answers.KeepAsync(_answer);
+            IsCommitted = true;
+            if (database.Before.TryGetValue("reply", out var reply))
+                await reply();
+        }
+    }
+}
+
+/// <summary>Runs a handler in a transaction of the <see cref="RecordedDatabase"/>.</summary>
+/// <param name="database">Tells a second database from the first.</param>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method, AllowMultiple = true)]
+internal sealed class FencedAttribute(string? database = null) : Attribute, IFencedWork
+{
+    public string? Database => database;
+
+    public void CheckSetUp(IServiceProvider services) => _ = services.GetService<RecordedDatabase>() ?? throw new InvalidOperationException("Register the database.");
+
+    public void CheckAnswerStore(IServiceProvider services, IAnswerStore answers) => _ = answers as RecordedDatabase ?? throw new InvalidOperationException("Its answers are not read.");
+
+    public Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken = default) =>
+        services.GetRequiredService<RecordedDatabase>().RunAsync(database is null ? "" : $"{database} ", work);
+}
+
+/// <summary>An error of the <see cref="RecordedDatabase"/>.</summary>
+internal sealed class RecordedDatabaseException(bool isTransient = true, string? sqlState = null) : DbException("The database failed.")
+{
+    public override bool IsTransient => isTransient;
+
+    public override string? SqlState => sqlState;
+}
