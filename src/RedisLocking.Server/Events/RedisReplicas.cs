@@ -59,11 +59,12 @@ internal sealed class RedisReplicas(StoreConnection connection, TimeProvider tim
     {
         try
         {
-            await redis.GetSubscriber().SubscribeAsync(Topic, (_, message) => OnMessage((byte[]?)message));
+            // Only a queue keeps the order of messages. Without a connection the flag still returns it, and the client subscribes later.
+            var messages = await redis.GetSubscriber().SubscribeAsync(Topic, CommandFlags.FireAndForget);
+            messages.OnMessage(one => OnMessage((byte[]?)one.Message));
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)
         {
-            // The client subscribes when it is connected again.
             Note(failure.Message);
         }
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
@@ -116,6 +117,38 @@ public sealed class EventTests(RedisServerFixture redis)
         await client.GetSubscriber().PublishAsync(RedisChannel.Literal(channel), message);
 
         (await events.NextAsync(1)).ShouldBe(["refused order:1"]);
+    }
+
+    [Fact]
+    public async Task A_replica_that_has_started_without_Redis_hears_the_others_later()
+    {
+        await using var server = await RedisServer.StartAsync();
+        await server.KillAsync();
+        await using var service = await TestService.StartAsync(server, "Redis:KeyPrefix=locks");
+        (await service.Http.PostAsync("/v1/locks/order:1")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+
+        await server.RestartAsync();
+
+        await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1, "the service hears others");
+    }
+
+    // A grant that is applied after its release is dropped.
+    [Fact]
+    public async Task The_messages_of_a_replica_are_applied_in_their_order()
+    {
+        var channel = $"{Guid.NewGuid():N}:service:events";
+        await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={channel.Split(':')[0]}");
+        await using var events = await service.Http.ListenAsync();
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service hears others");
+        await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
+        var names = Enumerable.Range(0, 400).Select(number => $"order:{number}").ToArray();
+        var replica = Guid.NewGuid().ToByteArray();
+
+        await Task.WhenAll(names.Select(name => client.GetSubscriber().PublishAsync(
+            RedisChannel.Literal(channel),
+            (byte[])[.. replica, .. Encoding.UTF8.GetBytes($$"""[{"type":"refused","name":"{{name}}","at":"{{TimeProvider.System.GetUtcNow():O}}"}]""")])));
+
+        (await events.NextAsync(names.Length)).ShouldBe(names.Select(name => $"refused {name}"));
     }
 
     [Fact]
