@@ -31,6 +31,9 @@ internal sealed class ClusterDetection
     /// <summary>Whether the server places keys by a hash of its own, so that only keys with equal hash tags are certainly together.</summary>
     public bool NeedsEqualTags => _known is Mode.ByTag;
 
+    /// <summary>Whether <see cref="AskAgain"/> was called since the last question.</summary>
+    public bool HasQuestion => _asksAgain;
+
     public void Learn(bool isCluster, bool needsEqualTags = false)
     {
         if (Interlocked.Exchange(ref _known, !isCluster ? Mode.No : needsEqualTags ? Mode.ByTag : Mode.Yes) is Mode.No && isCluster)
@@ -41,5 +44,5 @@ internal sealed class ClusterDetection
     public void AskAgain() => _asksAgain = true;
 
     /// <summary>Whether the caller must ask again. Until the answer comes, the last one is used.</summary>
-    public bool TakeQuestion() => _asksAgain && Interlocked.Exchange(ref _asksAgain, false);
+    public bool TakeQuestion() => Interlocked.Exchange(ref _asksAgain, false);
 }

@@ -9,6 +9,8 @@ namespace RedisLocking.Scripting;
 /// </summary>
 internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
 {
+    private bool _isRefreshing;
+
     /// <summary>Asks, and keeps the answer, also if the caller has stopped waiting. The call reads and changes nothing.</summary>
     public async Task<IConnectionMultiplexer> AskAsync(IConnectionMultiplexer client)
     {
@@ -25,7 +27,8 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     /// <summary>Asks again in the background, if the server may be another one. One that has gained slots says so by refusing a call.</summary>
     public void Refresh(IConnectionMultiplexer client)
     {
-        if (cluster.TakeQuestion() && (cluster.IsKnownToBeCluster || ClientView.KnowsCluster(client)))
+        // One question at a time, so that the answer of an earlier server cannot replace that of a later one.
+        if (cluster.HasQuestion && !Interlocked.Exchange(ref _isRefreshing, true))
             _ = RefreshAsync(client);
     }
 
@@ -33,11 +36,18 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     {
         try
         {
-            await AskAsync(client).ConfigureAwait(false);
+            if (cluster.TakeQuestion() && (cluster.IsKnownToBeCluster || ClientView.KnowsCluster(client)))
+                await AskAsync(client).ConfigureAwait(false);
         }
-        catch (Exception)
+        catch (Exception error)
         {
-            // The last answer stays. The next change of the connection asks again.
+            // The last answer stays. After a lasting error, only the next change of the connection asks again.
+            if (!ServerErrors.ToFailure(error).IsLasting)
+                cluster.AskAgain();
+        }
+        finally
+        {
+            Volatile.Write(ref _isRefreshing, false);
         }
     }
 

@@ -1,3 +1,5 @@
+using NSubstitute;
+using RedisLocking.Connections;
 using RedisLocking.Scripting;
 using RedisLocking.TestSupport;
 using StackExchange.Redis;
@@ -78,6 +80,30 @@ public sealed class SlotProbeTests
             },
             "the counter of a single server is used again");
         (await held.ReleaseAsync().WithPatience()).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task The_late_answer_of_an_earlier_server_does_not_stay()
+    {
+        var (cluster, client, late) = (new ClusterDetection(), Substitute.For<IConnectionMultiplexer>(), new TaskCompletionSource<RedisResult>());
+        var (probe, accepted) = (new SlotProbe(cluster, new KeySpace("locks")), Task.FromResult(RedisResult.Create((RedisValue)1)));
+        client.GetDatabase().ExecuteAsync("EVAL", Arg.Any<ICollection<object>>(), Arg.Any<CommandFlags>()).Returns(late.Task, accepted);
+        cluster.Learn(isCluster: true);
+        for (var server = 0; server < 2; server++)
+        {
+            cluster.AskAgain();
+            probe.Refresh(client);
+        }
+
+        await Task.Run(() => late.SetException(new RedisServerException("CROSSSLOT")));
+
+        await Eventually.BecomesTrueAsync(
+            () =>
+            {
+                probe.Refresh(client);
+                return Task.FromResult(cluster.IsKnownToBeNoCluster);
+            },
+            "the later server has answered");
     }
 
     [Fact]
