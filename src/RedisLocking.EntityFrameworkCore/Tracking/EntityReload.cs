@@ -42,6 +42,25 @@ internal static class EntityReload
         entry.State = EntityState.Detached;
     }
 
+    /// <summary>A query adds the missing elements of an array in any order, and the next save would store that order.</summary>
+    public static void OrderJsonArrays(EntityEntry owner)
+    {
+        foreach (var navigation in Owned(owner))
+        {
+            var owned = Objects(navigation, owner.Entity).ConvertAll(owner.Context.Entry);
+            owned.ForEach(OrderJsonArrays);
+            if (!IsJsonArray(navigation) || owned.Select(PlaceInArray).SequenceEqual(Enumerable.Range(0, owned.Count)))
+                continue;
+
+            var array = navigation.GetCollectionAccessor()!;
+            foreach (var element in owned.OrderBy(PlaceInArray))
+            {
+                array.Remove(owner.Entity, element.Entity);
+                array.Add(owner.Entity, element.Entity, forMaterialization: true);
+            }
+        }
+    }
+
     public static IEnumerable<INavigation> Owned(EntityEntry owner) =>
         owner.Metadata.GetNavigations().Where(navigation => navigation.ForeignKey.IsOwnership && !navigation.IsOnDependent);
 
@@ -59,14 +78,15 @@ internal static class EntityReload
         foreach (var navigation in Owned(owner))
         {
             var stored = storedOwner is null ? null : Objects(navigation, storedOwner);
-            foreach (var (index, owned) in Objects(navigation, owner.Entity).Select(owner.Context.Entry).Index())
+            foreach (var owned in Objects(navigation, owner.Entity).Select(owner.Context.Entry))
             {
-                if (index >= stored?.Count && IsKnownByPosition(navigation))
-                    Forget(owned);
-                else if (stored is not null && IsKnownByPosition(navigation))
-                    await CopyAsync(owned, stored[index], cancellationToken).ConfigureAwait(false);
-                else
+                // The elements of a collection in a table have keys, which an untracked copy may not show.
+                if (stored is null || (navigation.IsCollection && !IsJsonArray(navigation)))
                     await ReadOwnedAsync(owned, cancellationToken).ConfigureAwait(false);
+                else if (stored.ElementAtOrDefault(navigation.IsCollection ? PlaceInArray(owned) : 0) is { } copy)
+                    await CopyAsync(owned, copy, cancellationToken).ConfigureAwait(false);
+                else
+                    Forget(owned);
             }
         }
     }
@@ -83,8 +103,10 @@ internal static class EntityReload
         await CopyOwnedAsync(owned, storedOwner: null, cancellationToken).ConfigureAwait(false);
     }
 
-    // The elements of a collection in a table have keys, which an untracked copy may not show.
-    private static bool IsKnownByPosition(INavigation navigation) => !navigation.IsCollection || navigation.TargetEntityType.IsMappedToJson();
+    private static bool IsJsonArray(INavigation navigation) => navigation.IsCollection && navigation.TargetEntityType.IsMappedToJson();
+
+    // EF counts the elements from 1, in the last part of their key.
+    private static int PlaceInArray(EntityEntry element) => (int)element.Property(element.Metadata.FindPrimaryKey()!.Properties[^1]).CurrentValue! - 1;
 
     private static bool AreEqual(IComplexProperty complex, object left, object right)
     {

@@ -18,7 +18,7 @@ internal static class TrackedEntities
 
     public static HashSet<object> Objects(IEnumerable<EntityEntry> entries) => new(entries.Select(entry => entry.Entity), ReferenceEqualityComparer.Instance);
 
-    /// <summary>Reads every tracked entity again, with what it owns and the navigations that were loaded. Unsaved changes are lost.</summary>
+    /// <summary>Reads every tracked entity again, with what it owns and the navigations that were loaded. Unsaved changes are lost, and added or removed entities are detached.</summary>
     /// <param name="context">The context.</param>
     /// <param name="only">The entities that stay tracked. Null keeps all.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
@@ -26,15 +26,14 @@ internal static class TrackedEntities
     {
         var tracker = context.ChangeTracker;
         var timings = (tracker.CascadeDeleteTiming, tracker.DeleteOrphansTiming);
+        tracker.CascadeChanges();
 
         // Only the database decides which dependents are gone.
         (tracker.CascadeDeleteTiming, tracker.DeleteOrphansTiming) = (CascadeTiming.Never, CascadeTiming.Never);
         try
         {
             var entries = Entries(context);
-            foreach (var entry in entries.Where(entry => entry.State == EntityState.Deleted))
-                entry.State = entry.Metadata.IsOwned() ? EntityState.Detached : EntityState.Unchanged;
-            foreach (var entry in entries.Where(entry => entry.State == EntityState.Added || only?.Contains(entry.Entity) == false))
+            foreach (var entry in entries.Where(entry => entry.State is EntityState.Added or EntityState.Deleted || only?.Contains(entry.Entity) == false))
                 EntityReload.Forget(entry);
 
             await ReloadAsync(context, [.. entries.Where(entry => entry.State != EntityState.Detached)], cancellationToken).ConfigureAwait(false);
@@ -58,7 +57,11 @@ internal static class TrackedEntities
 
         // Tracking queries add the rows that are new.
         foreach (var entry in roots.Where(entry => entry.State != EntityState.Detached && EntityReload.Owned(entry).Any()))
+        {
             await RowQuery.Of(entry).TrackAsync(cancellationToken).ConfigureAwait(false);
+            EntityReload.OrderJsonArrays(entry);
+        }
+
         foreach (var navigation in loaded.Where(navigation => navigation.EntityEntry.State != EntityState.Detached && navigation is not ReferenceEntry { CurrentValue: not null }))
         {
             navigation.IsLoaded = false;

@@ -28,7 +28,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         {
             Db.Add(new Product { Id = -Id });
             await BuyInEachWayAsync();
-            Db.Remove(held!);
+            held!.Stock = 0;
             throw new FormatException();
         }));
 

@@ -20,7 +20,7 @@ public abstract class ReloadTests(Databases databases, Provider provider) : IAsy
         ["JSON"] = order => (order.Document!.Number, order.Document.Pages[1].Number) = (8, 9),
         ["JSON is removed"] = order => order.Document = null,
         ["a JSON element is removed"] = order => order.Document!.Pages.RemoveAt(0),
-        ["a JSON element is added"] = order => order.Document!.Pages.Add(new() { Number = 9 }),
+        ["a JSON element is added"] = order => order.Document!.Pages.AddRange([new() { Number = 9 }, new() { Number = 8 }, new() { Number = 7 }]),
         ["a complex value"] = order => order.Price!.Number++,
         ["a complex value is removed"] = order => order.Price = null,
         ["a complex element is added"] = order => order.Discounts.Add(new() { Number = 9 }),
@@ -93,6 +93,30 @@ public abstract class ReloadTests(Databases databases, Provider provider) : IAsy
 
             await ShouldBeAsStoredAsync();
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public async Task The_guard_keeps_what_the_context_has_saved_itself(string change)
+    {
+        Changes[change](_order);
+        await _db.SaveChangesAsync();
+
+        await GuardAsync();
+
+        await ShouldBeAsStoredAsync();
+    }
+
+    [Fact]
+    public async Task A_JSON_column_that_was_null_arrives_in_its_order()
+    {
+        _order.Document = null;
+        await _db.SaveChangesAsync();
+        await ChangeElsewhereAsync((_, order) => order.Document = new() { Pages = { new() { Number = 3 }, new() { Number = 1 }, new() { Number = 2 } } });
+
+        await GuardAsync();
+
+        await ShouldBeAsStoredAsync();
     }
 
     [Fact]
