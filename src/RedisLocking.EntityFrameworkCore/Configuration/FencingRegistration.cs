@@ -9,5 +9,5 @@ internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Opt
 {
     public static TContext ContextIn(IServiceProvider scope) =>
         scope.GetService<TContext>()
-        ?? throw new InvalidOperationException($"AddFencing<{typeof(TContext).Name}> needs the context as a service. Call AddDbContext, AddDbContextPool or AddDbContextFactory for that type.");
+        ?? throw new FencingSetUpException($"AddFencing<{typeof(TContext).Name}> needs the context as a service. Call AddDbContext, AddDbContextPool or AddDbContextFactory for that type.");
 }

@@ -31,6 +31,10 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
             _ = LockingTables.Of(context);
             _ = FencedRun.ManagerOf(context);
         }
+        catch (Exception failure) when (failure is not FencingSetUpException)
+        {
+            // The context may need a request, for example to choose a tenant's database. RunAsync makes the same checks.
+        }
         finally
         {
             // A service that the context needs may only be disposed asynchronously.

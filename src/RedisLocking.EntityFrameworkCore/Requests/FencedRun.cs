@@ -3,6 +3,7 @@ using System.Runtime.ExceptionServices;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tables;
@@ -14,7 +15,7 @@ namespace RedisLocking.EntityFrameworkCore.Requests;
 internal static class FencedRun
 {
     public static FencingTransactionManager ManagerOf(DbContext context) =>
-        FencingTransactionManager.Of(context) ?? throw new InvalidOperationException(
+        FencingTransactionManager.Of(context) ?? throw new FencingSetUpException(
             $"{context.GetType().Name} does not use the options that AddFencing has configured. Give it a constructor that takes DbContextOptions<{context.GetType().Name}>, "
             + "or call UseFencing() where you build its options. It cannot have an internal service provider of its own.");
 

@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Requests;
@@ -87,7 +88,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         {
             await transaction.DisposeAsync().ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is DbException or InvalidOperationException or IOException)
+        catch (Exception failure) when (failure is InvalidOperationException or IOException || Outages.Find(failure) is not null)
         {
             // The rollback has failed, and EF still has the transaction. When the connection closes, the server rolls back.
             await Context.Database.UseTransactionAsync(null).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Data;
+using RedisLocking.EntityFrameworkCore.Configuration;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
@@ -48,7 +49,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         "Pomelo.EntityFrameworkCore.MySql" or "Microting.EntityFrameworkCore.MySql" or "MySql.EntityFrameworkCore" => MySql,
         "Microsoft.EntityFrameworkCore.Sqlite" => Sqlite,
         "Microsoft.EntityFrameworkCore.SqlServer" => SqlServer,
-        _ => throw new InvalidOperationException(
+        _ => throw new FencingSetUpException(
             $"Fencing does not support the provider '{assembly}'. Use PostgreSQL, MySQL, MariaDB, SQL Server or SQLite, which also suits tests. "
             + $"For another relational database, guard its transactions with a {nameof(SqlFence)} that has your own {nameof(SqlFenceDialect)}."),
     };

@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
@@ -37,7 +38,7 @@ internal sealed class LockingTables
     private static TableName NameOf(DbContext context, string entity)
     {
         var type = context.Model.FindEntityType(entity)
-            ?? throw new InvalidOperationException($"The model of {context.GetType().Name} has no tables for fencing. Call modelBuilder.AddLockingTables() in OnModelCreating, and add a migration.");
+            ?? throw new FencingSetUpException($"The model of {context.GetType().Name} has no tables for fencing. Call modelBuilder.AddLockingTables() in OnModelCreating, and add a migration.");
         var (schema, table) = (type.GetSchema(), type.GetTableName()!);
         var sql = context.GetService<ISqlGenerationHelper>();
         var delimited = sql.DelimitIdentifier(table, schema);

@@ -1,4 +1,3 @@
-using System.Collections;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -11,13 +10,14 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// </summary>
 internal static class EntityReload
 {
-    public static async Task RunAsync(EntityEntry entry, CancellationToken cancellationToken)
+    /// <summary>Returns the untracked copy that it has read, or null if the row is gone.</summary>
+    public static async Task<object?> RunAsync(EntityEntry entry, CancellationToken cancellationToken)
     {
         var query = RowQuery.Of(entry);
         if (await query.ReadAsync(cancellationToken).ConfigureAwait(false) is not { } row)
         {
             Forget(entry);
-            return;
+            return null;
         }
 
         foreach (var (property, value) in row.ShadowValues)
@@ -27,6 +27,7 @@ internal static class EntityReload
         // Find would return an entity that was soft-deleted since. An unchanged row stays, because it may be loaded with IgnoreQueryFilters.
         if (entry.State == EntityState.Modified && !await query.PassesFiltersAsync(cancellationToken).ConfigureAwait(false))
             Forget(entry);
+        return row.Entity;
     }
 
     /// <summary>Detaches an entity and what it owns. Only the way through <see cref="EntityState.Deleted"/> takes it out of navigations.</summary>
@@ -35,58 +36,36 @@ internal static class EntityReload
         if (entry.State == EntityState.Detached)
             return;
 
-        foreach (var owned in Owned(entry).SelectMany(navigation => Objects(navigation, entry.Entity)).ToList())
+        foreach (var owned in entry.Ownerships().SelectMany(navigation => navigation.ObjectsOf(entry.Entity)).ToList())
             Forget(entry.Context.Entry(owned));
         if (entry.State != EntityState.Added)
             entry.State = EntityState.Deleted;
         entry.State = EntityState.Detached;
     }
 
-    /// <summary>A query adds the missing elements of an array in any order, and the next save would store that order.</summary>
-    public static void OrderJsonArrays(EntityEntry owner)
-    {
-        foreach (var navigation in Owned(owner))
-        {
-            var owned = Objects(navigation, owner.Entity).ConvertAll(owner.Context.Entry);
-            owned.ForEach(OrderJsonArrays);
-            if (!IsJsonArray(navigation) || owned.Select(PlaceInArray).SequenceEqual(Enumerable.Range(0, owned.Count)))
-                continue;
-
-            var array = navigation.GetCollectionAccessor()!;
-            foreach (var element in owned.OrderBy(PlaceInArray))
-            {
-                array.Remove(owner.Entity, element.Entity);
-                array.Add(owner.Entity, element.Entity, forMaterialization: true);
-            }
-        }
-    }
-
-    public static IEnumerable<INavigation> Owned(EntityEntry owner) =>
-        owner.Metadata.GetNavigations().Where(navigation => navigation.ForeignKey.IsOwnership && !navigation.IsOnDependent);
-
     private static Task CopyAsync(EntityEntry entry, object stored, CancellationToken cancellationToken)
     {
         foreach (var property in entry.Metadata.GetProperties().Where(property => !property.IsShadowProperty() && !property.IsPrimaryKey()))
-            entry.Property(property).CurrentValue = Value(property, stored);
+            entry.Property(property).CurrentValue = property.ValueOf(stored);
         foreach (var complex in entry.Metadata.GetComplexProperties().Where(complex => !AreEqual(complex, entry.Entity, stored)))
-            entry.Member(complex).CurrentValue = Value(complex, stored);
+            entry.Member(complex).CurrentValue = complex.ValueOf(stored);
         return CopyOwnedAsync(entry, stored, cancellationToken);
     }
 
     private static async Task CopyOwnedAsync(EntityEntry owner, object? storedOwner, CancellationToken cancellationToken)
     {
-        foreach (var navigation in Owned(owner))
+        foreach (var navigation in owner.Ownerships())
         {
-            var stored = storedOwner is null ? null : Objects(navigation, storedOwner);
-            foreach (var owned in Objects(navigation, owner.Entity).Select(owner.Context.Entry))
+            var stored = storedOwner is null ? null : navigation.ObjectsOf(storedOwner);
+            foreach (var owned in navigation.ObjectsOf(owner.Entity).Select(owner.Context.Entry))
             {
-                // The elements of a collection in a table have keys, which an untracked copy may not show.
-                if (stored is null || (navigation.IsCollection && !IsJsonArray(navigation)))
-                    await ReadOwnedAsync(owned, cancellationToken).ConfigureAwait(false);
-                else if (stored.ElementAtOrDefault(navigation.IsCollection ? PlaceInArray(owned) : 0) is { } copy)
+                var copy = stored?.ElementAtOrDefault(JsonArrays.Includes(navigation) ? JsonArrays.PlaceOf(owned) : 0);
+                if (stored is not null && copy is null)
+                    Forget(owned);
+                else if (copy is not null && CanCopy(navigation))
                     await CopyAsync(owned, copy, cancellationToken).ConfigureAwait(false);
                 else
-                    Forget(owned);
+                    await ReadOwnedAsync(owned, cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -103,25 +82,15 @@ internal static class EntityReload
         await CopyOwnedAsync(owned, storedOwner: null, cancellationToken).ConfigureAwait(false);
     }
 
-    private static bool IsJsonArray(INavigation navigation) => navigation.IsCollection && navigation.TargetEntityType.IsMappedToJson();
-
-    // EF counts the elements from 1, in the last part of their key.
-    private static int PlaceInArray(EntityEntry element) => (int)element.Property(element.Metadata.FindPrimaryKey()!.Properties[^1]).CurrentValue! - 1;
+    // An untracked copy has no shadow values. The key of an element in a table is usually one.
+    private static bool CanCopy(INavigation owned) => owned.TargetEntityType.IsMappedToJson()
+        || (!owned.IsCollection && owned.TargetEntityType.GetProperties().All(property => !property.IsShadowProperty() || property.IsPrimaryKey()));
 
     private static bool AreEqual(IComplexProperty complex, object left, object right)
     {
-        var (lefts, rights) = (Objects(complex, left), Objects(complex, right));
+        var (lefts, rights) = (complex.ObjectsOf(left), complex.ObjectsOf(right));
         return lefts.Count == rights.Count && lefts.Zip(rights).All(pair =>
-            complex.ComplexType.GetProperties().All(property => property.IsShadowProperty() || property.GetValueComparer().Equals(Value(property, pair.First), Value(property, pair.Second)))
+            complex.ComplexType.GetProperties().All(property => property.IsShadowProperty() || property.GetValueComparer().Equals(property.ValueOf(pair.First), property.ValueOf(pair.Second)))
             && complex.ComplexType.GetComplexProperties().All(inner => AreEqual(inner, pair.First, pair.Second)));
     }
-
-    private static List<object> Objects(IPropertyBase member, object owner) => Value(member, owner) switch
-    {
-        null => [],
-        IEnumerable elements when member.IsCollection => [.. elements.OfType<object>()],
-        var single => [single],
-    };
-
-    private static object? Value(IPropertyBase member, object owner) => member.GetGetter().GetClrValue(owner);
 }

@@ -48,18 +48,18 @@ internal static class TrackedEntities
     {
         // A changed foreign key resets IsLoaded, so the list is made first.
         var loaded = entries.SelectMany(entry => entry.Navigations).Where(navigation => navigation.IsLoaded && !IsOwnership(navigation.Metadata)).ToList();
-        var roots = entries.FindAll(entry => !entry.Metadata.IsOwned());
-        foreach (var entry in roots)
-            await EntityReload.RunAsync(entry, cancellationToken).ConfigureAwait(false);
+        List<(EntityEntry Entry, object? Stored)> roots = [];
+        foreach (var entry in entries.Where(entry => !entry.Metadata.IsOwned()))
+            roots.Add((entry, await EntityReload.RunAsync(entry, cancellationToken).ConfigureAwait(false)));
 
         context.ChangeTracker.DetectChanges();
         context.ChangeTracker.AcceptAllChanges();
 
         // Tracking queries add the rows that are new.
-        foreach (var entry in roots.Where(entry => entry.State != EntityState.Detached && EntityReload.Owned(entry).Any()))
+        foreach (var (entry, stored) in roots.Where(root => root.Entry.State != EntityState.Detached && root.Entry.Ownerships().Any()))
         {
             await RowQuery.Of(entry).TrackAsync(cancellationToken).ConfigureAwait(false);
-            EntityReload.OrderJsonArrays(entry);
+            JsonArrays.Restore(entry, stored!);
         }
 
         foreach (var navigation in loaded.Where(navigation => navigation.EntityEntry.State != EntityState.Detached && navigation is not ReferenceEntry { CurrentValue: not null }))

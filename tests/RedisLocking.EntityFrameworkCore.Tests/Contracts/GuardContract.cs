@@ -175,6 +175,21 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
         await StockShouldBeAsync(99);
     }
 
+    [Fact]
+    public async Task The_end_of_an_idle_transaction_does_not_hide_the_exception_of_the_handler()
+    {
+        Assert.SkipWhen(Database.Provider == Provider.Sqlite, "SQLite has no idle limit.");
+
+        await Should.ThrowAsync<FormatException>(() => RunAsync(async _ =>
+        {
+            await BuyElsewhereAsync(Lease.Next).WithPatience();
+            throw new FormatException();
+        }, Lease with { Ttl = TimeSpan.FromSeconds(1) }));
+
+        await RunAsync(_ => BuyAsync(Db), Lease.Next);
+        await StockShouldBeAsync(98);
+    }
+
     [Theory]
     [InlineData(null, 7)]
     [InlineData(9, 9)]

@@ -74,6 +74,14 @@ public sealed class SetUpTests
         Refusal<SelfMadeDb>(new ServiceCollection().AddFencing<SelfMadeDb>().AddDbContext<SelfMadeDb>()).ShouldContain("call UseFencing()");
 
     [Fact]
+    public void A_context_that_needs_a_request_does_not_stop_the_start()
+    {
+        using var services = new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(_ => throw new InvalidOperationException("No tenant.")).BuildServiceProvider();
+
+        Should.NotThrow(() => Fenced.CheckSetUp(services));
+    }
+
+    [Fact]
     public void The_InMemory_provider_is_refused()
     {
         using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseInMemoryDatabase("shop").Options);

@@ -11,7 +11,7 @@ public sealed class OrdersDb(DbContextOptions<OrdersDb> options) : DbContext(opt
         var order = modelBuilder.Entity<Order>().HasQueryFilter(order => !order.IsCancelled);
         order.Property(order => order.Id).HasConversion(id => id.Value, value => new OrderId(value));
         order.Property<string>("Shadow").IsRequired(false);
-        order.OwnsOne(order => order.Address);
+        order.OwnsOne(order => order.Address).Property<string>("Shadow").IsRequired(false);
         order.OwnsMany(order => order.Notes, notes =>
         {
             notes.HasKey("Id");

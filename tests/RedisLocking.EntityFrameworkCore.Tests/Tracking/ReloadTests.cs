@@ -20,6 +20,9 @@ public abstract class ReloadTests(Databases databases, Provider provider) : IAsy
         ["JSON"] = order => (order.Document!.Number, order.Document.Pages[1].Number) = (8, 9),
         ["JSON is removed"] = order => order.Document = null,
         ["a JSON element is removed"] = order => order.Document!.Pages.RemoveAt(0),
+        ["a JSON element in the middle is removed"] = order => order.Document!.Pages.RemoveAt(1),
+        ["the last JSON element is removed"] = order => order.Document!.Pages.RemoveAt(2),
+        ["JSON elements are reordered"] = order => order.Document!.Pages.Reverse(),
         ["a JSON element is added"] = order => order.Document!.Pages.AddRange([new() { Number = 9 }, new() { Number = 8 }, new() { Number = 7 }]),
         ["a complex value"] = order => order.Price!.Number++,
         ["a complex value is removed"] = order => order.Price = null,
@@ -49,7 +52,7 @@ public abstract class ReloadTests(Databases databases, Provider provider) : IAsy
             Id = _id,
             Address = new() { Number = 1 },
             Notes = { new() { Number = 1, Author = new() { Number = 1 } }, new() { Number = 2 } },
-            Document = new() { Number = 1, Pages = { new() { Number = 1 }, new() { Number = 2 } } },
+            Document = new() { Number = 1, Pages = { new() { Number = 1 }, new() { Number = 2 }, new() { Number = 3 } } },
             Price = new() { Number = 1 },
             Discounts = [new() { Number = 1 }],
             Customer = new() { Number = 1 },
@@ -91,7 +94,11 @@ public abstract class ReloadTests(Databases databases, Provider provider) : IAsy
                 return saves ? await _db.SaveChangesAsync() : 0;
             });
 
-            await ShouldBeAsStoredAsync();
+            // EF cannot find JSON elements that a save has moved forward, so the context forgets everything.
+            if (saves && change is "a JSON element is removed" or "a JSON element in the middle is removed")
+                _db.ChangeTracker.Entries().ShouldBeEmpty();
+            else
+                await ShouldBeAsStoredAsync();
         }
     }
 
@@ -136,11 +143,12 @@ public abstract class ReloadTests(Databases databases, Provider provider) : IAsy
     [Fact]
     public async Task A_shadow_property_is_reloaded()
     {
-        await ChangeElsewhereAsync((db, order) => db.Entry(order).Property("Shadow").CurrentValue = "new");
+        await ChangeElsewhereAsync((db, order) => db.Entry(order).Property("Shadow").CurrentValue = db.Entry(order.Address!).Property("Shadow").CurrentValue = "new");
 
         await GuardAsync();
 
         _db.Entry(_order).Property("Shadow").OriginalValue.ShouldBe("new");
+        _db.Entry(_order.Address!).Property("Shadow").OriginalValue.ShouldBe("new");
     }
 
     [Theory]

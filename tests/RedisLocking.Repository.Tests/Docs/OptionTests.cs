@@ -21,6 +21,7 @@ public sealed class OptionTests
         [typeof(LeaseOptions)] = _ => { }, // Its properties check what they are set to.
         [typeof(LockPolicy)] = _ => { },
         [typeof(IdempotencyPolicy)] = _ => { },
+        [typeof(DbContextFencingOptions)] = _ => { },
         [typeof(StmOptions)] = null,
         [typeof(LockedAttribute)] = null,
         [typeof(LockingOptions)] = null,
