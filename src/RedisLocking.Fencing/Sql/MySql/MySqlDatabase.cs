@@ -74,17 +74,30 @@ internal sealed class MySqlDatabase : SqlDatabase
     {
         // The first guard takes the snapshot, so all rows are locked before it.
         foreach (var claim in claims.Length > 1 ? claims : [])
-            await transaction.ExecuteAsync(table.Fill(InTransaction(LockRow)), claim.Values(table), cancellationToken).ConfigureAwait(false);
+            await RunAsync(LockRow, claim).ConfigureAwait(false);
 
         foreach (var claim in claims)
         {
-            if (await transaction.FindAsync(table.Fill(InTransaction(Guard)), claim.Values(table), cancellationToken).ConfigureAwait(false) is not [var isCurrent])
+            if (await RunAsync(Guard, claim).ConfigureAwait(false) is not [var isCurrent])
                 return claim;
             if (!Convert.ToBoolean(isCurrent, CultureInfo.InvariantCulture))
                 throw new OldSnapshotException(claim.Name);
         }
 
         return null;
+
+        async Task<object[]?> RunAsync(string statements, FenceClaim claim)
+        {
+            try
+            {
+                return await transaction.FindAsync(table.Fill(InTransaction(statements)), claim.Values(table), cancellationToken).ConfigureAwait(false);
+            }
+            catch (DbException failure) when (Number(failure) is RecordChanged)
+            {
+                // MariaDB compares with the snapshot itself if innodb_snapshot_isolation is on, but its drivers do not call that transient.
+                throw new OldSnapshotException(claim.Name, failure);
+            }
+        }
     }
 
     public override Task DoomAsync(LocalTransaction transaction) => transaction.ExecuteAsync(Doom, [], CancellationToken.None);

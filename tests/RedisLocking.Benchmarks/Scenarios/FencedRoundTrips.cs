@@ -1,0 +1,124 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Benchmarks.Scenarios;
+
+/// <summary>Counts the round trips of transactions that read a row, update it and commit. The tests of RedisLocking.Fencing compile this file too.</summary>
+internal sealed class FencedRoundTrips : IAsyncDisposable
+{
+    private readonly TcpProxy _proxy;
+    private readonly NpgsqlDataSource _source;
+    private readonly ServiceProvider _plain, _fenced;
+
+    private FencedRoundTrips(PostgresServer postgres)
+    {
+        _proxy = TcpProxy.Start(postgres.Port);
+        _source = NpgsqlDataSource.Create($"{postgres.ConnectionString};Port={_proxy.Port};Database=shop_{Guid.NewGuid():N}");
+        _plain = new ServiceCollection().AddDbContext<ShopDb>(options => options.UseNpgsql(_source)).BuildServiceProvider();
+        _fenced = new ServiceCollection().AddDbContext<ShopDb>(options => options.UseNpgsql(_source)).AddFencing<ShopDb>().BuildServiceProvider();
+    }
+
+    public static async Task<FencedRoundTrips> StartAsync(PostgresServer postgres)
+    {
+        var trips = new FencedRoundTrips(postgres);
+        await InScopeAsync(trips._plain, async (_, db) =>
+        {
+            await db.Database.EnsureCreatedAsync();
+            db.Add(new Product { Id = 1 });
+            await db.SaveChangesAsync();
+        });
+        return trips;
+    }
+
+    public async Task<IReadOnlyList<(string Case, long Fenced, long Plain)>> CountAsync()
+    {
+        await using var locks = new InMemoryLockProvider();
+        await using var one = await locks.Mutex("product:1").AcquireAsync(TimeSpan.Zero);
+        await using var three = await locks.AllOf(["a", "b", "c"]).AcquireAsync(TimeSpan.Zero);
+        var fence = new SqlFence();
+        var sql = await CountAsync(() => BuyWithSqlAsync(_ => Task.CompletedTask));
+        var entities = await CountAsync(() => BuyInTransactionAsync(_plain, lease: null));
+        return
+        [
+            ("SqlFence", await CountAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, one))), sql),
+            ("SqlFence, three locks, idle limit", await CountAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, three, TimeSpan.FromSeconds(30)))), sql),
+            ("EF Core, GuardAsync", await CountAsync(() => BuyInTransactionAsync(_fenced, one)), entities),
+            ("EF Core, [Fenced]", await CountAsync(() => BuyAsHandlerAsync(one)), entities),
+        ];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _plain.DisposeAsync();
+        await _fenced.DisposeAsync();
+        await _source.DisposeAsync();
+        await _proxy.DisposeAsync();
+    }
+
+    private static async Task InScopeAsync(IServiceProvider services, Func<IServiceProvider, ShopDb, Task> work)
+    {
+        await using var scope = services.CreateAsyncScope();
+        await work(scope.ServiceProvider, scope.ServiceProvider.GetRequiredService<ShopDb>());
+    }
+
+    private static async Task BuyAsync(ShopDb db)
+    {
+        (await db.Set<Product>().SingleAsync()).Stock--;
+        await db.SaveChangesAsync();
+    }
+
+    private static Task BuyInTransactionAsync(IServiceProvider services, ILockLease? lease) => InScopeAsync(services, async (_, db) =>
+    {
+        await using var transaction = await db.Database.BeginTransactionAsync();
+        if (lease is not null)
+            await db.GuardAsync(lease);
+        await BuyAsync(db);
+        await transaction.CommitAsync();
+    });
+
+    // What the adapters do around a handler.
+    private Task BuyAsHandlerAsync(ILockLease lease) => InScopeAsync(_fenced, (scope, db) => ((IFencedWork)new FencedAttribute<ShopDb>()).RunAsync(scope, async transaction =>
+    {
+        await transaction.GuardAsync(lease);
+        await BuyAsync(db);
+        await transaction.CommitAsync();
+        return true;
+    }));
+
+    private async Task BuyWithSqlAsync(Func<DbTransaction, Task> guard)
+    {
+        await using var connection = await _source.OpenConnectionAsync();
+        await using var transaction = await connection.BeginTransactionAsync();
+        await guard(transaction);
+        await using var read = new NpgsqlCommand("SELECT stock FROM products", connection);
+        await using var write = new NpgsqlCommand("UPDATE products SET stock = @stock - 1", connection);
+        write.Parameters.AddWithValue("stock", (await read.ExecuteScalarAsync())!);
+        await write.ExecuteNonQueryAsync();
+        await transaction.CommitAsync();
+    }
+
+    // The first run may open a connection.
+    private async Task<long> CountAsync(Func<Task> transaction)
+    {
+        await transaction();
+        var before = _proxy.RoundTrips;
+        await transaction();
+        return _proxy.RoundTrips - before;
+    }
+
+    private sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddLockingTables().Entity<Product>().ToTable("products").Property(product => product.Stock).HasColumnName("stock");
+    }
+
+    private sealed class Product
+    {
+        public int Id { get; set; }
+
+        public int Stock { get; set; }
+    }
+}

@@ -1,0 +1,23 @@
+using RedisLocking.Benchmarks.Harness;
+using RedisLocking.Benchmarks.Reporting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Benchmarks.Scenarios;
+
+/// <summary>The round trips of a transaction on PostgreSQL, with fencing and without.</summary>
+internal sealed class FencingScenario : IScenario
+{
+    public string Name => "fencing";
+
+    public string Summary => "round trips of a fenced transaction on PostgreSQL";
+
+    public TimeSpan Takes => TimeSpan.FromSeconds(10);
+
+    public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
+    {
+        await using var postgres = await PostgresServer.StartAsync();
+        await using var trips = await FencedRoundTrips.StartAsync(postgres);
+        foreach (var (name, fenced, plain) in await trips.CountAsync())
+            yield return new Measurement(Name, name, "round trips").Add("fenced", [(double)fenced]).Add("not fenced", [(double)plain]);
+    }
+}
