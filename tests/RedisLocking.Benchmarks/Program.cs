@@ -25,7 +25,7 @@ IScenario[] scenarios =
 [
     new PairScenario(), new AdapterScenario(), new HandoffScenario(), new DrainScenario(), new RefuseScenario(), new HeldScenario(), new GrowthScenario(),
     new ReadWriteScenario(), new SemaphoreScenario(), new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),
-    new RequestScenario(), new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(), new MicroScenario(),
+    new RequestScenario(), new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(), new FencingScenario(), new MicroScenario(),
 ];
 string[] names = [.. scenarios.Select(scenario => scenario.Name)];
 

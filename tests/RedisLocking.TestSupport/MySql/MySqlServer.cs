@@ -33,7 +33,7 @@ public sealed class MySqlServer : IAsyncDisposable
         {
             await server.InitializeAsync();
             server.Port = LoopbackPort.Pick();
-            await server.RunAsync(until: "ready for connections", $"--port={server.Port.ToString(CultureInfo.InvariantCulture)}");
+            await server.RunAsync($"--port={server.Port.ToString(CultureInfo.InvariantCulture)}", (log, _) => log.Contains("ready for connections", StringComparison.Ordinal));
             return server;
         }
         catch
@@ -66,21 +66,21 @@ public sealed class MySqlServer : IAsyncDisposable
         Directory.CreateDirectory(Path.Combine(_directory, "data"));
         if (IsMariaDb)
             return;
-        await RunAsync(until: "MySQL Server Initialization - end", "--initialize-insecure");
+        await RunAsync("--initialize-insecure", (log, hasExited) => hasExited && !log.Contains("[ERROR]", StringComparison.Ordinal));
         await StopAsync();
     }
 
-    private async Task RunAsync(string until, string option)
+    private async Task RunAsync(string option, Func<string, bool, bool> isDone)
     {
         _process = ServerProcess.Start(_directory, [_program, .. Settings(), option]);
         var deadline = DateTime.UtcNow + StartDeadline;
         while (true)
         {
             var hasExited = _process.HasExited;
-            if (_process.Log.Contains(until, StringComparison.Ordinal))
+            if (isDone(_process.Log, hasExited))
                 return;
             if (hasExited || DateTime.UtcNow > deadline)
-                throw new InvalidOperationException($"{_program} {option} did not log '{until}'; its log:{Environment.NewLine}{_process.Log}");
+                throw new InvalidOperationException($"{_program} {option} failed or took too long; its log:{Environment.NewLine}{_process.Log}");
             await Task.Delay(20);
         }
     }

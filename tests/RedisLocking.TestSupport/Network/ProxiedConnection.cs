@@ -19,6 +19,7 @@ internal sealed class ProxiedConnection : IDisposable
     private readonly TrafficGate _traffic = new();
     private volatile RequestTrap? _cutBy;
     private volatile bool _isClientCut;
+    private bool _awaitsReply;
 
     public ProxiedConnection(TcpProxy proxy, Socket client, Socket server)
     {
@@ -98,6 +99,7 @@ internal sealed class ProxiedConnection : IDisposable
             await _proxy.Commands.PassAsync(_dropped.Token);
             await Requests.PassAsync(_dropped.Token);
             await _traffic.PassAsync(_dropped.Token);
+            Volatile.Write(ref _awaitsReply, true);
             await SendAsync(_server, _rewriter is null ? bytes : requests.SelectMany(_rewriter.RewriteRequest).ToArray());
             _proxy.CountToServer(bytes.Length);
         }
@@ -159,6 +161,8 @@ internal sealed class ProxiedConnection : IDisposable
             if (_cutBy is not null || _isClientCut)
                 continue;
 
+            if (Interlocked.Exchange(ref _awaitsReply, false))
+                _proxy.CountRoundTrip();
             await SendAsync(_client, _rewriter?.RewriteReplies(buffer.AsMemory(0, read)) ?? buffer.AsMemory(0, read));
             _proxy.CountToClient(read);
         }

@@ -17,7 +17,7 @@ public sealed class TcpProxy : IAsyncDisposable
     private Socket? _listener;
     private Task _accepting = Task.CompletedTask;
     private long _delayToServerTicks, _delayToClientTicks;
-    private long _requests, _scriptCalls, _bytesToServer, _bytesToClient, _accepted;
+    private long _requests, _scriptCalls, _bytesToServer, _bytesToClient, _roundTrips, _accepted;
 
     private TcpProxy(int serverPort, int port)
     {
@@ -63,6 +63,9 @@ public sealed class TcpProxy : IAsyncDisposable
 
     /// <summary>How many bytes went to clients.</summary>
     public long BytesToClient => Interlocked.Read(ref _bytesToClient);
+
+    /// <summary>How often a server has begun to answer after its client had sent something, in any protocol.</summary>
+    public long RoundTrips => Interlocked.Read(ref _roundTrips);
 
     /// <summary>How many connections clients ever opened.</summary>
     public long Accepted => Interlocked.Read(ref _accepted);
@@ -232,6 +235,8 @@ public sealed class TcpProxy : IAsyncDisposable
     }
 
     internal void CountToServer(int bytes) => Interlocked.Add(ref _bytesToServer, bytes);
+
+    internal void CountRoundTrip() => Interlocked.Increment(ref _roundTrips);
 
     internal void CountToClient(int bytes) => Interlocked.Add(ref _bytesToClient, bytes);
 

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
@@ -132,6 +133,21 @@ public abstract class ConcurrencyContract(Driver driver)
         await stop.CancelAsync();
 
         await guarded.WithPatience().ShouldThrowAsync<OperationCanceledException>();
+        await newer.GoOnRegardlessAsync(Newer);
+        (await database.TokensAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_guard_whose_wait_times_out_dooms_its_transaction()
+    {
+        await using var database = await CreateAsync(hasRow: true);
+        await using var older = await database.BeginAsync();
+        await database.Fence.GuardAsync(older.Transaction, Older);
+        var connection = await driver.OpenImpatientAsync($"{database.ConnectionString};Pooling=false");
+        await using var newer = new Writer(connection, await connection.BeginTransactionAsync());
+
+        await database.Fence.GuardAsync(newer.Transaction, Newer).WithPatience().ShouldThrowAsync<DbException>();
+
         await newer.GoOnRegardlessAsync(Newer);
         (await database.TokensAsync()).ShouldBeEmpty();
     }

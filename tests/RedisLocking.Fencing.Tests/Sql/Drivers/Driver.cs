@@ -32,6 +32,9 @@ public abstract class Driver
     /// <summary>How many statements of the test wait for a lock.</summary>
     public abstract Task<int> CountWaitingAsync(DbConnection connection);
 
+    /// <summary>Opens a connection whose statements wait for a lock for one second.</summary>
+    public virtual Task<DbConnection> OpenImpatientAsync(string connectionString) => OpenAsync($"{connectionString};Command Timeout=1");
+
     /// <summary>The setting that ends an idle transaction.</summary>
     public virtual string ReadIdleLimit => throw new NotSupportedException();
 
@@ -40,8 +43,15 @@ public abstract class Driver
 
     protected async Task ExecuteAsync(string connectionString, string sql)
     {
-        await using var source = Factory.CreateDataSource(connectionString);
-        await using var connection = await source.OpenConnectionAsync();
+        await using var connection = await OpenAsync(connectionString);
         await connection.ExecuteAsync(sql);
+    }
+
+    protected async Task<DbConnection> OpenAsync(string connectionString)
+    {
+        var connection = Factory.CreateConnection()!;
+        connection.ConnectionString = connectionString;
+        await connection.OpenAsync();
+        return connection;
     }
 }

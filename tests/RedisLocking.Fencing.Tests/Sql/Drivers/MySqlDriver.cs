@@ -28,7 +28,15 @@ internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory fa
     {
         Assert.SkipWhen(mySql.Server.IsMariaDb && factory is MySql.Data.MySqlClient.MySqlClientFactory, "MySql.Data needs MySQL: run tests/databases.sh.");
         await ExecuteAsync(mySql.Server.ConnectionString, $"CREATE DATABASE {name}");
-        return $"{mySql.Server.ConnectionString};Database={name};DefaultCommandTimeout=120;ConnectionTimeout=120;{settings}";
+        return $"{mySql.Server.ConnectionString};Database={name};Command Timeout=120;ConnectionTimeout=120;{settings}";
+    }
+
+    // The server's limit, because every asynchronous statement of MySql.Data hangs once it exceeds its command timeout.
+    public override async Task<DbConnection> OpenImpatientAsync(string connectionString)
+    {
+        var connection = await OpenAsync(connectionString);
+        await connection.ExecuteAsync("SET innodb_lock_wait_timeout = 1");
+        return connection;
     }
 
     public override Task RemoveAsync(DbConnection closed, string name) => clearPool(closed);
@@ -40,6 +48,6 @@ internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory fa
     {
         string status = (await connection.QuerySingleAsync("SHOW ENGINE INNODB STATUS")).Status;
         return status[status.IndexOf("LIST OF TRANSACTIONS", StringComparison.Ordinal)..].Split("---TRANSACTION")
-            .Count(transaction => transaction.Contains("LOCK WAIT", StringComparison.Ordinal) && transaction.Contains($"`{connection.Database}`", StringComparison.Ordinal));
+            .Count(transaction => transaction.Contains("LOCK WAIT", StringComparison.Ordinal) && transaction.Contains(connection.Database, StringComparison.Ordinal));
     }
 }
