@@ -22,6 +22,7 @@ public sealed class OptionTests
         [typeof(LockPolicy)] = _ => { },
         [typeof(IdempotencyPolicy)] = _ => { },
         [typeof(DbContextFencingOptions)] = _ => { },
+        [typeof(FencingCleanupOptions)] = _ => { },
         [typeof(StmOptions)] = null,
         [typeof(LockedAttribute)] = null,
         [typeof(LockingOptions)] = null,
@@ -103,6 +104,7 @@ public sealed class OptionTests
     {
         0 => "0",
         < 1000 => string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds} ms"),
+        > 86_400_000 => string.Create(CultureInfo.InvariantCulture, $"{time.TotalDays} days"),
         >= 3_600_000 => string.Create(CultureInfo.InvariantCulture, $"{time.TotalHours} h"),
         _ => string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds} s"),
     };

@@ -101,7 +101,14 @@ public sealed class PackageTests(PackedClone clone)
     {
         await using var archive = clone.Open("RedisLocking.Fencing");
 
-        (await ReadAsync(archive, "sql/postgresql/lock_fence.sql")).ShouldBe(new SqlFence().CreateTableScript);
+        foreach (var (folder, dialect) in new[]
+        {
+            ("postgresql", SqlFenceDialect.PostgreSql), ("mysql", SqlFenceDialect.MySql), ("sqlite", SqlFenceDialect.Sqlite), ("sqlserver", SqlFenceDialect.SqlServer),
+        })
+        {
+            (await ReadAsync(archive, $"sql/{folder}/lock_fence.sql")).ShouldBe(new SqlFence(dialect: dialect).CreateTableScript);
+            Files(archive).ShouldContain($"sql/{folder}/idempotent_answers.sql");
+        }
     }
 
     private static bool ShowsInternalsTo(ProjectFile project, string package) =>

@@ -15,8 +15,8 @@ internal static class Fencing
         #region fencing-sql
         await using var connection = await database.OpenConnectionAsync(ct);
         await using var transaction = await connection.BeginTransactionAsync(ct);
-        await fence.GuardAsync(transaction, lease, ct);                     // first: LockLostException, and nothing is written
-        if (await IsRegisteredAsync(connection, userName, ct))              // the look that decides comes after it
+        await fence.GuardAsync(transaction, lease, ct);                     // first. LockLostException if a later holder has written
+        if (await IsRegisteredAsync(connection, userName, ct))              // read only after the guard
             return false;
         await AddUserAsync(connection, userName, ct);
         await transaction.CommitAsync(ct);
@@ -27,19 +27,26 @@ internal static class Fencing
     public static async Task CreateAsync(DbDataSource database, CancellationToken ct)
     {
         #region fencing-table
-        var fence = new SqlFence();                                         // table lock_fence; or new SqlFence("app.fences")
+        var fence = new SqlFence("lock_fence", SqlFenceDialect.MySql);      // new SqlFence() is lock_fence on PostgreSQL
         await using var connection = await database.OpenConnectionAsync(ct);
         await fence.EnsureTableAsync(connection, ct);                       // at every start, on every server
         #endregion
     }
 
-    public static async Task DapperAsync(SqlFence fence, DbConnection connection, ILockLease lease, string id, CancellationToken ct)
+    public static async Task LimitAsync(SqlFence fence, DbConnection connection, ILockLease lease, string id, CancellationToken ct)
     {
-        #region fencing-dapper
+        #region fencing-idle-limit
         await using var transaction = await connection.BeginTransactionAsync(ct);
-        await fence.GuardAsync(transaction, lease, ct);
+        await using var limit = await fence.GuardAsync(transaction, lease, idleLimit: TimeSpan.FromSeconds(30), ct);
         await connection.ExecuteAsync("UPDATE orders SET paid = true WHERE id = @id", new { id }, transaction);
         await transaction.CommitAsync(ct);
+        #endregion
+    }
+
+    public static void Cleanup(IServiceCollection services)
+    {
+        #region fencing-cleanup
+        services.AddSqlCleanup(cleanup => cleanup.KeepFencesFor = TimeSpan.FromDays(7));
         #endregion
     }
 
