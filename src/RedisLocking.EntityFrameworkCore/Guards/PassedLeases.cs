@@ -8,6 +8,8 @@ internal sealed class PassedLeases
 
     public bool IsEmpty => _leases.Count == 0;
 
+    public ILockLease? First => _leases.FirstOrDefault();
+
     public void Add(ILockLease lease) => _leases.Add(lease);
 
     public void NoteSavepoint(string name) => _savepoints[name] = _leases.Count;

@@ -63,6 +63,8 @@ internal sealed class TransactionWatch
 
     public bool HasFailed => _failure is not null;
 
+    public bool IsDisconnected => _hasLostConnection || (Local is not null && Connection.State != ConnectionState.Open);
+
     /// <summary>The entities whose changes the application has given up, because a save failed or it rolled back.</summary>
     public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
 
@@ -123,7 +125,7 @@ internal sealed class TransactionWatch
 
     public void ThrowIfFailed()
     {
-        if (_failure is null && Local is not null && Connection.State != ConnectionState.Open)
+        if (_failure is null && IsDisconnected)
             LoseConnection();
         if (_failure is null && !(IsCurrent && IsOpenForDriver() && Transaction.Current == Scope))
             Fail(new InvalidOperationException($"The guarded transaction of {Name} was ended or left before its work was done. Let its owner commit it, and begin no TransactionScope inside it."));

@@ -42,6 +42,11 @@ internal static class FencedRun
             await transaction.BeginAsync(cancellationToken).ConfigureAwait(false);
             return await new RunOnce(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
         }
+        catch (Exception failure) when (watch is { HasHandler: true, IsDisconnected: true, Passed.First: { } lease } && Outages.Find(failure) is { } outage)
+        {
+            // The commit was not sent, so the caller may repeat the request.
+            throw new LockUnavailableException(lease.Name, $"The transaction under lock '{lease.Name}' has lost its connection, and nothing is committed: {outage.Message}", failure);
+        }
         finally
         {
             await transaction.EndAsync().ConfigureAwait(false);

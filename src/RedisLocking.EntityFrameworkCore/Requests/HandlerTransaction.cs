@@ -88,7 +88,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         {
             await transaction.DisposeAsync().ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is InvalidOperationException or IOException || Outages.Find(failure) is not null)
+        catch (Exception failure) when (failure is InvalidOperationException || Outages.Find(failure) is not null)
         {
             // The rollback has failed, and EF still has the transaction. When the connection closes, the server rolls back.
             await Context.Database.UseTransactionAsync(null).ConfigureAwait(false);

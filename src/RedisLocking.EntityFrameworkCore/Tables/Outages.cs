@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Net.Sockets;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
@@ -7,11 +8,11 @@ namespace RedisLocking.EntityFrameworkCore.Tables;
 /// <summary>Recognizes that the database did not answer.</summary>
 internal static class Outages
 {
-    /// <summary>Returns the driver's exception, also from inside the one that an execution strategy puts around it. Null for other failures.</summary>
+    /// <summary>Returns the driver's exception, also from inside those that EF puts around it. Null for other failures.</summary>
     public static Exception? Find(Exception failure) => failure switch
     {
-        DbException or TimeoutException or SocketException => failure,
-        RetryLimitExceededException or InvalidOperationException when failure.InnerException is { } cause => Find(cause),
+        DbException or TimeoutException or SocketException or IOException => failure,
+        RetryLimitExceededException or DbUpdateException or InvalidOperationException when failure.InnerException is { } cause => Find(cause),
         _ => null,
     };
 }

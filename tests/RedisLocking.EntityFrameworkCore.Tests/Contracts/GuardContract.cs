@@ -166,13 +166,14 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     {
         Assert.SkipWhen(Database.Provider == Provider.Sqlite, "SQLite has no idle limit.");
 
-        await Should.ThrowAsync<DbException>(() => RunAsync(async _ =>
+        await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
         {
             await BuyElsewhereAsync(Lease.Next).WithPatience();
-            await ShouldRefuseWritesAsync(Db);
+            await BuyAsync(Db);
         }, Lease with { Ttl = TimeSpan.FromSeconds(1) }));
 
-        await StockShouldBeAsync(99);
+        await RunAsync(_ => BuyAsync(Db), Lease.Next);
+        await StockShouldBeAsync(98);
     }
 
     [Fact]

@@ -102,7 +102,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     [Fact]
     public async Task A_broken_connection_is_not_opened_again()
     {
-        await Should.ThrowAsync<DbException>(() => RunAsync(async _ =>
+        await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
             await Database.BreakAsync(Db);
@@ -115,15 +115,34 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         await StockShouldBeAsync(99);
     }
 
-    [Fact]
-    public async Task A_connection_that_breaks_before_the_commit_is_an_outage()
+    [Theory]
+    [InlineData("query")]
+    [InlineData("save")]
+    public async Task A_connection_that_breaks_inside_the_handler_is_an_outage(string next)
     {
-        await Should.ThrowAsync<DbException>(() => RunAsync(async _ =>
+        await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
+        {
+            await BuyAsync(Db);
+            await Database.BreakAsync(Db);
+            Db.Add(new Product { Id = -Id });
+            await (next == "query" ? (Task)Db.Products.AnyAsync() : Db.SaveChangesAsync());
+        }));
+
+        await RunAsync(_ => BuyAsync(Db));
+        await StockShouldBeAsync(99);
+    }
+
+    // PostgreSQL's driver notices it only when it sends the commit.
+    [Fact]
+    public async Task A_connection_that_breaks_before_the_commit_fails_it()
+    {
+        var failure = await Record.ExceptionAsync(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
             await Database.BreakAsync(Db);
         }));
 
+        failure.ShouldBeAssignableTo(Database.Provider == Provider.PostgreSql ? typeof(DbException) : typeof(LockUnavailableException));
         await RunAsync(_ => BuyAsync(Db));
         await StockShouldBeAsync(99);
     }
