@@ -1,3 +1,4 @@
+using System.Data;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Guards;
 
@@ -80,7 +81,12 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
         while (_idleLimits.TryPop(out var limit))
             await limit.DisposeAsync().ConfigureAwait(false);
+        var isLost = connection.DbConnection.State != ConnectionState.Open;
         await connection.CloseAsync().ConfigureAwait(false);
+
+        // MySql.Data cannot use a connection object again that the limit has ended, and a pooled context would keep it. EF now creates a new one.
+        if (isLost)
+            await connection.DisposeAsync().ConfigureAwait(false);
     }
 
     private void BeforeCommit()
