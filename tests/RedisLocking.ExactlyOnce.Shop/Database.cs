@@ -1,0 +1,9 @@
+namespace RedisLocking.ExactlyOnce.Shop;
+
+public enum Database
+{
+    PostgreSql,
+    MySql,
+    Sqlite,
+    MongoDB,
+}

@@ -1,0 +1,30 @@
+namespace RedisLocking.ExactlyOnce.Shop;
+
+/// <summary>
+/// Holds a request at the point that its header names. It creates a file there, and goes on when the file is gone. So the test can release
+/// it while the process is stopped, and the request then races with the signal of its lost lock.
+/// </summary>
+public sealed class RequestStop
+{
+    public const string Header = "Stop-At", FileName = "reached";
+
+    private StopPoint? _point;
+
+    public static Task ReadHeaderAsync(HttpContext context, RequestDelegate next)
+    {
+        if (context.Request.Headers.TryGetValue(Header, out var point))
+            context.RequestServices.GetRequiredService<RequestStop>()._point = Enum.Parse<StopPoint>(point!);
+        return next(context);
+    }
+
+    public async Task AtAsync(StopPoint point)
+    {
+        if (point != _point)
+            return;
+
+        _point = null;
+        await File.WriteAllTextAsync(FileName, "");
+        while (File.Exists(FileName))
+            await Task.Delay(1);
+    }
+}

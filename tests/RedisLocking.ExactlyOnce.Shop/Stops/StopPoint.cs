@@ -1,0 +1,9 @@
+namespace RedisLocking.ExactlyOnce.Shop;
+
+public enum StopPoint
+{
+    AfterLock,
+    AfterRead,
+    BeforeCommit,
+    AfterCommit,
+}

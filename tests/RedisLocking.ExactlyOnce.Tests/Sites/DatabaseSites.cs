@@ -1,0 +1,38 @@
+using RedisLocking.ExactlyOnce.Shop;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ExactlyOnce.Tests.Sites;
+
+public sealed class PostgreSqlSite() : Site(Database.PostgreSql)
+{
+    protected override async Task<string> StartDatabaseAsync() => $"{Own(await PostgresServer.StartAsync()).ConnectionString};Database=shop";
+}
+
+public sealed class MySqlSite() : Site(Database.MySql)
+{
+    protected override async Task<string> StartDatabaseAsync() => $"{Own(await MySqlServer.StartAsync()).ConnectionString};Database=shop";
+}
+
+public sealed class MongoSite() : Site(Database.MongoDB)
+{
+    protected override async Task<string> StartDatabaseAsync() => Own(await MongoServer.StartReplicaSetAsync()).ConnectionString;
+}
+
+public sealed class SqliteSite() : Site(Database.Sqlite)
+{
+    // SQLite has no server that could end the transaction. Only the end of the process frees the file.
+    internal override bool IsBlockedByStop(StopPoint point) => point is StopPoint.AfterRead or StopPoint.BeforeCommit;
+
+    protected override Task<string> StartDatabaseAsync() => Task.FromResult($"Data Source={Path.Combine(Own(new Folder()).FullName, "shop.db")}");
+
+    private sealed class Folder : IAsyncDisposable
+    {
+        public string FullName { get; } = Directory.CreateTempSubdirectory("redis-locking-sqlite-").FullName;
+
+        public ValueTask DisposeAsync()
+        {
+            Directory.Delete(FullName, recursive: true);
+            return ValueTask.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,21 @@
+using System.Net;
+using RedisLocking.ExactlyOnce.Shop;
+
+namespace RedisLocking.ExactlyOnce.Tests.Sites;
+
+internal sealed record Registration(string Route, string Email, Guid Key)
+{
+    public static Registration New(string route) => new(route, $"{Guid.NewGuid():N}@example.com", Guid.NewGuid());
+
+    /// <summary>The same address from another client.</summary>
+    public Registration Rival() => this with { Key = Guid.NewGuid() };
+}
+
+internal sealed record Answer(HttpStatusCode Status, string? Location, User? User)
+{
+    public static readonly Answer Taken = new(HttpStatusCode.BadRequest, Location: null, User: null);
+
+    public bool AsksForRetry => Status is HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable;
+
+    public static Answer Created(User user) => new(HttpStatusCode.Created, $"/users/{user.Id}", user);
+}

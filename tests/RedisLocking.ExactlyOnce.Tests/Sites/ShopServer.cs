@@ -1,0 +1,85 @@
+using System.Net;
+using System.Net.Http.Json;
+using RedisLocking.ExactlyOnce.Shop;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ExactlyOnce.Tests.Sites;
+
+/// <summary>The shop as a process, and a client of it.</summary>
+internal sealed class ShopServer : IAsyncDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+
+    private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-shop-").FullName;
+    private readonly HttpClient _http = new() { BaseAddress = new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), Timeout = Patience };
+
+    public ShopServer(IEnumerable<string> settings) => Process = ServerProcess.Start(
+        _directory,
+        ["dotnet", typeof(User).Assembly.Location, $"--urls={_http.BaseAddress}", "--Logging:LogLevel:Default=Warning", "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information", .. settings]);
+
+    public ServerProcess Process { get; }
+
+    private string StopFile => Path.Combine(_directory, RequestStop.FileName);
+
+    public async Task StartedAsync()
+    {
+        await Eventually.BecomesTrueAsync(() => Process.HasExited || Process.Log.Contains("Application started", StringComparison.Ordinal), "the shop has started", Patience);
+        Process.HasExited.ShouldBeFalse(Process.Log);
+    }
+
+    /// <summary>Repeats the request as long as the shop asks for that, as a client must.</summary>
+    public async Task<Answer> RegisterAsync(Registration registration)
+    {
+        Answer answer = null!;
+        await Eventually.BecomesTrueAsync(async () => !(answer = await SendAsync(registration)).AsksForRetry, "a registration gets a final answer", Patience);
+        return answer;
+    }
+
+    /// <summary>Sends a new registration, and stops the process (SIGSTOP) when it is at the point.</summary>
+    public async Task<(Registration Registration, Task<Answer> Answer)> StopAtAsync(string route, StopPoint point)
+    {
+        var registration = Registration.New(route);
+        var answer = SendAsync(registration, point);
+        await Eventually.BecomesTrueAsync(HasReachedAsync, $"a request is at the point {point}", Patience);
+        Process.Pause();
+        File.Delete(StopFile);
+        return (registration, answer);
+
+        // On a busy machine a request can lose its short lease on the way. Another one then takes its place.
+        async Task<bool> HasReachedAsync()
+        {
+            if (answer.IsCompleted)
+            {
+                (await answer).Status.ShouldBe(HttpStatusCode.ServiceUnavailable, $"The request has passed {point} without a stop.");
+                registration = Registration.New(route);
+                answer = SendAsync(registration, point);
+            }
+
+            return File.Exists(StopFile);
+        }
+    }
+
+    public async Task<User[]> FindUsersAsync(Registration registration) => (await _http.GetFromJsonAsync<User[]>($"/users?email={registration.Email}"))!;
+
+    public async ValueTask DisposeAsync()
+    {
+        await Process.DisposeAsync();
+        _http.Dispose();
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    private string EndOfLog() => string.Join('\n', Process.Log.Split('\n').Where(line => !line.TrimStart().StartsWith("at ", StringComparison.Ordinal)).TakeLast(40));
+
+    private async Task<Answer> SendAsync(Registration registration, StopPoint? point = null)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, registration.Route) { Content = JsonContent.Create(new NewUser(registration.Email)) };
+        request.Headers.Add("Idempotency-Key", $"\"{registration.Key}\"");
+        if (point is not null)
+            request.Headers.Add(RequestStop.Header, $"{point}");
+
+        using var response = await _http.SendAsync(request);
+        if (response.StatusCode is not (HttpStatusCode.Created or HttpStatusCode.BadRequest or HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable))
+            Assert.Fail($"The shop answered {response.StatusCode}. The end of its log:{Environment.NewLine}{EndOfLog()}");
+        return new Answer(response.StatusCode, response.Headers.Location?.OriginalString, response.IsSuccessStatusCode ? await response.Content.ReadFromJsonAsync<User>() : null);
+    }
+}

@@ -1,0 +1,63 @@
+using RedisLocking.ExactlyOnce.Shop;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ExactlyOnce.Tests.Sites;
+
+/// <summary>Two servers of the shop, with a Redis and a database of their own. The tests of a class use it one after the other.</summary>
+public abstract class Site(Database database) : IAsyncLifetime
+{
+    private readonly Stack<IAsyncDisposable> _owned = new();
+    private RedisServer _redis = null!;
+    private string[] _settings = [];
+    private ShopServer? _victim;
+
+    /// <summary>The server that is never stopped.</summary>
+    internal ShopServer Survivor { get; private set; } = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _redis = Own(await RedisServer.StartAsync());
+        _settings = [$"--Redis={_redis.Endpoint}", $"--Database={database}", $"--Connection={await StartDatabaseAsync()}"];
+        Survivor = await StartShopAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        while (_owned.TryPop(out var owned))
+            await owned.DisposeAsync();
+    }
+
+    /// <summary>Whether the transaction of a server that is stopped at this point blocks all writers until the server goes on.</summary>
+    internal virtual bool IsBlockedByStop(StopPoint point) => false;
+
+    /// <summary>The server to stop. A start is the most expensive step, so only a killed one is replaced.</summary>
+    internal async Task<ShopServer> GetVictimAsync()
+    {
+        if (_victim is null || _victim.Process.HasExited)
+            _victim = await StartShopAsync();
+        _victim.Process.Resume(); // A test that failed may have left it stopped.
+        return _victim;
+    }
+
+    internal async Task<bool> HasLocksAsync() => (await _redis.CliAsync("KEYS", "*locks:{*}")).Texts.Any();
+
+    internal Task LocksEndedAsync() => Eventually.BecomesTrueAsync(async () => !await HasLocksAsync(), "all locks have ended");
+
+    /// <summary>Returns the connection string.</summary>
+    protected abstract Task<string> StartDatabaseAsync();
+
+    protected T Own<T>(T server)
+        where T : IAsyncDisposable
+    {
+        _owned.Push(server);
+        return server;
+    }
+
+    private async Task<ShopServer> StartShopAsync()
+    {
+        var shop = Own(new ShopServer(_settings));
+        await shop.StartedAsync();
+        return shop;
+    }
+}
