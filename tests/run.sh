@@ -6,9 +6,9 @@
 #                                client, and the tests of the packages on a fresh clone
 # tests/run.sh [full] PART...    only these parts, as a run names them, for example: tests/run.sh Cli.Tests Tests:least models
 #
-# The last line is "N passed, N failed". Needs the .NET SDK. When redis-server, luacheck, PostgreSQL, Chromium, node, Helm, openapi-typescript,
-# Kiota or spin are missing, it installs them if it runs as root on Debian or Ubuntu. The tests start their own servers on free loopback ports
-# and never touch another one.
+# The last line is "N passed, N failed". Needs the .NET SDK. When redis-server, luacheck, PostgreSQL, MariaDB, Chromium, node, Helm,
+# openapi-typescript, Kiota or spin are missing, it installs them if it runs as root on Debian or Ubuntu. The tests start their own servers on
+# free loopback ports and never touch another one. Tests with the trait Category=Databases are left to tests/databases.sh.
 set -uo pipefail
 
 # In the background and under nohup, a shell has signals ignored. Children inherit that, but tests send these signals to the processes that they
@@ -24,6 +24,9 @@ configuration=Release
 # optimizing them, on protecting the code that it generates, and on spinning threads. The threshold is hexadecimal.
 export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400 DOTNET_EnableWriteXorExecute=0 DOTNET_EnableDiagnostics=0
 export DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+
+# It would add tests on a server that this script has not started.
+unset SQLSERVER_CONNECTION_STRING
 
 passed=0
 failed=0
@@ -73,6 +76,11 @@ install_postgres() {
   return 1
 }
 
+# The package has the server's programs, and no service.
+install_mariadb() {
+  command -v mysqld >/dev/null || PATH=$PATH:/usr/sbin install_program mariadbd mariadb-server-core "the server program of MariaDB or MySQL"
+}
+
 has_chromium() {
   command -v chromium-headless-shell >/dev/null || command -v chromium >/dev/null || command -v chromium-browser >/dev/null || command -v google-chrome >/dev/null
 }
@@ -101,13 +109,14 @@ install_chart_tools() {
 
 # A part of the run is "models", or the name of a project without "RedisLocking.". After the name, ":least" means on the least client,
 # ":clone" means the tests of the packages on a fresh clone, and ":quick" leaves out the tests with processes, a browser or outages.
-projects=$(tr -s '\\' '/' <RedisLocking.sln | sed -nE 's|.*"tests/RedisLocking\.([A-Za-z.]*Tests)/.*|\1|p' | sort -u)
+# All of MongoDB.Tests needs tests/databases.sh.
+projects=$(tr -s '\\' '/' <RedisLocking.sln | sed -nE 's|.*"tests/RedisLocking\.([A-Za-z.]*Tests)/.*|\1|p' | sort -u | grep -vx MongoDB.Tests)
 
 # These use short TTLs and mostly wait. They are built first and run beside the rest of the build, which has a low priority.
 engine_parts=(FaultTests Tests FaultTests:least Optimistic.Tests Tests:least ContractTests ContractTests:least Optimistic.Tests:least Vendors.Tests Vendors.Tests:least)
 
 # The long ones first, so that none of them is left alone at the end.
-long_parts=(Server.Tests Cli.Tests Samples.Tests Repository.Tests Chart.Tests AspNetCore.Tests)
+long_parts=(Server.Tests Cli.Tests Samples.Tests ExactlyOnce.Tests Repository.Tests Chart.Tests AspNetCore.Tests)
 
 # These only compute and have no deadline. They get the CPU time that the other parts leave.
 patient_parts=(Analyzers.Tests models)
@@ -174,7 +183,7 @@ stop_compiler() {
 
 # Runs the executable of a test project: run_tests PROJECT VARIANT.
 run_tests() {
-  local project=$1 variant=$2 folder=net10.0 options=(-noLogo -noColor -noAutoReporters) threads class
+  local project=$1 variant=$2 folder=net10.0 options=(-noLogo -noColor -noAutoReporters -trait- Category=Databases) threads class
   threads=$(classes_at_once "$project" "$variant")
   [ -n "$threads" ] && options+=(-maxThreads "$threads")
   $is_full || options+=(-trait- Category=Campaign)
@@ -280,6 +289,7 @@ count_tests() {
 install_tools() {
   install_program luacheck lua-check "the program luacheck" || { fail "luacheck is missing"; finish; }
   install_postgres || { fail "PostgreSQL is missing"; finish; }
+  install_mariadb || { fail "MariaDB is missing"; finish; }
   install_chromium || { fail "Chromium is missing"; finish; }
   install_client_tools || { fail "the generators of clients are missing"; finish; }
   install_chart_tools || { fail "the tools of the chart's tests are missing"; finish; }

@@ -16,11 +16,7 @@
 # The output ends with one line for each run, and then "N passed, N failed". A test that needs a newer server is skipped.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
-
-stop() {
-  printf '%s\n0 passed, 1 failed\n' "$*"
-  exit 1
-}
+. tests/runs.sh
 
 usage() {
   printf '%s\n' "$1" "Usage: tests/servers.sh features|contracts|all SERVER... [--profile NAME]... [--no-build] [-- OPTION...]" \
@@ -40,10 +36,7 @@ install_server() {
       ;;
     conda:*)
       # Valkey's package has a program of this name too.
-      [ -x "$(conda_folder "$1")/bin/redis-server" ] && return
-      command -v micromamba >/dev/null || stop "$1 is installed with the program micromamba, which was not found. Install it, or name a server as docker:IMAGE."
-      said=$(micromamba create --yes --prefix "$(conda_folder "$1")" --override-channels --channel conda-forge "${spec/=/-server=}" 2>&1) &&
-        [ -x "$(conda_folder "$1")/bin/redis-server" ] || stop "micromamba could not install $1 from conda-forge. It said: $said"
+      install_conda "$(conda_folder "$1")" "${spec/=/-server=}" redis-server "name a server as docker:IMAGE"
       ;;
     docker:*)
       said=$(docker version 2>&1 >/dev/null) || stop "$1 needs Docker, and no Docker daemon answered: $said"
@@ -67,18 +60,6 @@ version_of() {
   else
     with_server "$1" env redis-server --version
   fi | sed -nE 's/.*v=([0-9.]+).*/\1/p' | grep .
-}
-
-# Runs the executable of a test project, and adds a line to the summary: run_tests TITLE PROJECT FOLDER OPTION...
-run_tests() {
-  local log=$results/$RANDOM$RANDOM.log status total=0 f=0 s=0
-  (cd "tests/RedisLocking.$2/bin/Release/$3" && dotnet "RedisLocking.$2.dll" -noLogo -noColor -noAutoReporters "${@:4}" ${options[@]+"${options[@]}"}) >"$log" 2>&1 </dev/null
-  status=$?
-  read -r total f s < <(sed -nE 's/.* Total: ([0-9]+), Errors: [0-9]+, Failed: ([0-9]+), Skipped: ([0-9]+),.*/\1 \2 \3/p' "$log" | tail -n 1) || { total=0 f=0 s=0; }
-  printf '\n== %s\n%s\n' "$1" "$(cat "$log")"
-  # A run that was broken off, or that found no test although the caller chose none, counts as a failure.
-  if [ "$f" -eq 0 ] && { [ "$status" -ne 0 ] || [ "$((total + ${#options[@]}))" -eq 0 ]; }; then total=$((total + 1)) f=1; fi
-  echo "$1: $((total - f - s)) passed, $f failed, $s skipped" >>"$results/summary"
 }
 
 # The class of the profile redis-cloud is RedisCloudTests. xunit ignores the case.
@@ -139,17 +120,9 @@ for server in "${servers[@]}"; do
   titles+=("$server ($version)")
 done
 
-if $builds; then
-  for project in "${projects[@]}"; do
-    dotnet build "tests/RedisLocking.$project" --configuration Release --nologo --verbosity quiet || stop "The build of $project failed."
-  done
-fi
+if $builds; then build_projects "${projects[@]}"; fi
 
-results=$(mktemp -d)
-trap 'rm -rf "$results"' EXIT
 for index in "${!servers[@]}"; do
   with_server "${servers[$index]}" "run_$suite" "${titles[$index]}"
 done
-
-echo
-awk '{ print; passed += $(NF - 5); failed += $(NF - 3) } END { print passed " passed, " failed " failed"; exit failed || !passed }' "$results/summary"
+summarize
