@@ -13,22 +13,13 @@ internal static class ContextGuard
 
     public static async Task RunAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
-        var context = watch.Context;
         watch.ThrowIfFailed();
         try
         {
             await PassAsync(watch, lease, cancellationToken).ConfigureAwait(false);
-            if (TrackedEntities.Unsaved(context) is [_, ..] unsaved)
-            {
-                if (watch.Passed.IsEmpty)
-                    throw ChangedBeforeLock(context, lease, TrackedEntities.Describe(unsaved));
-
-                // These changes were made under the earlier lock, and the reload would lose them.
-                await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
-            }
-
+            await SaveEarlierChangesAsync(watch, $"the guard of lock '{lease.Name}'", cancellationToken).ConfigureAwait(false);
             watch.Passed.Add(lease);
-            await TrackedEntities.ReloadAsync(context, only: null, cancellationToken).ConfigureAwait(false);
+            await TrackedEntities.ReloadAsync(watch.Context, only: null, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -36,6 +27,24 @@ internal static class ContextGuard
             watch.Scope?.Rollback();
             throw;
         }
+    }
+
+    /// <summary>Saves the changes that were made under an earlier lock of the transaction, because a reload would lose them.</summary>
+    /// <exception cref="InvalidOperationException">There is no earlier lock, or a change would overwrite that of another transaction.</exception>
+    public static async Task SaveEarlierChangesAsync(TransactionWatch watch, string before, CancellationToken cancellationToken)
+    {
+        if (TrackedEntities.Unsaved(watch.Context) is not [_, ..] unsaved)
+            return;
+
+        var refused = watch.Passed.IsEmpty ? unsaved : await StaleChanges.FindAsync(unsaved, watch.Saved, cancellationToken).ConfigureAwait(false);
+        if (refused.Count > 0)
+        {
+            throw new InvalidOperationException(
+                $"{watch.Context.GetType().Name} has changes from before {before}: {TrackedEntities.Describe(refused)}. They may rest on data that an earlier holder has changed since. "
+                + "Make them after the guard, or save or discard them before it.");
+        }
+
+        await watch.Context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Repeats the guards that a rollback to a savepoint has undone, because the caller still relies on them.</summary>
@@ -101,8 +110,4 @@ internal static class ContextGuard
             await database.CloseConnectionAsync().ConfigureAwait(false);
         }
     }
-
-    private static InvalidOperationException ChangedBeforeLock(DbContext context, ILockLease lease, string changes) => new(
-        $"{context.GetType().Name} has changes from before the guard of lock '{lease.Name}': {changes}. They may rest on data that an earlier holder has changed since. "
-        + "Make them after the guard, or save or discard them before it.");
 }

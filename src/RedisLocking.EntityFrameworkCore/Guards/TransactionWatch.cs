@@ -68,6 +68,9 @@ internal sealed class TransactionWatch
     /// <summary>The entities whose changes the application has given up, because a save failed or it rolled back.</summary>
     public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>The entities that were saved in the transaction.</summary>
+    public HashSet<object> Saved { get; } = new(ReferenceEqualityComparer.Instance);
+
     private string Name => Context.GetType().Name;
 
     private bool IsCurrent => _local is null ? IsInScope() : _relational.CurrentTransaction == _local;
@@ -207,7 +210,11 @@ internal sealed class TransactionWatch
         Fail(new ConnectionLostException(Name));
     }
 
-    private void OnSaving(object? sender, SavingChangesEventArgs args) => Find(Context)?.ThrowIfFailed();
+    private void OnSaving(object? sender, SavingChangesEventArgs args)
+    {
+        Find(Context)?.ThrowIfFailed();
+        Saved.UnionWith(TrackedEntities.Unsaved(Context).Select(entry => entry.Entity));
+    }
 
     private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs args)
     {

@@ -35,8 +35,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
             return;
 
         // The guard would save these changes inside the savepoint, where a failure of the handler would undo them.
-        if (!watch.Passed.IsEmpty && TrackedEntities.Unsaved(Context).Count > 0)
-            await Context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
+        if (!watch.Passed.IsEmpty)
+            await ContextGuard.SaveEarlierChangesAsync(watch, "the guard of a fenced request", cancellationToken).ConfigureAwait(false);
         await outer.CreateSavepointAsync(Savepoint, cancellationToken).ConfigureAwait(false);
         _joined = outer.Inner;
     }

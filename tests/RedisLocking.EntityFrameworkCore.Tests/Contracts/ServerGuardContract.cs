@@ -1,0 +1,128 @@
+using System.Data.Common;
+using System.Transactions;
+using RedisLocking.TestSupport;
+using IsolationLevel = System.Data.IsolationLevel;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
+
+/// <summary>The cases that SQLite does not have: transactions at the same time, a <see cref="TransactionScope"/>, and the idle limit.</summary>
+public abstract class ServerGuardContract(Databases databases, Provider provider) : GuardContract(databases, provider)
+{
+    [Fact]
+    public async Task A_snapshot_that_lacks_the_commit_of_an_earlier_holder_is_refused()
+    {
+        await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
+        await Db.Products.FindAsync(Id);
+        await BuyElsewhereAsync(Lease);
+
+        (await Should.ThrowAsync<DbException>(() => Db.GuardAsync(Lease.Next))).SqlState.ShouldBe("40001");
+    }
+
+    [Fact]
+    public async Task A_nested_lock_sees_what_was_committed_after_the_handler_began_to_read()
+    {
+        var nested = FakeLease.New();
+
+        await RunAsync(async transaction =>
+        {
+            await Db.Products.FindAsync(Id);
+            await BuyElsewhereAsync(nested);
+            await transaction.GuardAsync(nested.Next);
+            await BuyAsync(Db);
+        });
+
+        await StockShouldBeAsync(98);
+    }
+
+    [Fact]
+    public async Task A_nested_lock_refuses_a_change_of_a_value_that_its_earlier_holder_has_changed()
+    {
+        var nested = FakeLease.New();
+
+        await ShouldRefuseAsync(() => RunAsync(async transaction =>
+        {
+            (await Db.Products.FindAsync(Id))!.Stock--;
+            await BuyElsewhereAsync(nested);
+            await transaction.GuardAsync(nested.Next);
+        }), "Product is Modified");
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Theory]
+    [MemberData(nameof(FromContainer))]
+    public async Task A_TransactionScope_is_guarded(bool fromContainer)
+    {
+        var db = Context(fromContainer);
+        using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        {
+            await db.GuardAsync(Lease.Next);
+            await BuyAsync(db);
+            scope.Complete();
+        }
+
+        using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        {
+            await Should.ThrowAsync<LockLostException>(() => db.GuardAsync(Lease));
+            await ShouldRefuseWritesAsync(db);
+        }
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task A_paused_holder_blocks_the_next_one_only_for_its_TTL()
+    {
+        await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
+        {
+            await BuyElsewhereAsync(Lease.Next).WithPatience();
+            await BuyAsync(Db);
+        }, Lease with { Ttl = TimeSpan.FromSeconds(1) }));
+
+        await RunAsync(_ => BuyAsync(Db), Lease.Next);
+        await StockShouldBeAsync(98);
+    }
+
+    [Fact]
+    public async Task The_end_of_an_idle_transaction_does_not_hide_the_exception_of_the_handler()
+    {
+        await Should.ThrowAsync<FormatException>(() => RunAsync(async _ =>
+        {
+            await BuyElsewhereAsync(Lease.Next).WithPatience();
+            throw new FormatException();
+        }, Lease with { Ttl = TimeSpan.FromSeconds(1) }));
+
+        await RunAsync(_ => BuyAsync(Db), Lease.Next);
+        await StockShouldBeAsync(98);
+    }
+
+    [Theory]
+    [InlineData(null, 7)]
+    [InlineData(9, 9)]
+    [InlineData(-1, null)]
+    public async Task The_idle_limit_follows_the_option_and_ends_with_the_transaction(int? option, int? seconds)
+    {
+        Scope = NewScope(options => options.IdleLimit = option switch { null => null, -1 => Timeout.InfiniteTimeSpan, _ => TimeSpan.FromSeconds(option.Value) });
+        await Db.Database.OpenConnectionAsync();
+        var usual = await LimitAsync();
+
+        await using (var transaction = await Db.Database.BeginTransactionAsync())
+        {
+            await Db.GuardAsync(Lease with { Ttl = TimeSpan.FromSeconds(7) });
+            (await LimitAsync()).ShouldBe(seconds ?? usual);
+            await transaction.CommitAsync();
+        }
+
+        (await LimitAsync()).ShouldBe(usual);
+
+        async Task<int> LimitAsync() => Convert.ToInt32(await TestDatabase.ScalarAsync(
+            Db, Database.IsMySql ? "SELECT @@session.wait_timeout" : "SELECT setting::int / 1000 FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'"));
+    }
+}
+
+public sealed class PostgreSqlGuardTests(Databases databases) : ServerGuardContract(databases, Provider.PostgreSql);
+
+public sealed class MySqlConnectorGuardTests(Databases databases) : ServerGuardContract(databases, Provider.MySqlConnector);
+
+[Trait("Category", "Databases")]
+public sealed class MySqlDataGuardTests(Databases databases) : ServerGuardContract(databases, Provider.MySqlData);
