@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -67,7 +68,15 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         ThrowIfUnfinished();
         await ThrowIfRolledBackAsync().ConfigureAwait(false);
         watch.HasHandler = false;
-        await (own?.CommitAsync(CancellationToken.None) ?? _joined?.ReleaseSavepointAsync(Savepoint, CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
+        try
+        {
+            await (own?.CommitAsync(CancellationToken.None) ?? _joined?.ReleaseSavepointAsync(Savepoint, CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
+        }
+        catch (DbException failure) when (!failure.IsTransient && watch.Connection.State != ConnectionState.Open)
+        {
+            throw new CommitInterruptedException(Name, failure);
+        }
+
         HasCommitted = true;
     });
 
