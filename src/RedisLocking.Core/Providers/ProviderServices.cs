@@ -9,13 +9,18 @@ namespace RedisLocking.Providers;
 /// <summary>The services that come with every registration of an <see cref="ILockProvider"/> without a key.</summary>
 internal static class ProviderServices
 {
+    private static readonly Func<IServiceProvider, IAnswerStore> OwnStore = static provider => provider.GetRequiredService<Func<IServiceProvider, IAnswerStore>>()(provider);
+
+    /// <summary>Whether a registration of <see cref="IAnswerStore"/> is that of a lock provider, and not the application's.</summary>
+    public static bool IsOwnStore(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, OwnStore);
+
     /// <param name="services">The services to add to.</param>
     /// <param name="answers">Returns the provider's own store. It is used only if the application registers none, before or after.</param>
     public static void Add(IServiceCollection services, Func<IServiceProvider, IAnswerStore> answers)
     {
         // A later provider replaces the function, and leaves the registration of IAnswerStore alone.
         services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(answers);
-        services.TryAddSingleton(static provider => provider.GetRequiredService<Func<IServiceProvider, IAnswerStore>>()(provider));
+        services.TryAddSingleton(OwnStore);
 
         ScopeIdentity.Add(services);
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();

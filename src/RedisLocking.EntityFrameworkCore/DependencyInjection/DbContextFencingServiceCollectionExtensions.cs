@@ -3,6 +3,7 @@ using RedisLocking;
 using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Tables;
+using RedisLocking.Providers;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -31,12 +32,10 @@ public static class DbContextFencingServiceCollectionExtensions
         services.ConfigureDbContext<TContext>(context => context.UseFencing(options.IdleLimit));
 
         // A lock provider registers its store only if there is none, and the last registration wins.
-        if (options.StoreAnswers && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(IsOfLockProvider))
+        if (options.StoreAnswers && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsOwnStore))
             services.AddSingleton<IAnswerStore, ContextAnswerStore<TContext>>();
         return options.RemoveOldRows ? services.AddFencingCleanup(RemoveOldRowsAsync<TContext>) : services;
     }
-
-    private static bool IsOfLockProvider(ServiceDescriptor store) => store.ImplementationFactory?.Method.Module.Assembly.GetName().Name == "RedisLocking.Core";
 
     private static async Task<long> RemoveOldRowsAsync<TContext>(IServiceProvider scope, FencingCleanupOptions options, CancellationToken cancellationToken)
         where TContext : DbContext
