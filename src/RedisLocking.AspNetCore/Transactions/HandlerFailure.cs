@@ -5,10 +5,10 @@ using RedisLocking.AspNetCore.Endpoints;
 namespace RedisLocking.AspNetCore.Transactions;
 
 /// <summary>
-/// Notes that the handler of a controller or a page has thrown. An exception filter may answer that with a redirect or a 200, and the
-/// half of the work must not be committed then.
+/// Notes that the handler of a controller or a page, or a filter around it, has thrown. An exception filter may answer that with a
+/// redirect or a 200, and the half of the work must not be committed then.
 /// </summary>
-internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
+internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IExceptionFilter, IOrderedFilter
 {
     private static readonly HandlerFailure Filter = new();
 
@@ -25,6 +25,8 @@ internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IOr
 
     public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next) =>
         Note(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
+
+    public void OnException(ExceptionContext context) => Note(context.HttpContext, context.Exception);
 
     private static void Note(HttpContext context, Exception? failure)
     {

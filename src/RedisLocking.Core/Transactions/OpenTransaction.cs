@@ -82,10 +82,13 @@ internal sealed class OpenTransaction
         }
         catch (Exception failure)
         {
-            _failure ??= failure;
+            Fail(failure);
             throw;
         }
     }
+
+    /// <summary>Prevents the commit, because a part of the work has failed.</summary>
+    public void Fail(Exception failure) => _failure ??= failure;
 
     /// <summary>Writes the answer, if there is one, and commits.</summary>
     /// <exception cref="LockLostException">Nothing is committed.</exception>

@@ -30,17 +30,19 @@ internal static class ContextGuard
     }
 
     /// <summary>Saves the changes that were made under an earlier lock of the transaction, because a reload would lose them.</summary>
-    /// <exception cref="InvalidOperationException">There is no earlier lock, or a change would overwrite that of another transaction.</exception>
+    /// <exception cref="InvalidOperationException">There is no earlier lock, or a change was given up or would overwrite that of another transaction.</exception>
     public static async Task SaveEarlierChangesAsync(TransactionWatch watch, string before, CancellationToken cancellationToken)
     {
         if (TrackedEntities.Unsaved(watch.Context) is not [_, ..] unsaved)
             return;
 
-        var refused = watch.Passed.IsEmpty ? unsaved : await StaleChanges.FindAsync(unsaved, watch.Saved, cancellationToken).ConfigureAwait(false);
+        var refused = watch.Passed.IsEmpty ? unsaved : unsaved.FindAll(entry => watch.Abandoned.Contains(entry.Entity));
+        if (refused.Count == 0)
+            refused = await StaleChanges.FindAsync(unsaved, watch.Saved, cancellationToken).ConfigureAwait(false);
         if (refused.Count > 0)
         {
             throw new InvalidOperationException(
-                $"{watch.Context.GetType().Name} has changes from before {before}: {TrackedEntities.Describe(refused)}. They may rest on data that an earlier holder has changed since. "
+                $"{watch.Context.GetType().Name} has changes from before {before}: {TrackedEntities.Describe(refused)}. They may rest on data that an earlier holder has changed since, or be left from a failed save or a rollback. "
                 + "Make them after the guard, or save or discard them before it.");
         }
 

@@ -213,6 +213,7 @@ internal sealed class TransactionWatch
     private void OnSaving(object? sender, SavingChangesEventArgs args)
     {
         Find(Context)?.ThrowIfFailed();
+        Abandoned.Clear();
         Saved.UnionWith(TrackedEntities.Unsaved(Context).Select(entry => entry.Entity));
     }
 

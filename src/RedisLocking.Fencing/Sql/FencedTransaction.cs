@@ -21,7 +21,7 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
         {
             // Before the doom, which may close the connection.
             await limit.DisposeAsync().ConfigureAwait(false);
-            await DoomAsync(table.Dialect.Doom).ConfigureAwait(false);
+            await DoomAsync(table.Dialect).ConfigureAwait(false);
             throw;
         }
     }
@@ -39,6 +39,5 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
     }
 
     /// <summary>Makes sure that the transaction cannot be committed, even if its owner ignores the exception.</summary>
-    /// <param name="statement">The statement of the dialect.</param>
-    protected abstract Task DoomAsync(string? statement);
+    protected abstract Task DoomAsync(SqlFenceDialect dialect);
 }

@@ -43,7 +43,7 @@ internal sealed class LocalTransaction : FencedTransaction
         }
     }
 
-    protected override async Task DoomAsync(string? statement)
+    protected override async Task DoomAsync(SqlFenceDialect dialect)
     {
         if (Connection.State != ConnectionState.Open)
             return;
@@ -51,7 +51,10 @@ internal sealed class LocalTransaction : FencedTransaction
         try
         {
             // What works depends on the driver as much as on the database. On MySQL, for example, no error makes a whole transaction fail.
-            await (SqlDatabase.Of(Connection)?.DoomAsync(this) ?? DoomWithUnknownDriverAsync(statement)).ConfigureAwait(false);
+            // The way for SQL Server blocks the connection until it is closed, which applications with a dialect of their own do not expect.
+            await (SqlDatabase.Of(Connection) is { } database && (database != SqlDatabase.SqlServer || SqlDatabase.Of(dialect) == database)
+                ? database.DoomAsync(this)
+                : DoomByStatementAsync(dialect.Doom)).ConfigureAwait(false);
         }
         catch (Exception failure) when (IsFailureOfConnection(failure))
         {
@@ -60,7 +63,7 @@ internal sealed class LocalTransaction : FencedTransaction
         }
     }
 
-    private async Task DoomWithUnknownDriverAsync(string? statement)
+    private async Task DoomByStatementAsync(string? statement)
     {
         if (statement is null)
         {

@@ -32,7 +32,7 @@ internal sealed class ScopeTransaction : FencedTransaction
         }
     }
 
-    protected override async Task DoomAsync(string? statement)
+    protected override async Task DoomAsync(SqlFenceDialect dialect)
     {
         _transaction.Rollback();
 

@@ -40,7 +40,7 @@ public sealed record SqlFenceDialect
 
     /// <summary>
     /// Statements that make the whole transaction fail, so that it commits nothing, even after a rollback to a savepoint. If it still accepts a
-    /// statement, the connection is closed. With the driver of a built-in database, the fence knows how to do this, and ignores them.
+    /// statement, the connection is closed. With a driver for PostgreSQL, MySQL or SQLite, the fence knows how to do this, and ignores them.
     /// </summary>
     /// <value>Default: null, which rolls back the transaction. This is enough if the driver then refuses further commands on it.</value>
     public string? Doom { get; init; }

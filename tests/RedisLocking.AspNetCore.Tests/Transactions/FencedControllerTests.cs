@@ -55,12 +55,14 @@ public sealed class FencedControllerTests
         (await app.Http.PostAsync("both", ["k"]).TextAsync()).ShouldBe("""{"tier":1}""");
     }
 
-    [Fact]
-    public async Task An_exception_that_a_filter_answers_with_200_commits_and_keeps_nothing()
+    [Theory]
+    [InlineData("throws")]
+    [InlineData("fails-later")]
+    public async Task An_exception_that_a_filter_answers_with_200_commits_and_keeps_nothing(string path)
     {
         await using var app = await StartAsync();
 
-        (await app.Http.PostAsync("throws", ["k"]).TextAsync()).ShouldBe("sorry");
+        (await app.Http.PostAsync(path, ["k"]).TextAsync()).ShouldBe("sorry");
         app.Database().Steps.ShouldBe("begin, guard key, rollback");
     }
 
@@ -94,6 +96,9 @@ public sealed class FencedControllerTests
         [HttpPost("throws"), Fenced, Sorry]
         public IActionResult Throws() => throw new FormatException(Request.Path);
 
+        [HttpPost("fails-later"), Fenced, Sorry, FailsAfterAction]
+        public IActionResult FailsLater() => Ok();
+
         [HttpPost("result")]
         public async Task<IActionResult> Result() => await HttpContext.KeepAnswerAsync(Ok(new Member(Tier.Gold)), KeepAsync);
 
@@ -113,6 +118,11 @@ public sealed class FencedControllerTests
     private sealed class OfBothKinds() : ObjectResult(new Member(Tier.Gold)), IResult
     {
         public Task ExecuteAsync(HttpContext httpContext) => Results.Ok(Value).ExecuteAsync(httpContext);
+    }
+
+    private sealed class FailsAfterActionAttribute : ActionFilterAttribute
+    {
+        public override void OnActionExecuted(ActionExecutedContext context) => throw new FormatException();
     }
 
     private sealed class SorryAttribute : ExceptionFilterAttribute

@@ -7,6 +7,29 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 public abstract class OwnTransactionContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
     [Fact]
+    public async Task The_guard_of_a_nested_lock_does_not_save_what_a_rollback_has_given_up()
+    {
+        await ShouldRefuseAsync(() => RunAsync(async fenced =>
+        {
+            await using (await Db.Database.BeginTransactionAsync())
+                (await Db.Products.FindAsync(Id))!.Stock = 0;
+            await fenced.GuardAsync(FakeLease.New());
+        }), "left from a failed save or a rollback");
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
+    public async Task An_entity_that_was_saved_after_a_rollback_is_no_longer_given_up() => await ShouldRefuseAsync(() => RunAsync(async _ =>
+    {
+        var product = await Db.Products.FindAsync(Id);
+        await using (await Db.Database.BeginTransactionAsync())
+            product!.Stock = 0;
+        await Db.SaveChangesAsync();
+        product.Stock = 1;
+    }), "unsaved changes");
+
+    [Fact]
     public async Task A_commit_inside_the_handler_waits_for_the_fenced_one()
     {
         await RunAsync(async _ =>

@@ -92,6 +92,29 @@ public sealed class FencedRequestTests : IAsyncDisposable
         app.Database().Steps.ShouldBe("begin, guard a, rollback");
     }
 
+    [Theory]
+    [InlineData(true, "begin, guard a, write, rollback")]
+    [InlineData(false, "begin, guard a, commit")]
+    public async Task The_swallowed_exception_of_a_behavior_prevents_the_commit_if_the_handler_has_begun(bool afterHandler, string steps)
+    {
+        _app.Services.AddSingleton<IPipelineBehavior<Fence, string>, Swallow>().AddSingleton<IPipelineBehavior<Fence, string>>(new Fail(afterHandler));
+
+        var refusal = await Record.ExceptionAsync(() => _app.Sender.Send(new Fence("a", _app.Step("write"))));
+
+        (refusal?.InnerException is FormatException).ShouldBe(afterHandler);
+        _app.Database().Steps.ShouldBe(steps);
+    }
+
+    [Fact]
+    public async Task A_behavior_that_is_registered_after_MediatR_cannot_hide_the_exception_of_the_handler()
+    {
+        _app.Services.AddSingleton<IPipelineBehavior<Fence, string>, Swallow>();
+
+        await Should.ThrowAsync<InvalidOperationException>(_app.Sender.Send(new Fence("a", () => throw new FormatException())));
+
+        _app.Database().Steps.ShouldBe("begin, guard a, rollback");
+    }
+
     [Fact]
     public async Task Every_mistake_stops_the_start()
     {
@@ -158,6 +181,12 @@ public sealed class FencedRequestTests : IAsyncDisposable
     {
         [Fenced]
         public Task Handle(OnHandle request, CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private sealed class Fail(bool afterHandler) : IPipelineBehavior<Fence, string>
+    {
+        public async Task<string> Handle(Fence request, RequestHandlerDelegate<string> next, CancellationToken cancellationToken) =>
+            throw new FormatException(afterHandler ? await next(cancellationToken) : "invalid");
     }
 
     private sealed class Swallow : IPipelineBehavior<Fence, string>
