@@ -72,7 +72,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         {
             await (own?.CommitAsync(CancellationToken.None) ?? _joined?.ReleaseSavepointAsync(Savepoint, CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
         }
-        catch (DbException failure) when (!failure.IsTransient && watch.Connection.State != ConnectionState.Open)
+        catch (DbException failure) when (failure is { IsTransient: false, SqlState: not FailedTransaction } && watch.Connection.State != ConnectionState.Open)
         {
             throw new CommitInterruptedException(Name, failure);
         }
