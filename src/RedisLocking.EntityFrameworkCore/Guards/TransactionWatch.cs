@@ -9,6 +9,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
@@ -166,19 +167,7 @@ internal sealed class TransactionWatch
         }
     }
 
-    private bool IsOpenForDriver()
-    {
-        try
-        {
-            // Npgsql keeps the connection of a transaction that has ended, but refuses its isolation level.
-            _ = Local?.IsolationLevel;
-            return Local is not { Connection: null };
-        }
-        catch (InvalidOperationException)
-        {
-            return false;
-        }
-    }
+    private bool IsOpenForDriver() => Local is null || LocalTransaction.Find(Local) is not null;
 
     private bool IsInScope()
     {

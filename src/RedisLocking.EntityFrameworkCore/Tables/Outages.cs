@@ -1,7 +1,6 @@
-using System.Data.Common;
-using System.Net.Sockets;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
@@ -11,7 +10,7 @@ internal static class Outages
     /// <summary>Returns the driver's exception, also from inside those that EF puts around it. Null for other failures.</summary>
     public static Exception? Find(Exception failure) => failure switch
     {
-        DbException or TimeoutException or SocketException or IOException => failure,
+        _ when SqlSession.IsUnavailable(failure) => failure,
         RetryLimitExceededException or DbUpdateException or InvalidOperationException when failure.InnerException is { } cause => Find(cause),
         _ => null,
     };

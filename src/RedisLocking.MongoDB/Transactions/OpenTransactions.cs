@@ -57,7 +57,7 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
     }
 
     // killSessions would also hit a later transaction, because drivers reuse sessions. This command names one transaction, and needs no privilege.
-    // The server looks for it among the sessions of the caller's database user.
+    // The server aborts the transaction only if it belongs to the same database user.
     private Task<BsonDocument> AbortAsync(BsonValue entry, CancellationToken cancellationToken)
     {
         var abort = new BsonDocument { { "abortTransaction", 1 }, { "lsid", entry["session"] }, { "txnNumber", entry["number"] }, { "autocommit", false } };

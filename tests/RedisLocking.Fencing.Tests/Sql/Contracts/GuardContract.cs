@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Fencing.Tests.Sql;
 
-/// <summary>Who passes and who is refused, one transaction after the other.</summary>
+/// <summary>Which leases the fence accepts and refuses, when transactions do not overlap.</summary>
 public abstract class GuardContract(Driver driver)
 {
     [Fact]
