@@ -12,7 +12,10 @@ namespace RedisLocking.Leases;
 internal sealed class LeaseIds
 {
     private const int LongestMachine = 64;
-    private const int RandomLength = 12;
+    private const int RandomLength = 11;
+
+    // Tells scripts that this process sends alerts (Waiting/alert.lua). No id of the first two releases has this letter.
+    private const string SendsAlerts = "o";
 
     private readonly TimeProvider _time;
     private readonly string _machine;
@@ -22,7 +25,7 @@ internal sealed class LeaseIds
     public LeaseIds(TimeProvider time)
     {
         _time = time;
-        Random = RandomNumberGenerator.GetString("abcdefghijkmnpqrstuvwxyz23456789", RandomLength);
+        Random = SendsAlerts + RandomNumberGenerator.GetString("abcdefghijkmnpqrstuvwxyz23456789", RandomLength);
         _machine = $"{LeaseIdText.Version}/{Machine()}/{Environment.ProcessId.ToString(CultureInfo.InvariantCulture)}/";
         _process = $"{_machine}{Random}/";
     }

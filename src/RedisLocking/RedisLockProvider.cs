@@ -112,7 +112,9 @@ public sealed class RedisLockProvider : ILockProvider, IWarnsOfUnsafeStore, IAsy
         var mutexes = new LockStore(MutexScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _permits = new LockStore(PermitScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         var ids = new LeaseIds(clock.Provider);
-        _wake = new WakeChannel(_messages, clock, _keys.WakeChannels + ids.Random, grant => GiveBack(grant, PermitKind.IsOne(grant.LeaseId) ? _permits : mutexes));
+        _wake = new WakeChannel(_messages, clock, _host.Wheel, _keys.WakeChannels + ids.Random, grant => GiveBack(grant, PermitKind.IsOne(grant.LeaseId) ? _permits : mutexes));
+        if (_messages != _connection)
+            _connection.WhenChanged(_wake.Echo.Forget);
         _services = new ContentionServices(_host, ids, _wake, _sweeper, options.LocalPassBudget)
         {
             Acks = _acks,

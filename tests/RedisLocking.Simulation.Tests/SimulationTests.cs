@@ -31,7 +31,7 @@ public sealed class SimulationTests
 
         string[] expected =
         [
-            "runs acquire", "runs join", "runs ask", "runs renew", "runs extend", "runs release", "runs leave", "hears of the hand-off",
+            "runs acquire", "runs join", "runs ask", "runs stay", "runs renew", "runs extend", "runs release", "runs leave", "hears of the hand-off", "hears an alert",
             "it was not sent", "the connection broke", "no answer in time", "has no network", "pauses", "crashes", "closes", "evicts the lock", "evicts the queue",
             "has the lock", "gets a conflict", "is cancelled", "finds the lock unavailable", "releases its lost lease",
         ];

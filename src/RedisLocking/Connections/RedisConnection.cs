@@ -19,6 +19,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private readonly Func<int> _database;
     private readonly List<Action<IConnectionMultiplexer>> _whenOpened = [];
     private readonly List<Action> _whenRestored = [];
+    private readonly List<Action> _whenChanged = [];
     private readonly PrimarySearch _search;
     private readonly bool _ours;
     private Task<IConnectionMultiplexer>? _opening;
@@ -90,6 +91,9 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
 
     /// <summary>Adds an action that runs when a connection was restored or the primary has changed, because the server may be another one. Call it before the first call.</summary>
     public void WhenRestored(Action act) => _whenRestored.Add(act);
+
+    /// <summary>Adds an action that runs when a connection was restored or lost. Call it before the first call.</summary>
+    public void WhenChanged(Action act) => _whenChanged.Add(act);
 
     /// <summary>Logs a warning from now on if a primary may evict keys. Call it before the first call.</summary>
     /// <param name="victims">What the server would evict, and the consequence.</param>
@@ -214,8 +218,12 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
             act();
     }
 
-    private void SignalChange() =>
+    private void SignalChange()
+    {
         Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+        foreach (var act in _whenChanged)
+            act();
+    }
 
     private Task ClosePartsAsync() =>
         Task.WhenAll(new IAsyncDisposable?[] { Follower, Watch, Spare, Eviction }.OfType<IAsyncDisposable>().Select(static part => part.DisposeAsync().AsTask()));

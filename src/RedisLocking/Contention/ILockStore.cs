@@ -23,6 +23,9 @@ internal interface ILockStore
     /// <summary>Renews leases. Returns 1, or 0 if the lease has ended.</summary>
     ICallQueue Renewals { get; }
 
+    /// <summary>Keeps places in their queues. Returns a <see cref="StayReply"/>. Null if the store has no queues.</summary>
+    ICallQueue? Stays { get; }
+
     /// <summary>Joins the queue of a lock, at its end or in front, or asks again for its state.</summary>
     Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false);
 

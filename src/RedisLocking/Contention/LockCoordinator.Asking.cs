@@ -6,8 +6,8 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The part of the coordinator that waits in the queue in Redis. It joins the queue with one id, and asks again four times
-/// per claim. It has the lock when an answer says so. The place in the queue belongs to the process: if a
+/// The part of the coordinator that waits in the queue in Redis. It joins the queue with one id, and asks again after
+/// a message. It has the lock when an answer says so. The place in the queue belongs to the process: if a
 /// local waiter leaves, the next one uses the place, and the last one leaves the queue.
 /// </summary>
 internal sealed partial class LockCoordinator : IWakeable
@@ -30,29 +30,6 @@ internal sealed partial class LockCoordinator : IWakeable
         // The ask sets the full TTL. A holder that began on the claim would lose the lock in a pause of a second.
         Do(Step.Ask(grant.LeaseId, joins: false));
         return true;
-    }
-
-    public void OnFreedMessage(TimeSpan pause)
-    {
-        lock (_stripe.Gate)
-        {
-            if (_stage == Stage.Asking)
-                _place?.AskSoon(Now, pause);
-        }
-    }
-
-    /// <summary>Called when it is time to ask again.</summary>
-    public void AskAgain(QueuePlace place)
-    {
-        string id;
-        lock (_stripe.Gate)
-        {
-            if (_place != place)
-                return;
-            id = _id;
-        }
-
-        Do(Step.Ask(id, joins: false));
     }
 
     private Step JoinQueue_NeedsGate(bool inFront = false)
@@ -160,7 +137,8 @@ internal sealed partial class LockCoordinator : IWakeable
                 var token = _kind.HasSeveralHolders ? _place.TokenInQueueOrder(reply.Number) : reply.Number;
                 return StartHold_NeedsGate(id, LeaseClock.Deadline(sent, _terms.Ttl), token, tokens, joins ? null : _place.HasClaim ? LockResults.Remote : LockResults.Promoted);
             case AskResult.Queued or AskResult.QueuedNotSubscribed:
-                return StayQueued_NeedsGate(sent, reply.Number);
+                _place.OnQueued(sent, Now);
+                return StayQueued_NeedsGate(TimeSpan.FromMilliseconds(reply.Number));
             case AskResult.Refused:
                 _holderUntil = Now + TimeSpan.FromMilliseconds(reply.Number);
                 _kind.Wake.Remove(id);
@@ -172,11 +150,10 @@ internal sealed partial class LockCoordinator : IWakeable
         }
     }
 
-    private Step StayQueued_NeedsGate(TimeSpan sent, long holderMilliseconds)
+    private Step StayQueued_NeedsGate(TimeSpan holderLeft)
     {
-        _holderUntil = Now + TimeSpan.FromMilliseconds(holderMilliseconds);
+        _holderUntil = Now + holderLeft;
         _outage = null;
-        _place!.OnQueued(sent, Now);
         var refused = Waiters.RemoveAll(static waiter => waiter.AsksOnce);
         return LeaveIfUnused_NeedsGate() with { Ended = refused, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
     }

@@ -12,7 +12,7 @@ internal sealed partial class LockCoordinator
     /// <summary>Set from a failed call until Redis has said who holds the lock.</summary>
     private Outage? _outage;
 
-    private void HandleAskFailure(string id, bool joins, StoreFailure failure, TimeSpan deadline)
+    public void HandleAskFailure(string id, bool joins, StoreFailure failure, TimeSpan deadline)
     {
         Step step;
         lock (_stripe.Gate)

@@ -97,6 +97,9 @@ internal sealed partial class LockCoordinator
             case Step.Kind.Ask:
                 _ = AskAsync(step.Id!, step.Joins, step.Deadline ?? Now + _kind.Store.OperationDeadline);
                 break;
+            case Step.Kind.Stay:
+                SendStay(step.Id!);
+                break;
             case Step.Kind.JoinInBatch:
                 SendJoin(step.Id!);
                 break;

@@ -9,7 +9,7 @@ namespace RedisLocking.Contention;
 /// <summary>
 /// Represents this process for one lock. It has the queue of the local waiters, and calls Redis on their behalf. (If several
 /// callers can hold the lock at once, each caller has its own coordinator.) This file has the attempts and the ends of waits,
-/// <c>LockCoordinator.Stages.cs</c> the stages, <c>LockCoordinator.Asking.cs</c> the place in the queue in Redis,
+/// <c>LockCoordinator.Stages.cs</c> the stages, <c>LockCoordinator.Asking.cs</c> and <c>LockCoordinator.Staying.cs</c> the place in the queue in Redis,
 /// <c>LockCoordinator.Holding.cs</c> the held lock, <c>LockCoordinator.Outages.cs</c> failed calls, <c>LockCoordinator.Joint.cs</c>
 /// attempts for several locks, and <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
 /// </summary>
@@ -181,8 +181,17 @@ internal sealed partial class LockCoordinator : AcquireCall, ILocalQueue
                 return;
             }
 
-            Waiters.Remove(waiter);
-            step = LeaveIfUnused_NeedsGate() with { Ended = [waiter], Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+            // A conflict must not rest on an old answer, because Redis may have gone away or lost the lock since.
+            if (failure is null && _place is { } place && place.IsOutdatedAt(Now))
+            {
+                waiter.AsksOnce = true;
+                step = AskAgain_NeedsGate();
+            }
+            else
+            {
+                Waiters.Remove(waiter);
+                step = LeaveIfUnused_NeedsGate() with { Ended = [waiter], Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+            }
         }
 
         Do(step);

@@ -12,6 +12,7 @@ namespace RedisLocking.Contention;
 /// <param name="Renew">Renews leases, many in one call.</param>
 /// <param name="Extend">Checks whether an id holds the lock. If so, renews the TTL and reserves more tokens.</param>
 /// <param name="Ask">Joins the queue, and later returns its state.</param>
+/// <param name="Stay">Keeps places in their queues, many in one call.</param>
 /// <param name="Leave">Removes an id from the lock and its queue, whatever its state.</param>
 /// <param name="Detach">Turns a lease into a detached lease.</param>
 /// <param name="Check">Returns the remaining TTL of a lease.</param>
@@ -27,6 +28,7 @@ internal sealed record LockScripts(
     RedisScript Renew,
     RedisScript Extend,
     RedisScript Ask,
+    RedisScript Stay,
     RedisScript Leave,
     RedisScript Detach,
     RedisScript Check,

@@ -35,6 +35,7 @@ internal sealed class LockStore : ILockStore
         Acquires = Share(new BatchedScript(scripts.Acquire, TakesToken: true, TakesQueue: scripts.AcquireArguments > 2, scripts.AcquireArguments, FillAcquire) { Session = session });
         Releases = Share(new BatchedScript(scripts.Release, TakesToken: true, TakesQueue: true, CommonCount: 2, (_, arguments) => (arguments[0], arguments[1]) = (_claim, _channels), TakesLeader: scripts.TakesLeader));
         Renewals = Share(new BatchedScript(scripts.Renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds, InBackground: true, scripts.TakesLeader));
+        Stays = Share(new BatchedScript(scripts.Stay, TakesToken: true, TakesQueue: true, CommonCount: 2, (_, arguments) => (arguments[0], arguments[1]) = (_channels, _queueTtl), InBackground: true) { Session = session });
 
         BatchingQueue Share(BatchedScript shared) => new(shared, runner, host.Wheel, host.Metrics, operationDeadline);
     }
@@ -53,6 +54,8 @@ internal sealed class LockStore : ILockStore
     public ICallQueue Releases { get; }
 
     public ICallQueue Renewals { get; }
+
+    public ICallQueue Stays { get; }
 
     /// <summary>The keys of a lock, found by the key of its value.</summary>
     public LockKeys KeysOf(string lockKey) => _runner.Keys.OfKey(lockKey);
@@ -78,7 +81,7 @@ internal sealed class LockStore : ILockStore
         (long)await RunAsync(
             _scripts.Detach,
             cluster => _scripts.TakesLeader ? [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), keys.Leader] : [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)],
-            [leaseId, idBeforeToken, kind, LeaseClock.Milliseconds(ttl)],
+            [leaseId, idBeforeToken, kind, LeaseClock.Milliseconds(ttl), _channels],
             deadline).ConfigureAwait(false);
 
     /// <summary>The remaining TTL of a lease in milliseconds. Negative if it has ended.</summary>

@@ -9,10 +9,14 @@ namespace RedisLocking.Contention;
 internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent) : IScheduled
 {
     private TimeSpan? _askSent = joinSent;
+    private TimeSpan _answeredAt;
     private TimeSpan _askAgainAt;
+    private TimeSpan _dueAt;
+    private TimeSpan _pause;
+    private bool _isSlow;
     private WheelLinks _links;
 
-    /// <summary>Whether the latest ask has no answer yet.</summary>
+    /// <summary>Whether the latest ask or stay has no answer yet.</summary>
     public bool IsUnanswered => _askSent is not null;
 
     /// <summary>Whether Redis has answered that the place is in the queue.</summary>
@@ -43,36 +47,72 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
     /// </summary>
     public long TokenInQueueOrder(long ofAsk) => ClaimToken is { } first && ofAsk - first < WaitTimes.Claim.TotalMicroseconds ? first : ofAsk;
 
+    /// <summary>Whether the last answer is older than it would be without quiet pauses.</summary>
+    public bool IsOutdatedAt(TimeSpan now) => _pause > WaitTimes.AskEvery && now - _answeredAt > WaitTimes.AskEvery;
+
+    /// <summary>Whether a stay is enough. Without messages and on a slow network, the ask after a stay would miss the claim.</summary>
+    public bool MayStay(TimeSpan longestPause) => IsQueued && !HasClaim && (longestPause > WaitTimes.AskEvery || !_isSlow);
+
+    /// <summary>Whether the call that was sent at this time is the latest.</summary>
+    public bool Awaits(TimeSpan sent) => _askSent == sent;
+
     public void OnSent(TimeSpan now) => _askSent = now;
 
     public void OnAnswered(TimeSpan sent)
     {
-        if (_askSent == sent)
+        if (Awaits(sent))
             _askSent = null;
     }
 
-    /// <summary>The ask that was sent at <paramref name="sent"/> found the place in the queue. Schedules the next one.</summary>
+    /// <summary>An ask has found the place in the queue. It does not request alerts, so the first stay follows soon.</summary>
     public void OnQueued(TimeSpan sent, TimeSpan now)
     {
         IsQueued = true;
-
-        // A message that arrived after the ask was sent may be newer than the answer.
-        var next = now + WaitTimes.AskEvery;
-        coordinator.Wheel.Schedule(this, _askAgainAt > sent && _askAgainAt < next ? _askAgainAt : next);
+        _pause = WaitTimes.AskEvery;
+        ScheduleAfterAnswer(sent, now, now + _pause);
     }
 
-    /// <summary>Asks again after the pause, because the lock may be free.</summary>
-    public void AskSoon(TimeSpan now, TimeSpan pause)
+    /// <summary>A stay has found that the place waits on. The pauses double, so a lost message costs a short wait little.</summary>
+    public void OnStayed(TimeSpan sent, TimeSpan now, StayReply reply, TimeSpan longestPause)
     {
-        if (_askAgainAt > now)
+        OnAnswered(sent);
+
+        // Without an alert, the place must see each claim before it ends.
+        _pause = Min(2 * _pause, reply.WillBeTold ? longestPause : Min(longestPause, WaitTimes.Claim));
+
+        // Rounded down, so that many places are due together and share a call.
+        var next = now + _pause;
+        if (_pause > WaitTimes.Claim)
+            next -= TimeSpan.FromTicks(next.Ticks % WaitTimes.AskEvery.Ticks);
+        ScheduleAfterAnswer(sent, now, Min(next, now + Max(reply.HolderLeft, WaitTimes.AskEvery)));
+    }
+
+    /// <summary>Asks again after the pause at the latest, because the lock may be free by then.</summary>
+    public void AskWithin(TimeSpan now, TimeSpan pause)
+    {
+        if (_askAgainAt > now && _askAgainAt <= now + Max(pause, WaitTimes.AskEvery))
             return;
         _askAgainAt = now + pause;
-        if (!IsUnanswered)
-            coordinator.Wheel.Schedule(this, _askAgainAt);
+        if (!IsUnanswered && _askAgainAt < _dueAt)
+            Schedule(_askAgainAt);
     }
 
     /// <summary>Schedules the next ask after one that has failed.</summary>
-    public void AskLater(TimeSpan now) => coordinator.Wheel.Schedule(this, now + WaitTimes.AskEvery);
+    public void AskLater(TimeSpan now) => Schedule(now + WaitTimes.AskEvery);
 
     public void OnDue() => coordinator.AskAgain(this);
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    private void ScheduleAfterAnswer(TimeSpan sent, TimeSpan now, TimeSpan next)
+    {
+        (_answeredAt, _isSlow) = (now, now - sent > WaitTimes.AskEvery);
+
+        // A message that arrived after the call was sent may be newer than the answer.
+        Schedule(_askAgainAt > sent ? Min(_askAgainAt, next) : next);
+    }
+
+    private void Schedule(TimeSpan due) => coordinator.Wheel.Schedule(this, _dueAt = due);
 }

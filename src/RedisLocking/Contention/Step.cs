@@ -15,6 +15,7 @@ internal readonly record struct Step
         CountWaiter,
         Attempt,
         Ask,
+        Stay,
         JoinInBatch,
         Leave,
         Sweep,
@@ -62,6 +63,8 @@ internal readonly record struct Step
     public static Step Attempt() => new() { What = Kind.Attempt };
 
     public static Step Ask(string id, bool joins, TimeSpan? deadline = null) => new() { What = Kind.Ask, Id = id, Joins = joins, Deadline = deadline };
+
+    public static Step Stay(string id) => new() { What = Kind.Stay, Id = id };
 
     public static Step JoinInBatch(string id) => new() { What = Kind.JoinInBatch, Id = id };
 

@@ -20,6 +20,7 @@ internal static class MutexScripts
         RedisScript.Load("Mutexes/renew.lua"),
         RedisScript.Load("Mutexes/extend.lua"),
         RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua"),
+        RedisScript.Load("Mutexes/stay.lua"),
         RedisScript.LoadGranting(holdOff, "Mutexes/leave.lua"),
         RedisScript.Load("Mutexes/detach.lua"),
         RedisScript.Load("Mutexes/check.lua"),

@@ -1,5 +1,5 @@
 -- Asks for a lock that a process is willing to wait for. The first ask joins the queue, and later ones return its state. If an
--- ask finds the lock free, it gives it to the head of the queue. Therefore nothing depends on the messages.
+-- ask finds the lock free, it gives it to the head of the queue. Therefore a lost message costs only time.
 --
 -- KEYS[1]  the lock
 -- KEYS[2]  its queue
@@ -18,7 +18,7 @@
 --          { 0, 0, 0 }          the id is no longer in the queue: join again with a new id
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write. Nothing was changed.
 -- Late     A late join is swept. Any other late ask only sets the full TTL of an id that has the lock.
--- Needs    Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua, Waiting/wake.lua, Mutexes/handoff.lua
+-- Needs    Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua, Waiting/wake.lua, Waiting/alert.lua, Mutexes/handoff.lua
 local lock, queue, counter = KEYS[1], KEYS[2], KEYS[3]
 local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] ~= '0'
 local holder = holder_of(lock)
@@ -50,6 +50,8 @@ end
 local heard = is_heard(ARGV[6], id)
 local place
 if ARGV[4] == '2' then
+  -- The head has not asked for an alert, and now needs one.
+  alert(queue, ARGV[6], true)
   place = 0
 elseif joins then
   local last = redis.call('ZREVRANGE', queue, 0, 0, 'WITHSCORES')

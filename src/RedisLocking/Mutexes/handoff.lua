@@ -7,13 +7,14 @@
 -- In a Cluster no place is dropped for its subscription, see Waiting/wake.lua.
 --
 -- The grant lasts only for the TTL of a claim. The new holder extends it, or the next ask after its end passes the lock on.
+-- The next waiters get an alert, so that they ask by then.
 --
 -- KEYS     of the calling script: lock, queue and counter
 -- ARGV     of the calling script: claim (in ms), and channels, the beginning of the names of wake channels
 -- Returns  hand_off(lock, queue, counter, claim, channels)
 --          the id that now has the lock, and its token. Nil if there is no waiter, if 64 places were dropped, or if the counter
 --          contains other data. The lock is then free.
--- Needs    Scripting/token.lua, Scripting/refusals.lua, Scripting/session.lua, Waiting/wake.lua
+-- Needs    Scripting/token.lua, Scripting/refusals.lua, Scripting/session.lua, Waiting/wake.lua, Waiting/alert.lua
 local MOST_DEAD_PLACES = 64
 
 local function hand_off(lock, queue, counter, claim, channels)
@@ -39,8 +40,12 @@ local function hand_off(lock, queue, counter, claim, channels)
       redis.call('SET', lock, id .. mark, 'PX', claim)
       keep_token(counter, token)
       tell(channels, id, token, claim, lock)
+      if mark ~= '' then
+        alert(queue, channels)
+      end
       return id, token
     end
   end
+  alert(queue, channels, true)
   return nil
 end

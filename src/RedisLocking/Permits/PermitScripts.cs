@@ -23,6 +23,7 @@ internal static class PermitScripts
         LoadFrequent(holdOff: null, "Permits/renew.lua"),
         RedisScript.Load("Permits/extend.lua"),
         RedisScript.LoadGranting(holdOff, "Permits/ask.lua"),
+        RedisScript.Load("Permits/stay.lua"),
         RedisScript.LoadGranting(holdOff, "Permits/leave.lua"),
         RedisScript.Load("Permits/detach.lua"),
         RedisScript.Load("Permits/check.lua"),

@@ -1,5 +1,5 @@
 -- Asks for a lock that a caller is willing to wait for. The first ask joins the queue, and later ones return its state. Each ask
--- also grants the lock to the head of the queue if there is room. Therefore nothing depends on the messages.
+-- also grants the lock to the head of the queue if there is room. Therefore a lost message costs only time.
 --
 -- KEYS[1]  the lock
 -- KEYS[2]  its queue
@@ -20,7 +20,7 @@
 --          other is 1 if another provider uses a different number of permits for the semaphore
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write, or the lock is one of another kind. Nothing was changed.
 -- Late     A late join is swept. Any other late ask only sets the full TTL of an id that has the lock.
--- Needs    Scripting/token.lua, Scripting/layout.lua, Permits/holders.lua, Permits/handoff.lua
+-- Needs    Scripting/token.lua, Scripting/layout.lua, Waiting/alert.lua, Permits/holders.lua, Permits/handoff.lua
 local lock, queue, counter = KEYS[1], KEYS[2], KEYS[3]
 local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] ~= '0'
 local kind = kind_of(id)
@@ -58,6 +58,8 @@ end
 
 local place
 if ARGV[4] == '2' and kind ~= 'u' then
+  -- The head has not asked for an alert, and now needs one.
+  alert(queue, ARGV[6], true)
   place = 1
 elseif not joins then
   local score = redis.call('ZSCORE', queue, id)

@@ -10,7 +10,8 @@
 -- whose reader has ended is dropped too. If a process was not subscribed, it still gets the lock, and finds the grant when it
 -- asks again. In a Cluster no place is dropped for its subscription, see Waiting/wake.lua.
 --
--- A grant lasts only for the TTL of a claim. The new holder extends it, or it ends.
+-- A grant lasts only for the TTL of a claim. The new holder extends it, or it ends. The next waiters get an alert, so
+-- that they ask by then.
 --
 -- KEYS     of the calling script: lock, queue and counter
 -- ARGV     of the calling script: claim (in ms), and channels, the beginning of the names of wake channels
@@ -22,7 +23,7 @@
 --          is_refused(lock, queue, id, channels)
 --                     whether waiting is useless: for an upgrade whose reader has ended, or while another upgrade waits, because
 --                     each of the two would wait for the other's reader
--- Needs    Scripting/token.lua, Scripting/refusals.lua, Scripting/layout.lua, Waiting/wake.lua, Permits/holders.lua
+-- Needs    Scripting/token.lua, Scripting/refusals.lua, Scripting/layout.lua, Waiting/wake.lua, Waiting/alert.lua, Permits/holders.lua
 local MOST_PLACES = 256
 
 local function hand_off(lock, queue, counter, claim, channels)
@@ -35,7 +36,7 @@ local function hand_off(lock, queue, counter, claim, channels)
     end
     local id = head[1]
     if not id then
-      break
+      return granted
     end
 
     local is_dead = is_gone(counter, channels, id, head[2])
@@ -53,6 +54,9 @@ local function hand_off(lock, queue, counter, claim, channels)
       tell(channels, id, token, claim, lock)
       granted[id] = token
     end
+  end
+  if next(granted) then
+    alert(queue, channels)
   end
   return granted
 end
@@ -76,6 +80,6 @@ local function is_refused(lock, queue, id, channels)
   end
   local head = redis.call('ZRANGE', queue, 0, 0, 'WITHSCORES')
   local other_waits = head[1] and head[1] ~= id and kind_of(head[1]) == 'u'
-    and (tonumber(head[2]) % 1 == 0 or is_heard(channels, head[1]))
+    and (tonumber(head[2]) % 1 < 0.5 or is_heard(channels, head[1]))
   return other_waits or not redis.call('ZSCORE', lock, reader_of(id))
 end

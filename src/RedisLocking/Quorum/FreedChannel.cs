@@ -13,7 +13,7 @@ namespace RedisLocking.Quorum;
 internal sealed class FreedChannel(string channel, MonotonicClock clock) : IWakeChannel
 {
     /// <summary>One or two round trips between servers. Processes that ask within a round trip of each other take votes from each other.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(3);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
     private readonly ConcurrentDictionary<string, IWakeable> _waiting = new(StringComparer.Ordinal);
@@ -24,6 +24,11 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock) : IWake
     /// <summary>Subscribes as soon as there is a connection.</summary>
     public void ListenOn(RedisConnection connection) => connection.WhenOpened(
         multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, (_, message) => Tell(message!)));
+
+    // A quorum has no queue that keeps a turn for a waiter, so its waiters keep asking.
+    public TimeSpan LongestPause => WaitTimes.AskEvery;
+
+    public bool WantsEcho(TimeSpan now) => false;
 
     public void Add(string leaseId, IWakeable waiting)
     {
@@ -49,11 +54,11 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock) : IWake
     public void Tell(string lockKey, int times = 1)
     {
         if (_idOf.TryGetValue(lockKey, out var leaseId) && _waiting.TryGetValue(leaseId, out var waiting))
-            waiting.OnFreedMessage(Pause(times));
+            waiting.AskWithin(Pause(times));
     }
 
-    /// <summary>A random delay of up to <paramref name="times"/> × <see cref="LongestPause"/>.</summary>
-    public static TimeSpan Pause(int times) => LongestPause * (times * Random.Shared.NextDouble());
+    /// <summary>A random delay of up to <paramref name="times"/> × <see cref="Spread"/>.</summary>
+    public static TimeSpan Pause(int times) => Spread * (times * Random.Shared.NextDouble());
 
     public Task CloseAsync(RedisConnection connection, TimeSpan timeout) =>
         connection.Current?.UnsubscribeAsync(_channel, onMessage: null, timeout, clock) ?? Task.CompletedTask;

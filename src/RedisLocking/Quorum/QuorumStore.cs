@@ -49,6 +49,8 @@ internal sealed class QuorumStore : ILockStore
 
     public ICallQueue Renewals { get; }
 
+    public ICallQueue? Stays => null;
+
     public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
     {
         // There is no queue. Asking again needs a new id, because each id requests only one vote from a server.

@@ -25,5 +25,6 @@ internal static class SessionScripts
     {
         Acquire = RedisScript.LoadGranting(holdOff, "Mutexes/acquire.lua", Alive),
         Ask = RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua", Alive),
+        Stay = RedisScript.Load("Mutexes/stay.lua", Alive),
     };
 }

@@ -11,6 +11,6 @@ internal interface IWakeable
     /// <summary>The lock was granted. Returns false if nothing waits for it any more. Runs on the client's reader thread and must be short.</summary>
     bool OnGrantMessage(in Grant grant);
 
-    /// <summary>The lock may be free. If the object still waits, it asks again after the pause. Runs on the client's reader thread and must be short.</summary>
-    void OnFreedMessage(TimeSpan pause);
+    /// <summary>The lock may be free after the pause. If the object still waits, it asks again by then. Runs on the client's reader thread and must be short.</summary>
+    void AskWithin(TimeSpan pause);
 }

@@ -6,7 +6,7 @@ internal static class WaitTimes
     /// <summary>The claim: how long a lock that was handed off is kept until its new holder extends it.</summary>
     public static readonly TimeSpan Claim = TimeSpan.FromSeconds(1);
 
-    /// <summary>The interval at which a waiter asks. It is a quarter of the claim, so that one lost message or one late answer costs no grant.</summary>
+    /// <summary>The interval at which a waiter asks while it cannot rely on messages. It is a quarter of the claim, so that one late answer costs no grant.</summary>
     public static readonly TimeSpan AskEvery = Claim / 4;
 
     /// <summary>How long a queue outlives its last ask, if all waiting processes have gone.</summary>
@@ -14,4 +14,10 @@ internal static class WaitTimes
 
     /// <summary>How long a process that has just released a lock on a quorum lets other processes ask first.</summary>
     public static readonly TimeSpan Yield = TimeSpan.FromMilliseconds(6);
+
+    /// <summary>
+    /// How long a waiter is quiet at most while messages arrive. Only a lock that was deleted, or a connection that fell silent, costs
+    /// this time. It grows with the waiters of the process, up to half of <see cref="QueueTtl"/>.
+    /// </summary>
+    public static TimeSpan LongestPause(int waiters) => TimeSpan.FromMilliseconds(5000 + Math.Min(waiters, 10_000));
 }

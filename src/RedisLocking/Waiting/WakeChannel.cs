@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using RedisLocking.Connections;
 using RedisLocking.Timing;
 using StackExchange.Redis;
@@ -6,16 +5,18 @@ using StackExchange.Redis;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// The channel that tells this process about locks that were handed off to it. Nothing depends on these messages: the
-/// next ask finds a grant whose message was lost. A subscription can be missing although the client believes that it
-/// exists, for example because it is on a server that is no longer the primary. If an ask finds that this process is not
-/// subscribed, the subscription is therefore renewed.
+/// The channel that tells this process about hand-offs of the locks that it waits for. A subscription can be missing although the client
+/// believes that it exists, for example because it is on a server that is no longer the primary. If a call finds that this process
+/// is not subscribed, the subscription is therefore renewed.
 /// </summary>
-internal sealed class WakeChannel : IWakeChannel
+internal sealed class WakeChannel : WaitingIds
 {
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+    // The messages of Waiting/places.lua and Waiting/alert.lua.
+    private const string EchoMessage = "echo";
+    private const string AlertMessage = "alert ";
 
-    private readonly ConcurrentDictionary<string, IWakeable> _waiting = new(StringComparer.Ordinal);
+    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(10);
+
     private readonly RedisConnection _connection;
     private readonly RedisChannel _channel;
     private readonly Action<Grant> _onUnknown;
@@ -27,24 +28,28 @@ internal sealed class WakeChannel : IWakeChannel
     /// <summary>Subscribes as soon as there is a connection.</summary>
     /// <param name="connection">The connection.</param>
     /// <param name="clock">The clock.</param>
+    /// <param name="wheel">The timer.</param>
     /// <param name="channel">The name of the channel.</param>
     /// <param name="onUnknown">Called for a grant that nothing in this process waits for. It must give the lock back at once.</param>
-    public WakeChannel(RedisConnection connection, MonotonicClock clock, string channel, Action<Grant> onUnknown)
+    public WakeChannel(RedisConnection connection, MonotonicClock clock, TimingWheel wheel, string channel, Action<Grant> onUnknown)
+        : base(wheel)
     {
         _connection = connection;
         _clock = clock;
         _channel = new RedisChannel(channel, RedisChannel.PatternMode.Literal);
         _onUnknown = onUnknown;
         _connection.WhenOpened(multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, OnMessage));
+        _connection.WhenChanged(Echo.Forget);
     }
 
-    public void Add(string leaseId, IWakeable waiting) => _waiting[leaseId] = waiting;
+    public override void OnSubscribed() => _pause = TimeSpan.Zero;
 
-    public void Remove(string leaseId) => _waiting.TryRemove(leaseId, out _);
-
-    public void OnSubscribed() => _pause = TimeSpan.Zero;
-
-    public void OnNotSubscribed() => _ = ResubscribeAsync();
+    public override void OnNotSubscribed()
+    {
+        // A node counts only its own subscribers. If messages arrive through another node, one attempt is enough.
+        if (_pause == TimeSpan.Zero || !Echo.IsHeard)
+            _ = ResubscribeAsync();
+    }
 
     /// <summary>Unsubscribes. For a connection that outlives this object.</summary>
     public Task CloseAsync(TimeSpan timeout) =>
@@ -52,17 +57,13 @@ internal sealed class WakeChannel : IWakeChannel
 
     private async Task ResubscribeAsync()
     {
-        if (Interlocked.Exchange(ref _subscribing, 1) != 0)
+        if (_clock.Now < _subscribeAgainAt || Interlocked.Exchange(ref _subscribing, 1) != 0)
             return;
         try
         {
-            // A node counts only its own subscribers. If this process has subscribed on another node, subscribing again
-            // does not help. The pauses therefore get longer.
-            var now = _clock.Now;
-            if (now < _subscribeAgainAt)
-                return;
-            _pause = _pause == TimeSpan.Zero ? WaitTimes.AskEvery : _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
-            _subscribeAgainAt = now + _pause;
+            // The user may have no right to the channel, so the pauses get longer.
+            _pause = _pause == TimeSpan.Zero ? WaitTimes.AskEvery : _pause * 2 < LongestRetry ? _pause * 2 : LongestRetry;
+            _subscribeAgainAt = _clock.Now + _pause;
 
             var multiplexer = await _connection.OpenAsync().ConfigureAwait(false);
             await multiplexer.UnsubscribeAsync(_channel).ConfigureAwait(false);
@@ -70,19 +71,23 @@ internal sealed class WakeChannel : IWakeChannel
         }
         catch (Exception)
         {
-            // There is still no connection. The next ask reports this again.
+            // There is still no connection. The next call reports this again.
         }
         finally
         {
             Volatile.Write(ref _subscribing, 0);
+            Echo.Forget();
         }
     }
 
     private void OnMessage(RedisChannel channel, RedisValue message)
     {
-        if (!Grant.TryParse(message, out var grant))
-            return;
-        if (!_waiting.TryGetValue(grant.LeaseId, out var waiting) || !waiting.OnGrantMessage(grant))
+        var text = (string?)message ?? "";
+        if (text == EchoMessage)
+            Echo.OnHeard();
+        else if (text.StartsWith(AlertMessage, StringComparison.Ordinal))
+            Alert(text[AlertMessage.Length..]);
+        else if (Grant.TryParse(text, out var grant) && !TryGrant(grant))
             _onUnknown(grant);
     }
 }

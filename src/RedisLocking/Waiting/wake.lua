@@ -7,7 +7,7 @@
 --          is_gone(counter, channels, id, score)   whether the waiter with this id and score was subscribed when it last asked, and is
 --                                                  not now. False in a Cluster, whose counters have a hash tag: each node counts its own
 --                                                  subscribers, and the slot may have moved since the last ask.
---          tell(channels, id, token, claim, lock)  publishes a grant, see Waiting/Grant.cs. Nothing depends on the message.
+--          tell(channels, id, token, claim, lock)  publishes a grant, see Waiting/Grant.cs.
 local function wake_channel(channels, id)
   return channels .. string.match(id, '([^/]+)/[^/]+$')
 end
@@ -18,7 +18,7 @@ local function is_heard(channels, id)
 end
 
 local function is_gone(counter, channels, id, score)
-  return tonumber(score) % 1 ~= 0 and not string.find(counter, '{', 1, true) and not is_heard(channels, id)
+  return tonumber(score) % 1 >= 0.5 and not string.find(counter, '{', 1, true) and not is_heard(channels, id)
 end
 
 local function tell(channels, id, token, claim, lock)

@@ -16,4 +16,13 @@ internal interface IServer
 
     /// <summary>Publishes a grant.</summary>
     void Tell(string id, long token);
+
+    /// <summary>Whether the process of this id sends and understands alerts.</summary>
+    bool SendsAlerts(string id);
+
+    /// <summary>Publishes an alert.</summary>
+    void Alert(string id);
+
+    /// <summary>Publishes an echo to the process of this id.</summary>
+    void Echo(string id);
 }

@@ -10,6 +10,7 @@ internal abstract class LockModel(IServer server)
 {
     private readonly List<Place> _queue = [];
     private long _queueEnds;
+    private bool _isCallerOlder;
 
     public long LastToken { get; set; }
 
@@ -17,6 +18,9 @@ internal abstract class LockModel(IServer server)
     public abstract IEnumerable<(string Id, long Ends)> Holders { get; }
 
     public IEnumerable<string> Waiters => Queue.Select(place => place.Id);
+
+    /// <summary>Whether a hand-off would grant the lock.</summary>
+    public abstract bool HasRoomForHead { get; }
 
     protected long Now => server.Microseconds / 1000;
 
@@ -32,6 +36,27 @@ internal abstract class LockModel(IServer server)
                 _queue.Clear();
             return _queue;
         }
+    }
+
+    /// <summary>The lock for the next call. The scripts of an older release send no alerts.</summary>
+    public LockModel CalledBy(bool isOlder)
+    {
+        _isCallerOlder = isOlder;
+        return this;
+    }
+
+    public long Stay(string id, bool echoes)
+    {
+        if (echoes)
+            server.Echo(id);
+        var index = Queue.FindIndex(place => place.Id == id);
+        if (index < 0 || Obstacle(index == 0 ? null : _queue[0]) is not var (left, alerts))
+            return 0;
+
+        var place = _queue[index] = _queue[index] with { WasHeard = server.IsHeard(id), WantsAlert = index > 0 && alerts };
+        _queue.Sort();
+        _queueEnds = Now + server.QueueTtl;
+        return (4 * left) + (index == 0 || place.WantsAlert ? 2 : 0) + (place.WasHeard ? 1 : 0);
     }
 
     /// <summary>When the lease of this id ends. Null if it does not have the lock.</summary>
@@ -53,6 +78,28 @@ internal abstract class LockModel(IServer server)
     public abstract void Evict();
 
     public void EvictQueue() => _queue.Clear();
+
+    /// <summary>What <c>stay.lua</c> finds: the time until the first lease ends, and whether alerts are sent. Null if the process must ask.</summary>
+    /// <param name="head">The head of the queue, if it is another place.</param>
+    protected abstract (long Left, bool Alerts)? Obstacle(Place? head);
+
+    protected bool SendsAlerts(string id) => server.SendsAlerts(id);
+
+    protected bool IsGone(Place place) => place.WasHeard && !server.IsHeard(place.Id);
+
+    protected void Alert(bool all = false)
+    {
+        if (_isCallerOlder)
+            return;
+        foreach (var (index, place) in Queue.Take(16).Index().ToList())
+        {
+            _queue[index] = place with { WantsAlert = false };
+            if ((place.WantsAlert || all) && SendsAlerts(place.Id))
+                server.Alert(place.Id);
+        }
+
+        _queue.Sort();
+    }
 
     protected static AskReply Granted(long token) => new(AskResult.Granted, token, InFront: 0, HasOtherPermitCount: false);
 
@@ -80,6 +127,8 @@ internal abstract class LockModel(IServer server)
         if (number is null)
             return false;
 
+        if (joins && inFront)
+            Alert(all: true);
         Dequeue(id);
         _queue.Add(new Place(id, number.Value, server.IsHeard(id)));
         _queue.Sort();
@@ -92,7 +141,7 @@ internal abstract class LockModel(IServer server)
     /// <summary>The head of the queue, after the places of dead processes were dropped.</summary>
     protected string? Head()
     {
-        while (Queue is [{ WasHeard: true } head, ..] && !server.IsHeard(head.Id))
+        while (Queue is [var head, ..] && IsGone(head))
             _queue.RemoveAt(0);
         return HasWaiters ? _queue[0].Id : null;
     }
@@ -103,9 +152,9 @@ internal abstract class LockModel(IServer server)
         server.Tell(id, Reserve(tokens: 1));
     }
 
-    private sealed record Place(string Id, long Number, bool WasHeard) : IComparable<Place>
+    protected sealed record Place(string Id, long Number, bool WasHeard, bool WantsAlert = false) : IComparable<Place>
     {
         public int CompareTo(Place? other) =>
-            (Number, WasHeard).CompareTo((other!.Number, other.WasHeard)) is var order and not 0 ? order : string.CompareOrdinal(Id, other.Id);
+            (Number, WasHeard, WantsAlert).CompareTo((other!.Number, other.WasHeard, other.WantsAlert)) is var order and not 0 ? order : string.CompareOrdinal(Id, other.Id);
     }
 }

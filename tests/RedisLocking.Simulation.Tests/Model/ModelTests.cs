@@ -22,7 +22,7 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
             var real = new RealLock(client.GetDatabase(), subscriber, permits is null ? MutexScripts.All : PermitScripts.All, $"size{permits}seed{seed}");
             await real.BeginAsync();
             var pair = new Pair(real, permits, seed);
-            for (var call = 0; call < 120; call++)
+            for (var call = 0; call < 150; call++)
                 await pair.CallAndCompareAsync();
         }
     }
@@ -62,6 +62,20 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
                 _told.Add((id, token));
         }
 
+        public bool SendsAlerts(string id) => id.Split('/')[^2][0] == 'o';
+
+        public void Alert(string id)
+        {
+            if (IsHeard(id))
+                _told.Add(($"alert {id}", 0));
+        }
+
+        public void Echo(string id)
+        {
+            if (IsHeard(id))
+                _told.Add(("echo", 0));
+        }
+
         public async Task CallAndCompareAsync()
         {
             await CallAsync();
@@ -75,10 +89,13 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         private static AskReply Rounded(AskReply reply) => reply.Result == AskResult.Granted ? reply : reply with { Number = RealLock.Units(reply.Number) };
 
+        private static StayReply? Rounded(StayReply? reply) =>
+            reply is { } stays ? stays with { HolderLeft = TimeSpan.FromMilliseconds(RealLock.Units((long)stays.HolderLeft.TotalMilliseconds)) } : null;
+
         private async Task CallAsync()
         {
             var (ttl, tokens, either) = (_dice.Between(1, 6) * RealLock.Unit, _dice.Between(1, 3), _dice.Chance(0.3));
-            var call = _dice.OneOf("acquire", "acquire", "join", "join", "join", "ask", "ask", "renew", "extend", "release", "release", "leave", "listen", "pass", "pass", "evict");
+            var call = _dice.OneOf("acquire", "acquire", "join", "join", "join", "ask", "ask", "stay", "stay", "stay", "stay", "renew", "extend", "release", "release", "leave", "listen", "pass", "pass", "evict");
             var id = call is "acquire" or "join" ? NewId() : KnownId();
             _trace.Add($"{call} {id}, TTL {RealLock.Units(ttl)}, {tokens} tokens, {either}");
             switch (call)
@@ -89,6 +106,10 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
                     break;
                 case "join" or "ask":
                     Compare(await _real.AskAsync(id, ttl, tokens, call == "join", inFront: either), _model.Ask(id, ttl, tokens, call == "join", inFront: either));
+                    break;
+                case "stay":
+                    id = _dice.OneOf<string>([.. _model.Waiters, id]);
+                    Rounded(StayReply.From(await _real.StayAsync(id, echoes: either))).ShouldBe(Rounded(StayReply.From(_model.Stay(id, echoes: either))), Trace);
                     break;
                 case "renew":
                     (await _real.RenewAsync(id, ttl)).ShouldBe(_model.Renew(id, ttl), Trace);
@@ -121,7 +142,7 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         private string NewId()
         {
-            _ids.Add($"v1/machine/1/{_dice.OneOf("aaa", "bbb", "ccc")}/{_ids.Count}{(_permits is null ? "" : $"s{_permits}")}");
+            _ids.Add($"v1/machine/1/{_dice.OneOf("oaa", "obb", "occ", "ddd")}/{_ids.Count}{(_permits is null ? "" : $"s{_permits}")}");
             return _ids[^1];
         }
 

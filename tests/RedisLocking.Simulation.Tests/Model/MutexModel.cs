@@ -11,6 +11,8 @@ internal sealed class MutexModel(IServer server) : LockModel(server)
 
     public override IEnumerable<(string Id, long Ends)> Holders => Holder is { } holder ? [(holder, _ends)] : [];
 
+    public override bool HasRoomForHead => Holder is null;
+
     private string? Holder => Now < _ends ? _holder : null;
 
     public override long? EndOf(string id) => Holder == id ? _ends : null;
@@ -73,6 +75,8 @@ internal sealed class MutexModel(IServer server) : LockModel(server)
 
     public override void Evict() => _holder = null;
 
+    protected override (long Left, bool Alerts)? Obstacle(Place? head) => Holder is { } holder && _isMarked ? (_ends - Now, SendsAlerts(holder)) : null;
+
     private AskReply Grant(string id, long ttl, int tokens, bool keepsMark)
     {
         (_holder, _isMarked, _ends) = (id, (keepsMark && _isMarked) || HasWaiters, Now + ttl);
@@ -85,6 +89,7 @@ internal sealed class MutexModel(IServer server) : LockModel(server)
             return null;
         HandTo(head);
         (_holder, _isMarked, _ends) = (head, HasWaiters, Now + Claim);
+        Alert();
         return head;
     }
 }

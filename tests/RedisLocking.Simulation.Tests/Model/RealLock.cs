@@ -39,6 +39,8 @@ internal sealed class RealLock(IDatabase database, RespConnection subscriber, Lo
     public async Task<AskReply> AskAsync(string id, long ttl, int tokens, bool joins, bool inFront) =>
         AskReply.From(await OnLockAsync(scripts.Ask, id, ttl, tokens, !joins ? 0 : inFront ? 2 : 1, Claim, _channels, QueueTtl, 0));
 
+    public Task<long> StayAsync(string id, bool echoes) => BatchAsync(scripts.Stay, [_counter, _lock, _queue], _channels, QueueTtl, echoes ? id + "!" : id);
+
     public Task<long> RenewAsync(string id, long ttl) => BatchAsync(scripts.Renew, [_lock], ttl, id);
 
     public async Task<long> ExtendAsync(string id, long ttl, int tokens) => (long)await OnLockAsync(scripts.Extend, id, ttl, tokens);

@@ -10,6 +10,8 @@ internal sealed class SemaphoreModel(IServer server, int permits) : LockModel(se
 
     public override IEnumerable<(string Id, long Ends)> Holders => Members.Where(member => member.Value > Now).Select(member => (member.Key, member.Value));
 
+    public override bool HasRoomForHead => Holders.Count() < permits;
+
     /// <summary>An expired lease stays in the set, and can be renewed, until a script looks for room.</summary>
     private Dictionary<string, long> Members
     {
@@ -72,6 +74,9 @@ internal sealed class SemaphoreModel(IServer server, int permits) : LockModel(se
 
     public override void Evict() => _members.Clear();
 
+    protected override (long Left, bool Alerts)? Obstacle(Place? head) =>
+        (head is not null && IsGone(head)) || HasRoom() ? null : (FirstLeft, head is not null && SendsAlerts(head.Id) && _members.Keys.All(SendsAlerts));
+
     private bool HasRoom()
     {
         foreach (var (id, ends) in Members)
@@ -104,6 +109,8 @@ internal sealed class SemaphoreModel(IServer server, int permits) : LockModel(se
             Hold(head, Now + Claim);
         }
 
+        if (LastToken != before)
+            Alert();
         return LastToken != before;
     }
 }

@@ -40,7 +40,7 @@ internal sealed class Process
         _host = new LeaseHost(new MonotonicClock(time), Metrics, NullLogger.Instance);
         _sweeper = new Sweeper(_host);
         Network = new Network(run, this);
-        Wake = new SimulatedWakeChannel(run, this, onUnknown: id => _ = _kind!.LeaveAsync(_keys, id));
+        Wake = new SimulatedWakeChannel(run, this, _host.Wheel, onUnknown: id => _ = _kind!.LeaveAsync(_keys, id));
         var services = new ContentionServices(_host, new LeaseIds(time), Wake, _sweeper, scenario.LocalPassBudget)
         {
             MaxOutage = scenario.MaxOutage,

@@ -23,6 +23,8 @@ internal sealed class Run
     [ThreadStatic]
     private static Exception? _unexpected;
 
+    private readonly IdleWatch _idleWatch;
+
     // The engine starts calls without awaiting them, so their exceptions would be lost.
     static Run() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
     {
@@ -37,6 +39,7 @@ internal sealed class Run
         Scenario = new Scenario(Dice);
         Server = new Server(this);
         Referee = new Referee(this);
+        _idleWatch = new IdleWatch(this);
         Processes = [.. "ABC".Take(Dice.Between(2, 3)).Select(name => new Process(this, name))];
         Workers = [.. Processes.SelectMany(process => "xyz".Take(Dice.Between(1, 3)).Select(name => new Worker(this, process, $"{process.Name}.{name}")))];
     }
@@ -121,6 +124,7 @@ internal sealed class Run
         foreach (var worker in Workers)
             worker.Look();
         Referee.CheckHolders();
+        _idleWatch.Check();
         return true;
     }
 

@@ -20,7 +20,8 @@ internal sealed class Scenario
         Latency = TimeSpan.FromMilliseconds(dice.OneOf(0.2, 2, 20));
         ServerSpeed = dice.OneOf(0.99, 1, 1.01);
         HasFaults = dice.Chance(0.85);
-        _rates = [.. Enum.GetValues<Fault>().Select(_ => HasFaults ? dice.OneOf(0, 0, 0.03, 0.25) : 0)];
+        var hasWorkingNetwork = dice.Chance(0.2);
+        _rates = [.. Enum.GetValues<Fault>().Select(fault => !HasFaults ? 0 : !hasWorkingNetwork ? dice.OneOf(0, 0, 0.03, 0.25) : IsOfProcess(fault) ? 0.25 : 0)];
     }
 
     /// <summary>The size of the semaphore. Null for a mutex.</summary>
@@ -45,11 +46,16 @@ internal sealed class Scenario
     /// <summary>Whether faults have ceased for the rest of the run.</summary>
     public bool IsHealed { get; set; }
 
+    /// <summary>Whether only processes have faults, and Redis and the network have none.</summary>
+    public bool HasWorkingNetwork => Enum.GetValues<Fault>().All(fault => IsOfProcess(fault) || _rates[(int)fault] == 0);
+
     public bool Happens(Fault fault) => !IsHealed && _dice.Chance(_rates[(int)fault]);
 
     public override string ToString() =>
         $"{(Permits is null ? "mutex" : $"semaphore of {Permits}")}, TTL {Terms.Ttl:g}, MaxHold {Terms.MaxHold?.ToString("g") ?? "none"}, "
         + $"OperationDeadline {OperationDeadline:g}, LocalPassBudget {LocalPassBudget:g}, MaxOutage {MaxOutage:g}";
+
+    private static bool IsOfProcess(Fault fault) => fault is Fault.Pause or Fault.Crash or Fault.Close;
 }
 
 internal enum Fault

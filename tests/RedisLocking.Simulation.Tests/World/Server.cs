@@ -28,7 +28,13 @@ internal sealed class Server : IServer
 
     public bool IsHeard(string id) => _run.ProcessOf(id).Wake.IsSubscribed;
 
-    public void Tell(string id, long token) => _run.ProcessOf(id).Wake.Publish(id, token);
+    public void Tell(string id, long token) => _run.ProcessOf(id).Wake.PublishGrant(id, token);
+
+    public bool SendsAlerts(string id) => !_run.ProcessOf(id).Wake.IsOlder;
+
+    public void Alert(string id) => _run.ProcessOf(id).Wake.PublishAlert(id);
+
+    public void Echo(string id) => _run.ProcessOf(id).Wake.PublishEcho();
 
     /// <summary>When the lease of this id ends, in the time of the processes. Null if it does not have the lock.</summary>
     public TimeSpan? EndOf(string id) => Lock.EndOf(id) is { } ends ? TimeSpan.FromMilliseconds(ends / _run.Scenario.ServerSpeed) : null;

@@ -14,9 +14,10 @@ internal sealed class SimulatedStore : ILockStore
     public SimulatedStore(Run run, Process process)
     {
         (_run, _process) = (run, process);
-        Acquires = new CallQueue(this, "acquire", mayRepeat: false, (id, terms, joins) => Lock.Acquire(id, terms.Milliseconds, terms.Tokens, joins));
+        Acquires = new CallQueue(this, "acquire", mayRepeat: false, (id, terms, mark) => Lock.Acquire(id, terms.Milliseconds, terms.Tokens, joins: mark == '?'));
         Releases = new CallQueue(this, "release", mayRepeat: true, (id, _, _) => Lock.Release(id));
         Renewals = new CallQueue(this, "renew", mayRepeat: true, (id, terms, _) => Lock.Renew(id, terms.Milliseconds));
+        Stays = process.Wake.IsOlder ? null : new CallQueue(this, "stay", mayRepeat: true, (id, _, mark) => Lock.Stay(id, echoes: mark == '!'));
     }
 
     public TimeSpan OperationDeadline => _run.Scenario.OperationDeadline;
@@ -31,7 +32,9 @@ internal sealed class SimulatedStore : ILockStore
 
     public ICallQueue Renewals { get; }
 
-    private LockModel Lock => _run.Server.Lock;
+    public ICallQueue? Stays { get; }
+
+    private LockModel Lock => _run.Server.Lock.CalledBy(_process.Wake.IsOlder);
 
     public Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false) =>
         CallAsync(joins ? "join" : "ask", leaseId, deadline, mayRepeat: !joins, id => Lock.Ask(id, LeaseClock.Milliseconds(ttl), tokens, joins, inFront), AnyError);
@@ -53,7 +56,7 @@ internal sealed class SimulatedStore : ILockStore
         return answer.Task;
     }
 
-    private sealed class CallQueue(SimulatedStore store, string name, bool mayRepeat, Func<string, BatchedTerms, bool, long> script) : ICallQueue
+    private sealed class CallQueue(SimulatedStore store, string name, bool mayRepeat, Func<string, BatchedTerms, char, long> script) : ICallQueue
     {
         public void Send(BatchedCall call)
         {
@@ -70,9 +73,9 @@ internal sealed class SimulatedStore : ILockStore
 
         private void SendNow(BatchedCall call)
         {
-            var (id, terms, joins) = (store._process.ShortId(call.Id), call.Terms, call.Argument.EndsWith('?'));
+            var (id, terms, mark) = (store._process.ShortId(call.Id), call.Terms, call.Argument[^1]);
             call.OnSending(store._run.Now);
-            store._process.Network.Call((name, id), call.Deadline, mayRepeat, () => script(id, terms, joins), call.OnReply, call.OnFailure);
+            store._process.Network.Call((name, id), call.Deadline, mayRepeat, () => script(id, terms, mark), call.OnReply, call.OnFailure);
         }
     }
 }

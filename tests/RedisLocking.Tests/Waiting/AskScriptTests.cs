@@ -271,6 +271,43 @@ public sealed class AskScriptTests : IAsyncLifetime
         (await AskAsync(Id("aaa", 1), joins: false)).Result.ShouldBe(AskResult.Granted);
     }
 
+    [Fact]
+    public async Task Detach_WithWaiters_AlertsThoseThatUnderstandIt()
+    {
+        await HoldAsync();
+        await using var subscriber = await Server.ConnectAsync();
+        foreach (var process in (string[])["aaa", "obb"])
+        {
+            await subscriber.SendAsync("SUBSCRIBE", $"{_prefix}:wake:{process}");
+            await AskAsync(Id(process, 1), joins: true);
+        }
+
+        await _store.DetachAsync(_keys, "v1/other/1/zzz/1", "v1/~detached/0/abc/", kind: "", Ttl, _clock.Now + Ttl);
+
+        (await subscriber.SendAsync("PING")).Texts.ShouldBe(["message", $"{_prefix}:wake:obb", $"alert {Id("obb", 1)}"]);
+        (await subscriber.ReadAsync()).Texts.First().ShouldBe("pong");
+    }
+
+    [Fact]
+    public async Task Stay_PlacesAtTheHead_CostThreeCommandsEach()
+    {
+        await using var server = await RedisServer.StartAsync();
+        var locks = Enumerable.Range(0, 256).Select(number => $"locks:{{{number}}}").ToArray();
+        foreach (var key in locks)
+        {
+            await server.CliAsync("SET", key, "v1/other/1/zzz/1+", "PX", "60000");
+            await server.CliAsync("ZADD", $"{key}:queue", "1", Id("oaa", 1));
+        }
+
+        await server.CliAsync("CONFIG", "RESETSTAT");
+        await server.CliAsync(
+            ["EVAL", MutexScripts.All.Stay.Text, "513", "locks:token", .. locks, .. locks.Select(key => $"{key}:queue"), "locks:wake:", "30000", .. locks.Select(_ => Id("oaa", 1))]);
+
+        // Besides these: RESETSTAT, EVAL, MGET and PUBSUB.
+        (await server.CliAsync("INFO", "stats")).Text.ShouldNotBeNull().ShouldContain($"total_commands_processed:{(3 * 256) + 4}\r");
+        (await server.CliAsync("PTTL", "locks:{255}:queue")).Number.ShouldBeInRange(1, 30_000);
+    }
+
     private static string Id(string process, int sequence) => $"v1/host/1/{process}/{sequence}";
 
     private Task<AskReply> AskAsync(string id, bool joins, int tokens = 1) =>

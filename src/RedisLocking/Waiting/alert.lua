@@ -1,0 +1,31 @@
+-- Alerts: a waiter behind the head of a queue must notice a claim that runs out, although it is quiet for seconds. So a hand-off
+-- tells it to look again. The first two releases send no alerts, and ignore them.
+--
+-- A quarter on top of the score of a place asks for one alert. See Waiting/places.lua.
+--
+-- KEYS     of the calling script: the queue
+-- ARGV     of the calling script: channels, the beginning of the names of wake channels
+-- Returns  sends_alerts(id)              whether the process of this lease does. The random part of its id then begins with 'o'. False
+--                                        for a detached lease, because any process may release it.
+--          alert(queue, channels, all)   alerts those of the first 16 places that have asked for it. With all, also the others.
+-- Needs    Waiting/wake.lua
+local WANTS_ALERT = 0.25
+
+local function sends_alerts(id)
+  return string.find(id, '/o[^/]*/[^/]+$') ~= nil
+end
+
+local function alert(queue, channels, all)
+  -- No failure here may fail a call that has already changed the lock.
+  local places = redis.pcall('ZREVRANGE', queue, -16, -1, 'WITHSCORES')
+  for i = #places - 1, 1, -2 do
+    local id, score = places[i], tonumber(places[i + 1])
+    local has_asked = score % 0.5 == WANTS_ALERT
+    if has_asked then
+      redis.pcall('ZADD', queue, score - WANTS_ALERT, id)
+    end
+    if (has_asked or all) and sends_alerts(id) then
+      redis.pcall('PUBLISH', wake_channel(channels, id), 'alert ' .. id)
+    end
+  end
+end

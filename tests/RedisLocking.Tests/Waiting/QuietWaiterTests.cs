@@ -1,0 +1,227 @@
+using RedisLocking.TestSupport;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Tests.Waiting;
+
+/// <summary>A waiter that has waited for a while sends a call every few seconds, and still notices what it must.</summary>
+public sealed class QuietWaiterTests : IAsyncLifetime
+{
+    private const string Key = "locks:{order:42}";
+
+    private static readonly TimeSpan Long = TimeSpan.FromHours(1);
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(250);
+
+    private readonly ManualTime _time = new();
+    private RedisServer _server = null!;
+    private Peer _holder = null!;
+    private Peer _quiet = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await RedisServer.StartAsync();
+        _holder = await Peer.OpenAsync(_server);
+        _quiet = await Peer.OpenAsync(_server, time: _time);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _quiet.DisposeAsync();
+        await _holder.DisposeAsync();
+        await _server.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("semaphore")]
+    [InlineData("write")]
+    public async Task A_quiet_waiter_is_served_by_the_message(string kind)
+    {
+        var held = await LockOf(_holder, kind).AcquireAsync(TimeSpan.Zero);
+        var waiting = LockOf(_quiet, kind).AcquireAsync(Long).AsTask();
+        await UntilQuietAsync(kind);
+
+        await held.DisposeAsync();
+
+        await using var lease = await waiting.WithPatience();
+        lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
+    }
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("semaphore")]
+    [InlineData("write")]
+    public async Task A_stopped_head_costs_a_quiet_waiter_only_its_claim(string kind)
+    {
+        await using var stopped = await Peer.OpenAsync(_server, time: new ManualTime());
+        var held = await LockOf(_holder, kind).AcquireAsync(TimeSpan.Zero);
+        _ = LockOf(stopped, kind).AcquireAsync(Long).AsTask();
+        await stopped.UntilJoinedAsync(kind: kind);
+        var waiting = LockOf(_quiet, kind).AcquireAsync(Long).AsTask();
+        await UntilQuietAsync(kind);
+
+        stopped.Network.HoldReplies();
+        await held.DisposeAsync();
+        await Task.Delay(WaitTimes.Claim);
+
+        await using var lease = await WithinAsync(waiting, TimeSpan.FromSeconds(1.01));
+        lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
+        await stopped.CutOffAsync();
+    }
+
+    [Fact]
+    public async Task A_quiet_waiter_asks_when_the_lease_of_a_dead_holder_ends()
+    {
+        await _server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1");
+        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        await UntilQuietAsync();
+
+        // The next stay finds a lease with at most three seconds left.
+        await _server.CliAsync("PEXPIRE", Key, "3000");
+        await UntilNextCallAsync();
+        await _server.CliAsync("PEXPIRE", Key, "0");
+
+        _time.Advance(TimeSpan.FromSeconds(3.01));
+        await using var lease = await waiting.WithPatience();
+        lease.Lost.IsCancellationRequested.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task A_lost_connection_wakes_a_quiet_waiter()
+    {
+        await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        await UntilQuietAsync();
+
+        await _server.CliAsync("FLUSHALL");
+        await _server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
+        await _server.UntilHeardAsync(_quiet);
+
+        await using var lease = await WithinAsync(waiting, Step + TimeSpan.FromMilliseconds(10));
+        lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
+    }
+
+    [Fact]
+    public async Task A_waiter_whose_messages_stop_without_an_error_asks_four_times_a_second_again()
+    {
+        var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        await UntilQuietAsync();
+
+        await _server.CliAsync("ACL", "SETUSER", "default", "-publish");
+        await UntilNextCallAsync();
+
+        (await UntilNextCallAsync()).ShouldBeLessThan(TimeSpan.FromSeconds(4));
+        await held.DisposeAsync();
+        await using var lease = await WithinAsync(waiting, Step + TimeSpan.FromMilliseconds(10));
+        _quiet.HandOffs("promoted").ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_wait_that_ends_while_it_is_quiet_gets_a_lock_that_was_deleted()
+    {
+        await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var last = await QuietWaiterAsync(TimeSpan.FromSeconds(1));
+
+        await _server.CliAsync("DEL", Key);
+        _time.Advance(TimeSpan.FromSeconds(1.01));
+
+        await using var lease = await last.WithPatience();
+        lease.ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task A_wait_that_ends_while_it_is_quiet_and_Redis_is_silent_is_no_conflict()
+    {
+        await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var last = await QuietWaiterAsync(TimeSpan.FromSeconds(1));
+
+        _quiet.Network.HoldReplies();
+        await Eventually.BecomesTrueAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(1));
+                return last.IsCompleted;
+            },
+            "the wait has ended");
+
+        await Should.ThrowAsync<LockUnavailableException>(last);
+    }
+
+    [Fact]
+    public async Task Waiters_of_many_locks_share_their_calls()
+    {
+        const int Locks = 1000;
+        await using var held = await _holder.Locks.OpenSessionAsync();
+        await Task.WhenAll(Enumerable.Range(0, Locks).Select(number => held.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask()));
+        _ = Enumerable.Range(0, Locks).Select(number => _quiet.Locks.Mutex($"order:{number}").AcquireAsync(Long).AsTask()).ToList();
+        await _quiet.UntilJoinedAsync(Locks);
+        var before = _quiet.Network.ScriptCalls;
+
+        // Replies are held back, as on a network, so that the number of calls does not depend on this machine.
+        _quiet.Network.HoldReplies();
+        _time.Advance(Step + TimeSpan.FromMilliseconds(10));
+        _quiet.Network.PassReplies();
+
+        await Eventually.BecomesTrueAsync(() => _quiet.Measured.Sum("redislocking.call.locks", "redislocking.operation=stay") >= Locks, "each place was kept");
+        (_quiet.Network.ScriptCalls - before).ShouldBeLessThan(20);
+    }
+
+    private static IDistributedLock LockOf(Peer peer, string kind) => kind switch
+    {
+        "mutex" => peer.Locks.Mutex("order:42"),
+        "semaphore" => peer.Locks.Semaphore("order:42", 1),
+        _ => peer.Locks.WriteLock("order:42"),
+    };
+
+    /// <summary>Begins a wait on a place that is already quiet, because an earlier waiter has left it.</summary>
+    private async Task<Task<ILockLease?>> QuietWaiterAsync(TimeSpan wait)
+    {
+        using var earlier = new CancellationTokenSource();
+        _ = _quiet.Locks.Mutex("order:42").AcquireAsync(Long, earlier.Token).AsTask();
+        await UntilQuietAsync();
+        var waiting = _quiet.Locks.Mutex("order:42").TryAcquireAsync(wait).AsTask();
+        await earlier.CancelAsync();
+        return waiting;
+    }
+
+    /// <summary>Returns right after a call, when the next one is over four seconds away.</summary>
+    private async Task UntilQuietAsync(string kind = "mutex")
+    {
+        await _quiet.UntilJoinedAsync(kind: kind);
+        for (var calls = 0; await UntilNextCallAsync() < TimeSpan.FromSeconds(4.5); calls++)
+            calls.ShouldBeLessThan(100, "the waiter never becomes quiet");
+    }
+
+    /// <summary>Lets time pass until the waiter has sent a call and got its answer. Returns that time.</summary>
+    private async Task<TimeSpan> UntilNextCallAsync()
+    {
+        var began = _time.GetTimestamp();
+        long before;
+        do
+        {
+            _time.GetElapsedTime(began).ShouldBeLessThan(TimeSpan.FromSeconds(30));
+            before = _quiet.Network.ScriptCalls;
+            _time.Advance(Step);
+
+            // This call follows those of the waiter on the same connection.
+            await _quiet.Locks.Election("other").GetLeaderAsync();
+        }
+        while (_quiet.Network.ScriptCalls == before + 1);
+
+        // The echo takes another connection. If it is late, the waiter only becomes quiet later.
+        await Task.Delay(50);
+        return _time.GetElapsedTime(began);
+    }
+
+    /// <summary>Returns the lease that comes after this time. A second and third turn cover a message that a busy machine has delayed.</summary>
+    private async Task<ILockLease> WithinAsync(Task<ILockLease> waiting, TimeSpan time)
+    {
+        for (var turn = 0; turn < 3 && !waiting.IsCompleted; turn++)
+        {
+            _time.Advance(time);
+            await Task.WhenAny(waiting, Task.Delay(TimeSpan.FromSeconds(3)));
+        }
+
+        return await waiting.WithPatience();
+    }
+}
