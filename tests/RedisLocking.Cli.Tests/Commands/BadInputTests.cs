@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Commands;
 
 /// <summary>What cannot be done is said in one line on standard error, and by the exit code.</summary>
-public sealed class BadInputTests(RedisServerFixture redis)
+public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Theory]
     [InlineData(64, "run needs a command after --", "run", "--key", "k")]

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Cli.Tests.Commands;
 
-public sealed class BenchTests(RedisServerFixture redis)
+public sealed class BenchTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
     public async Task It_measures_round_trips_and_hand_offs_and_leaves_nothing_behind()

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Commands;
 
 /// <summary>The completions, in a real bash.</summary>
-public sealed class CompletionTests(RedisServerFixture redis)
+public sealed class CompletionTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Theory]
     [InlineData("redislock re", "release renew")]

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Commands;
 
 /// <summary>acquire, renew and release: a lease that no process has.</summary>
-public sealed class DetachedLeaseTests(RedisServerFixture redis)
+public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
     public async Task A_lease_is_renewed_and_released_by_its_handle()

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Commands;
 
 /// <summary>list, watch and break.</summary>
-public sealed class LookingTests(RedisServerFixture redis)
+public sealed class LookingTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
     public async Task A_list_has_a_line_for_each_holder_with_its_owner()

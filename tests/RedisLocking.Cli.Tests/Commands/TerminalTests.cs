@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Commands;
 
 /// <summary>On a terminal, which util-linux' <c>script</c> plays.</summary>
-public sealed class TerminalTests(RedisServerFixture redis)
+public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
     public async Task A_list_is_a_table()

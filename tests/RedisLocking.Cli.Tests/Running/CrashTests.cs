@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Running;
 
 /// <summary>redislock itself is killed.</summary>
-public sealed class CrashTests(RedisServerFixture redis)
+public sealed class CrashTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
     public async Task Neither_the_command_nor_what_it_started_outlives_redislock()

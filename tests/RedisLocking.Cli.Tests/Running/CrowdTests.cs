@@ -5,7 +5,7 @@ namespace RedisLocking.Cli.Tests.Running;
 
 /// <summary>What cron does on many servers at the same second.</summary>
 [Collection(nameof(Crowds))]
-public sealed class CrowdTests(RedisServerFixture redis)
+public sealed class CrowdTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     // Each is a runtime that starts: a hundred of them would take the machine from every other test for a minute.
     private const int Crowd = 24;

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Running;
 
 /// <summary>A command that runs on the leader only.</summary>
-public sealed class ElectTests(RedisServerFixture redis)
+public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     private static readonly string[] UntilALine = ["--", "sh", "-c", "echo leads $REDISLOCK_KEY $REDISLOCK_TOKEN; read -r line; exit 4"];
 

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Running;
 
 /// <summary>redislock as the first process of a container: every process that loses its parent becomes its child.</summary>
-public sealed class FirstProcessTests(RedisServerFixture redis)
+public sealed class FirstProcessTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     // Each time the shell in between ends at once, and leaves its child to process 1.
     private const string LeavesOrphans = "n=0; while [ $n -lt 50 ]; do sh -c 'sleep 0.01 &'; n=$((n + 1)); done; ";

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Running;
 
 /// <summary>A command under a lock.</summary>
-public sealed class RunTests(RedisServerFixture redis)
+public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]
     public async Task Two_shells_with_one_key_run_one_after_the_other()

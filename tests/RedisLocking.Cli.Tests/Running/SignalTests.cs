@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Cli.Tests.Running;
 
 /// <summary>Signals to redislock are the command's.</summary>
-public sealed class SignalTests(RedisServerFixture redis)
+public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     // The wait is for children, so that a trap runs at once.
     private const string Stubborn = "trap '' INT TERM HUP QUIT; echo $$; while :; do sleep 0.1; done";

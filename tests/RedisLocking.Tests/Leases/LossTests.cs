@@ -17,18 +17,18 @@ public sealed class LossTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server, options => (options.Ttl, options.OperationDeadline) = (LongTtl, TimeSpan.FromSeconds(1)));
-        var began = TimeProvider.System.GetTimestamp();
-        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(30));
+        var asked = TimeProvider.System.GetTimestamp();
+        var left = TimeSpan.FromMilliseconds((await server.CliAsync("PTTL", "locks:{order:42}")).Number);
+        var lost = new TaskCompletionSource<TimeSpan>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var registration = lease.Lost.Register(() => lost.SetResult(TimeProvider.System.GetElapsedTime(asked)));
         if (fate == "stopped")
             server.Pause();
         else
             await server.KillAsync();
         try
         {
-            await lease.UntilLostAsync(LongTtl * 2);
-
-            // Redis began to count after us, so the key lasts at least this long.
-            TimeProvider.System.GetElapsedTime(began).ShouldBeLessThan(LongTtl);
+            (await lost.Task.WithPatience()).ShouldBeLessThan(left);
             Should.Throw<LockLostException>(lease.ThrowIfLost);
         }
         finally
