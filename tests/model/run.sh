@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Checks the models of the protocols with spin: handoff.pml of the mutex's wait and hand-off, quorum.pml of the mutex on
-# several servers, deadlock.pml of the choice of a victim. Each model must hold as it is, and must fail if any one rule is
-# taken away. Ends with "N passed, N failed".
+# Checks the models of the protocols with spin: handoff.pml of the mutex's wait and hand-off, alerts.pml of quiet waiters,
+# quorum.pml of the mutex on several servers, deadlock.pml of the choice of a victim. Each model must hold as it is, and must fail if
+# any one rule is taken away. Ends with "N passed, N failed".
 #
 # Usage: tests/model/run.sh [faults]    how many things may go wrong in one hand-off; default 1, and 2 takes minutes
 set -uo pipefail
@@ -68,6 +68,7 @@ holds() {
 broken_property() {
   case $(sed -nE 's/^pan:1: //p' "$work/log") in
     *'acceptance cycle'*) echo b ;;
+    *'waits&&'*) echo d ;;
     *'existed['*) echo a ;;
     *'has_victim['*) echo b ;;
     *'began['*) echo c ;;
@@ -113,6 +114,17 @@ is_caught LATE_ANSWER_DROPPED d ""
 is_caught LOST_ID_NOT_SWEPT d ""
 is_caught PLAIN_COUNTER c "-DTOKENS -DTTL=2"
 is_caught NO_PROMOTION b "-DLIVENESS" liveness
+
+model=alerts
+holds "a quiet waiter never oversleeps, also beside older processes" ""
+
+is_caught NO_ALERT d ""
+is_caught TRUSTS_OLDER d ""
+is_caught ANSWER_BEATS_ALERT d ""
+is_caught SILENT_JOIN_IN_FRONT d ""
+is_caught SILENT_DETACH d ""
+is_caught IGNORES_MARK d ""
+is_caught IGNORES_LEASE_END d ""
 
 model=quorum
 holds "a quorum has one holder at a time, and its tokens rise, over two restarts without data" "-DRESTARTS=2"

@@ -63,7 +63,7 @@ public sealed class GivingUpTests : IAsyncLifetime
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         using var cancellation = new CancellationTokenSource();
-        var leaving = _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
+        var leaving = await _b.JoinSlowlyAsync(() => _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token));
         var next = await GrantUnheardAsync(holder);
         _time.Advance(TimeSpan.FromMilliseconds(300));
         await Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("PTTL", Key)).Number > 5_000, "the ask has taken the full TTL");

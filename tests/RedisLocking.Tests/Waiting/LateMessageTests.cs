@@ -45,9 +45,8 @@ public sealed class LateMessageTests
         var time = new ManualTime();
         await using var b = await Peer.OpenAsync(server, time: time);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var first = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        var first = await b.JoinSlowlyAsync(() => b.Locks.Mutex("order:42").AcquireAsync(Long));
         var second = b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await b.UntilJoinedAsync();
         b.Network.HoldReplies();
         await holder.DisposeAsync();
 

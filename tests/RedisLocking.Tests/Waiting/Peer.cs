@@ -73,6 +73,22 @@ internal sealed class Peer : IAsyncDisposable
     public Task UntilJoinedAsync(int times = 1, string kind = "mutex") => Eventually.BecomesTrueAsync(
         () => Measured.Count("redislocking.queue.length", $"redislocking.lock.kind={kind} redislocking.queue=remote") >= times, "the process has its place in the queue");
 
+    /// <summary>Begins a wait for a held mutex as on a slow network. The next timed call is then an ask, and not a stay.</summary>
+    public async Task<Task<ILockLease>> JoinSlowlyAsync(Func<ValueTask<ILockLease>> wait)
+    {
+        var (calls, bytes) = (Network.ScriptCalls, Network.BytesToServer);
+        Network.HoldReplies();
+        var waiting = wait().AsTask();
+        await Eventually.BecomesTrueAsync(() => Network.ScriptCalls > calls && Network.BytesToServer > bytes, "the attempt has reached the server");
+        Network.HoldRequests();
+        Network.PassReplies();
+        await Eventually.BecomesTrueAsync(() => Network.ScriptCalls > calls + 1, "the join was sent");
+        _time!.Advance(TimeSpan.FromMilliseconds(300));
+        Network.PassRequests();
+        await UntilJoinedAsync();
+        return waiting;
+    }
+
     /// <summary>As a host that goes away: its connections end, and no new one comes to be.</summary>
     public async Task CutOffAsync()
     {
