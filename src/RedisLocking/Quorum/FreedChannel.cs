@@ -25,7 +25,7 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock) : IWake
     public void ListenOn(RedisConnection connection) => connection.WhenOpened(
         multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, (_, message) => Tell(message!)));
 
-    // A quorum has no queue that keeps a turn for a waiter, so its waiters keep asking.
+    // A server remembers for one claim that a process waits, and each ask of another process sets that time again.
     public TimeSpan LongestPause => WaitTimes.AskEvery;
 
     public bool WantsEcho(TimeSpan now) => false;
