@@ -37,6 +37,8 @@ step() { printf '\n== %s\n' "$*"; }
 
 finish() {
   for what in "${told[@]:-}"; do [ -n "$what" ] && printf '%s\n' "$what"; done
+  # All names once more, because the details above can be too long for a reader of the last lines.
+  [ -z "${results:-}" ] || (cd "$results" && grep -sE '\[FAIL\]$' -- *.log | head -n 30)
   for what in "${broken[@]:-}"; do [ -n "$what" ] && printf 'FAILED: %s\n' "$what"; done
   printf '%d passed, %d failed\n' "$passed" "$failed"
   [ "$failed" -eq 0 ] && exit 0
