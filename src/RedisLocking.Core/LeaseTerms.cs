@@ -1,11 +1,14 @@
 namespace RedisLocking.Leases;
 
 /// <summary>The effective lease settings: the lock's own options merged over the provider's. Most locks of a provider share one object.</summary>
-internal sealed record LeaseTerms(TimeSpan Ttl, TimeSpan? MaxHold, string? Owner = null, string? Session = null)
+internal sealed record LeaseTerms(TimeSpan Ttl, TimeSpan? MaxHold, string? Owner = null, string? Session = null, bool? ReleaseInBackground = null)
 {
     /// <summary>A TTL that is longer than the longest hold is reduced to it.</summary>
-    public static LeaseTerms Of(TimeSpan ttl, TimeSpan? maxHold, string? owner = null) => new(maxHold < ttl ? maxHold.Value : ttl, maxHold, owner);
+    public static LeaseTerms Of(TimeSpan ttl, TimeSpan? maxHold, string? owner = null, bool? releaseInBackground = null) =>
+        new(maxHold < ttl ? maxHold.Value : ttl, maxHold, owner, Session: null, releaseInBackground);
 
     /// <summary>Merges a lock's own options over these settings.</summary>
-    public LeaseTerms Override(LeaseOptions? options) => options is null ? this : Of(options.Ttl ?? Ttl, options.MaxHold ?? MaxHold, options.Owner ?? Owner);
+    public LeaseTerms Override(LeaseOptions? options) => options is null
+        ? this
+        : Of(options.Ttl ?? Ttl, options.MaxHold ?? MaxHold, options.Owner ?? Owner, options.ReleaseInBackground ?? ReleaseInBackground);
 }

@@ -26,6 +26,8 @@ internal abstract class LockLease : ILockLease, IDetachable
 
     public abstract TimeSpan? Ttl { get; }
 
+    public virtual bool ReleasesInBackground => false;
+
     /// <summary>The rules of the provider that granted the lease.</summary>
     public abstract FlowRules Rules { get; }
 
@@ -103,9 +105,13 @@ internal abstract class LockLease : ILockLease, IDetachable
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask DisposeAsync()
     {
+        var wasHeld = IsHeld;
+        var release = ReleaseAsync().AsTask();
+        if (wasHeld && TryContinueInBackground(release))
+            return;
         try
         {
-            await ReleaseAsync().ConfigureAwait(false);
+            await release.ConfigureAwait(false);
         }
         catch (LockUnavailableException)
         {
@@ -199,6 +205,9 @@ internal abstract class LockLease : ILockLease, IDetachable
 
     /// <summary>Releases the lock in the store. The answer is whether the lease still had it. Called once.</summary>
     protected abstract void BeginRelease(TaskCompletionSource<bool> answer);
+
+    /// <summary>Whether the provider takes over the release of a disposed lease, so that the holder need not wait.</summary>
+    protected virtual bool TryContinueInBackground(Task<bool> release) => false;
 
     /// <summary>Called once, when the lease ends: before its release is sent, or after it was replaced, detached or lost.</summary>
     protected abstract void OnEnded(bool lost);

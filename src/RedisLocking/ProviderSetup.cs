@@ -27,12 +27,13 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     public KeySpace Keys { get; } = new(options.KeyPrefix);
 
     /// <summary>The lease settings of callers that pass none.</summary>
-    public LeaseTerms Defaults { get; } = LeaseTerms.Of(options.Ttl, options.MaxHold);
+    public LeaseTerms Defaults { get; } = LeaseTerms.Of(options.Ttl, options.MaxHold, owner: null, options.ReleaseInBackground);
 
     /// <param name="connection">The connection to the server of the locks. Null if they are on several servers.</param>
     public LeaseHost NewHost(RedisConnection? connection) => new(Clock, Metrics, Logger)
     {
         Connection = connection,
+        ReleasesInBackground = options.ReleaseInBackground,
         Traces = connection is null ? null : new HolderTraces(connection, Clock),
         Rules = new FlowRules(options.Deadlocks, Logger, options.DevelopmentHelp == true ? NewWatch() : null),
     };

@@ -96,7 +96,8 @@ public sealed class RedisLockProvider : ILockProvider, IWarnsOfUnsafeStore, IAsy
         _host = setup.NewHost(_connection);
         _sweeper = new Sweeper(_host);
         _connection.WhenRestored(_sweeper.Hurry);
-        var runner = new ScriptRunner(_connection, _keys, clock);
+        var runner = new ScriptRunner(_connection, _keys, clock) { Delete = new NativeDelete(_keys) };
+        _connection.WhenRestored(runner.Delete.AskAgain);
         if (options.RestartHoldOff is { } holdOff)
         {
             _holdOff = new HoldOff(holdOff, runner, options.OperationDeadline);
@@ -135,7 +136,7 @@ public sealed class RedisLockProvider : ILockProvider, IWarnsOfUnsafeStore, IAsy
         {
             ElectionsOf = session => ElectionsOf(session, new SessionElectionKind(session, elections, _services)),
         };
-        Administration = new RedisLockAdministration(runner, [mutexes, _permits], options.OperationDeadline);
+        Administration = new RedisLockAdministration(runner, [mutexes, _permits], _host.Background, options.OperationDeadline);
         Answers = new RedisAnswerStore(runner, options.OperationDeadline);
     }
 
@@ -225,14 +226,13 @@ public sealed class RedisLockProvider : ILockProvider, IWarnsOfUnsafeStore, IAsy
     /// <inheritdoc/>
     public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => OpenSessionAsync(_defaults.Ttl, cancellationToken);
 
-    /// <summary>Closes the provider without waiting for holders to release their leases. Prefer <see cref="DisposeAsync"/>.</summary>
+    /// <summary>Closes the provider without waiting for holders to release their leases. It waits only for releases in the background. Prefer <see cref="DisposeAsync"/>.</summary>
     public void Dispose()
     {
         if (!BeginClose())
             return;
 
-        _ = _host.CloseAsync();
-        _host.LogUnreleased();
+        _host.Close(_options.OperationDeadline);
         if (_messages != _connection)
             _messages.Dispose();
         else if (!_connection.IsOurs)

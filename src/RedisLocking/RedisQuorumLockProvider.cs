@@ -142,12 +142,12 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
     /// <exception cref="NotSupportedException">Always.</exception>
     public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) => throw Unsupported("Sessions");
 
-    /// <summary>Closes the provider without waiting for holders to release their leases. Prefer <see cref="DisposeAsync"/>.</summary>
+    /// <summary>Closes the provider without waiting for holders to release their leases. It waits only for releases in the background. Prefer <see cref="DisposeAsync"/>.</summary>
     public void Dispose()
     {
         if (!BeginClose())
             return;
-        _ = _host.CloseAsync();
+        _host.Close(_options.OperationDeadline);
         foreach (var server in _servers)
             server.Connection.Dispose();
         End();

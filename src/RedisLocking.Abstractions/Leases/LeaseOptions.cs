@@ -2,7 +2,7 @@ using RedisLocking.Leases;
 
 namespace RedisLocking;
 
-/// <summary>The TTL, the longest hold and the owner of a lease. For properties that are not set, the provider's options apply.</summary>
+/// <summary>The settings of a lease. For properties that are not set, the provider's options apply.</summary>
 public sealed record LeaseOptions
 {
     /// <summary>The shortest TTL: 100 milliseconds.</summary>
@@ -47,6 +47,14 @@ public sealed record LeaseOptions
         get;
         init => field = value is null ? null : OwnerLabel.Checked(value, nameof(Owner));
     }
+
+    /// <summary>
+    /// Whether disposing the lease sends the release without waiting for the answer, which saves a round trip. Another process may
+    /// then find the lock held for a moment longer. The same provider never does. <see cref="ILockLease.ReleaseAsync"/> still waits.
+    /// </summary>
+    /// <value>Default: null, which uses the provider's value (false unless configured). In memory there is no answer to wait for.</value>
+    /// <remarks>A loss that only the answer reveals, such as a deleted key, is logged as a warning. <c>RunAsync</c> does not throw for it.</remarks>
+    public bool? ReleaseInBackground { get; init; }
 
     private static TimeSpan? Within(TimeSpan? value, TimeSpan min, TimeSpan max, string option, string allowed) =>
         value is null || (value >= min && value <= max) ? value : throw new ArgumentOutOfRangeException(option, value, $"{option} must be {allowed}.");

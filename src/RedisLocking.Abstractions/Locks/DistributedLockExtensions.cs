@@ -18,6 +18,7 @@ public static class DistributedLockExtensions
     /// held from the start of the body to its end. Use <see cref="TryRunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/> if a held lock is not an error.
     /// <see cref="ILockLeaseAccessor"/> gives the lease while the body runs.
     /// </summary>
+    /// <remarks>With <see cref="LeaseOptions.ReleaseInBackground"/>, the store does not confirm that. A loss that only the store knows is then logged.</remarks>
     /// <param name="distributedLock">The lock.</param>
     /// <param name="body">The work. Its token is cancelled if the lease is lost or <paramref name="cancellationToken"/> is cancelled.</param>
     /// <param name="cancellationToken">Stops waiting for the lock, and cancels the body's token.</param>
@@ -108,6 +109,8 @@ public static class DistributedLockExtensions
     private static async Task EnsureHeldToTheEndAsync(ILockLease lease)
     {
         lease.ThrowIfLost();
+        if (lease.ReleasesInBackground)
+            return;
         try
         {
             if (await lease.ReleaseAsync().ConfigureAwait(false))

@@ -58,6 +58,20 @@ public sealed record LockPolicy
         init => Lease = Lease with { MaxHold = value };
     }
 
+    /// <summary>
+    /// Whether the request ends without waiting for the answer to its release, which saves a round trip. A next request that reaches
+    /// another server at once may then be refused, unless it has a <see cref="Wait"/>.
+    /// </summary>
+    /// <value>
+    /// Default: null, which uses the provider's value (false unless configured). Ignored for a message with
+    /// <see cref="WhenLost.Abort"/>, whose result depends on that answer.
+    /// </value>
+    public bool? ReleaseInBackground
+    {
+        get => Lease.ReleaseInBackground;
+        init => Lease = Lease with { ReleaseInBackground = value };
+    }
+
     /// <summary>How long a refused caller should wait before it tries again.</summary>
     /// <value>Above 0. Default: 1 second.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is 0 or negative.</exception>
@@ -87,7 +101,7 @@ public sealed record LockPolicy
         init => field = Known(value, nameof(WhenLost));
     }
 
-    /// <summary><see cref="Ttl"/> and <see cref="MaxHold"/> as options of a lease.</summary>
+    /// <summary><see cref="Ttl"/>, <see cref="MaxHold"/> and <see cref="ReleaseInBackground"/> as options of a lease.</summary>
     public LeaseOptions Lease { get; private init; } = new();
 
     private void ThrowIfBothKinds()

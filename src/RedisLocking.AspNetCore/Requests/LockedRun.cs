@@ -7,7 +7,7 @@ using RedisLocking.AspNetCore.Responses;
 
 namespace RedisLocking.AspNetCore.Requests;
 
-/// <summary>Runs an endpoint under its lease. Releases the lease before the end of the response is sent.</summary>
+/// <summary>Runs an endpoint under its lease. Releases the lease, or at least sends the release, before the end of the response is sent.</summary>
 internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logger, TimeProvider? time = null)
 {
     private readonly LockLeaseAccessor _flow = new();
@@ -29,15 +29,27 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
             response.OnEndpointReturned();
             if (abort is not null)
                 await abort.DisposeAsync().ConfigureAwait(false);
-            await ReleaseAsync(lease, endpointLock.Tags).ConfigureAwait(false);
+            await EndAsync(lease, endpointLock.Tags).ConfigureAwait(false);
             context.Features.Set<ILockLeaseFeature>(null); // An error page that runs the pipeline again holds no lock.
             metrics.Released(endpointLock.Tags, grantedAt);
             await response.LetGoAsync().ConfigureAwait(false);
         }
     }
 
+    private async ValueTask EndAsync(ILockLease lease, RequestTags tags)
+    {
+        if (!lease.ReleasesInBackground)
+        {
+            await ReleaseAsync(lease, tags).ConfigureAwait(false);
+            return;
+        }
+
+        await lease.DisposeAsync().ConfigureAwait(false);
+        _ = ReleaseAsync(lease, tags); // Gets the answer to the release that was sent, and logs it.
+    }
+
     // The provider's operation deadline limits the time. If the release fails, the result of the endpoint does not change.
-    private async ValueTask ReleaseAsync(ILockLease lease, RequestTags tags)
+    private async Task ReleaseAsync(ILockLease lease, RequestTags tags)
     {
         try
         {

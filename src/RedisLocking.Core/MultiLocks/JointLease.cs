@@ -30,6 +30,8 @@ internal sealed class JointLease : ILockLease
 
     public TimeSpan? Ttl => _parts.Min(static part => part.Ttl);
 
+    public bool ReleasesInBackground => Array.TrueForAll(_parts, static part => part.ReleasesInBackground);
+
     public CancellationToken Lost
     {
         get
@@ -55,7 +57,7 @@ internal sealed class JointLease : ILockLease
         List<Task<bool>>? unanswered = null;
         for (var index = 0; index < _parts.Length; index++)
         {
-            var release = _parts[_order is null ? index : _order[index]].ReleaseAsync();
+            var release = PartAt(index).ReleaseAsync();
             if (release.IsCompletedSuccessfully)
                 allOurs &= release.Result;
             else
@@ -67,8 +69,15 @@ internal sealed class JointLease : ILockLease
 
     public ValueTask DisposeAsync()
     {
-        var release = ReleaseAsync();
-        return release.IsCompletedSuccessfully ? ValueTask.CompletedTask : ReleasedAsync(release);
+        // Each part decides whether it waits for its answer.
+        List<Task>? unanswered = null;
+        for (var index = 0; index < _parts.Length; index++)
+        {
+            if (PartAt(index).DisposeAsync().AsTask() is { IsCompletedSuccessfully: false } disposal)
+                (unanswered ??= []).Add(disposal);
+        }
+
+        return unanswered is null ? ValueTask.CompletedTask : new ValueTask(Task.WhenAll(unanswered));
     }
 
     /// <summary>Detaches all leases or none. If one of them cannot be detached, those already detached are released.</summary>
@@ -95,17 +104,7 @@ internal sealed class JointLease : ILockLease
         }
     }
 
-    private static async ValueTask ReleasedAsync(ValueTask<bool> release)
-    {
-        try
-        {
-            await release.ConfigureAwait(false);
-        }
-        catch (LockUnavailableException)
-        {
-            // The provider frees the locks, as it does for a single lease.
-        }
-    }
+    private ILockLease PartAt(int place) => _parts[_order is null ? place : _order[place]];
 
     private static async ValueTask<bool> AnsweredAsync(List<Task<bool>> releases, bool allOurs) =>
         (await Task.WhenAll(releases).ConfigureAwait(false)).All(ours => ours) && allOurs;

@@ -1,6 +1,7 @@
 using RedisLocking.Contention;
 using RedisLocking.Deadlocks;
 using RedisLocking.DetachedLeases;
+using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
 
@@ -9,8 +10,9 @@ namespace RedisLocking.Administration;
 /// <summary>Shows the locks of a Redis server and takes them away.</summary>
 /// <param name="runner">Sends the scripts.</param>
 /// <param name="stores">The stores of the two lock families: mutexes and permits.</param>
+/// <param name="background">The releases that must end before their locks are read.</param>
 /// <param name="operationDeadline">The timeout of a call.</param>
-internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList<LockStore> stores, TimeSpan operationDeadline) : ILockAdministration
+internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList<LockStore> stores, BackgroundReleases background, TimeSpan operationDeadline) : ILockAdministration
 {
     private const int MostLocksACall = 64;
     private const long TooLate = -2;
@@ -162,6 +164,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
 
     private async Task<(long Now, RedisResult[] Locks)> InspectAsync(IReadOnlyList<LockKeys> locks, int mostWaiters)
     {
+        await Task.WhenAll(locks.Select(keys => background.Find(keys.Name)).OfType<Task>()).ConfigureAwait(false);
         var reply = (RedisResult[])(await runner.RunAsync(
             AdministrationScripts.Inspect,
             cluster => [.. locks.Select(keys => (RedisKey)keys.LockBytes), .. locks.Select(keys => keys.QueueBytes), .. locks.Where(_ => cluster).Select(keys => runner.CounterOf(keys.Name, cluster))],

@@ -55,6 +55,14 @@ public sealed class RedisLockOptions
     /// <value>100 ms or more. Default: null, which means no limit. Ignored for locks with their own <see cref="LeaseOptions.MaxHold"/>.</value>
     public TimeSpan? MaxHold { get; set; }
 
+    /// <summary>
+    /// Whether disposing a lease sends the release without waiting for the answer, which saves a round trip. Another process may then
+    /// find the lock held for a moment longer. This provider never does, and closing it waits for the open releases.
+    /// </summary>
+    /// <value>Default: false. Ignored for locks with their own <see cref="LeaseOptions.ReleaseInBackground"/>.</value>
+    /// <remarks>A loss that only the answer reveals, such as a deleted key, is logged as a warning. <c>RunAsync</c> does not throw for it.</remarks>
+    public bool ReleaseInBackground { get; set; }
+
     /// <summary>How long an operation may take, including reconnecting. After that, <see cref="LockUnavailableException"/> is thrown, unless the caller still waits (<see cref="MaxOutage"/>).</summary>
     /// <value>10 ms to 1 min. Default: 2 s. The client's own timeouts have no effect.</value>
     public TimeSpan OperationDeadline { get; set; } = TimeSpan.FromSeconds(2);

@@ -26,6 +26,9 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     public virtual bool IsOfSession => false;
 
+    /// <inheritdoc cref="BackgroundReleases.Find"/>
+    public Task? OpenReleases => Host.Background.Find(Name);
+
     private LeaseHost Host => kind.Host;
 
     /// <summary>Whether the lock belongs to this table.</summary>
@@ -37,19 +40,17 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     // If no other code stands between the table and the caller, the waiter completes the flow's entry. That saves an async frame.
     protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        IsObserved || IsOfSession
+        IsObserved || IsOfSession || OpenReleases is not null
             ? base.AcquireInFlowAsync(wait, onConflict, cancellationToken)
             : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken, addToFlow: this);
 
     protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        IsObserved
-            ? ObservedAsync(wait, onConflict, cancellationToken)
-            : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken);
+        IsObserved ? ObservedAsync(wait, onConflict, cancellationToken) : AskAsync(wait, onConflict, cancellationToken);
 
     protected override async ValueTask<LeaseHandle?> AcquireDetachedCoreAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         var budget = new WaitBudget(Host.Clock.Provider, wait);
-        if (kind is ScriptedKind { GrantsToHandles: true } scripted && terms.MaxHold is null && !table.Contends(Name))
+        if (kind is ScriptedKind { GrantsToHandles: true } scripted && terms.MaxHold is null && OpenReleases is null && !table.Contends(Name))
         {
             if (await TakeAsync(scripted, budget).ConfigureAwait(false) is { } taken)
                 return await HandleAsync(taken, cancellationToken).ConfigureAwait(false);
@@ -58,6 +59,41 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
 
         return await base.AcquireDetachedCoreAsync(budget.Left, cancellationToken).ConfigureAwait(false);
+    }
+
+    private ValueTask<ILockLease?> AskAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) => OpenReleases is { } releases
+        ? AskBehindAsync(releases, wait, onConflict, cancellationToken)
+        : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken);
+
+    /// <summary>
+    /// Asks without waiting for the open releases, because Redis mostly gets them first. That is not certain: a release may be sent
+    /// again, or in a later batch. So a refusal counts only after they have ended.
+    /// </summary>
+    private async ValueTask<ILockLease?> AskBehindAsync(Task releases, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken).ConfigureAwait(false) is { } lease)
+                return lease;
+        }
+        catch (LockUnavailableException failure) when (failure.IsOtherKind)
+        {
+            return await AskAfterAsync(wait, onConflict).ConfigureAwait(false);
+        }
+        catch (LockConflictException conflict) when (conflict is not LockDeadlockException)
+        {
+            if (await AskAfterAsync(TimeSpan.Zero, OnConflict.ReturnNull).ConfigureAwait(false) is { } lease)
+                return lease;
+            throw;
+        }
+
+        return await AskAfterAsync(TimeSpan.Zero, OnConflict.ReturnNull).ConfigureAwait(false);
+
+        async ValueTask<ILockLease?> AskAfterAsync(TimeSpan again, OnConflict onSecondConflict)
+        {
+            await releases.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return await table.AcquireAsync(kind, keys, terms, again, onSecondConflict, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Takes the lock as a detached lease if it is free. Records the result like any other acquire.</summary>
@@ -112,7 +148,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         var holder = Host.Traces?.FindAsync(keys, activity);
         try
         {
-            var lease = await table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken).ConfigureAwait(false);
+            var lease = await AskAsync(wait, onConflict, cancellationToken).ConfigureAwait(false);
             if (lease is null)
                 RecordEnded(LockResults.Conflict, began, activity);
             else

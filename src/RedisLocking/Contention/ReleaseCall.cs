@@ -6,9 +6,14 @@ namespace RedisLocking.Contention;
 /// <summary>Releases a hold in Redis. The answer says whether the lock was still held. It is null if no caller waits for the result.</summary>
 internal sealed class ReleaseCall(LockCoordinator coordinator, Hold hold, TaskCompletionSource<bool>? answer) : BatchedCall
 {
+    // The longer a hold, the more likely it has a waiter, and the less a few microseconds of its release count.
+    private static readonly TimeSpan ShortHold = TimeSpan.FromMilliseconds(10);
+
     public override LockKeys Keys => hold.Keys;
 
     public override string Id => hold.Id;
+
+    public override bool IsProbablyUnmarked => !hold.IsPinned && hold.Lease is { } lease && hold.Host.Clock.Now - lease.GrantedAt < ShortHold;
 
     public override void OnReply(long reply)
     {

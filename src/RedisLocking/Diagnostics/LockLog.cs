@@ -69,4 +69,7 @@ internal static partial class LockLog
 
     [LoggerMessage(24, LogLevel.Warning, "{Warning}")]
     public static partial void MayEvict(this ILogger logger, string warning);
+
+    [LoggerMessage(25, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' was lost before its release, and its holder has not waited for this answer; somebody else may have held the lock during its work")]
+    public static partial void LostBeforeRelease(this ILogger logger, LockName name, string leaseId);
 }

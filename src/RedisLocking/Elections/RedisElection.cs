@@ -18,6 +18,7 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
     {
         cancellationToken.ThrowIfCancellationRequested();
         ObjectDisposedException.ThrowIf(observers.IsClosed, typeof(ILockProvider));
+        await kind.Host.Background.WaitAsync(Name, cancellationToken).ConfigureAwait(false);
         try
         {
             return (await kind.LookAsync(candidate.Keys).ConfigureAwait(false))?.Leader;

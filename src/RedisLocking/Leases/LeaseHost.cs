@@ -37,6 +37,11 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// <summary>The leases whose end somebody follows.</summary>
     public LeaseEnds Ends { get; } = new();
 
+    /// <summary>The provider's setting, for leases that have none of their own, such as those of sessions.</summary>
+    public bool ReleasesInBackground { get; init; }
+
+    public BackgroundReleases Background { get; } = new(logger);
+
     public bool IsClosing => _closing;
 
     public int Unreleased => Volatile.Read(ref _unreleased);
@@ -118,7 +123,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     {
         try
         {
-            await Task.WhenAll(CloseAsync(), callsEndedAsync()).WaitAsync(deadline, clock.Provider).ConfigureAwait(false);
+            await Task.WhenAll(CloseAsync(), callsEndedAsync(), Background.WaitForAllAsync()).WaitAsync(deadline, clock.Provider).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -126,7 +131,16 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
         }
     }
 
-    public void LogUnreleased()
+    /// <summary>Signals all leases as lost. Then blocks until the releases of disposed leases have ended, because their holders rely on them.</summary>
+    /// <param name="deadline">The longest wait, in real time.</param>
+    public void Close(TimeSpan deadline)
+    {
+        _ = CloseAsync();
+        Background.WaitForAllAsync().Wait(deadline);
+        LogUnreleased();
+    }
+
+    private void LogUnreleased()
     {
         if (Unreleased is var count and > 0)
             logger.LeftUnreleased(count);

@@ -12,6 +12,7 @@ internal class RedisLease : LockLease
 {
     private readonly Hold _hold;
     private readonly int _pass;
+    private volatile bool _guardsData;
 
     /// <summary>Creates a lease. <paramref name="pass"/> is its number among the leases of the hold, starting at 0.</summary>
     public RedisLease(Hold hold, FencingToken token, int pass)
@@ -26,6 +27,9 @@ internal class RedisLease : LockLease
     public string Kind => _hold.Kind;
 
     public override TimeSpan? Ttl => _hold.Ttl;
+
+    // Transactions and entries of the versioned store that depend on the lease do not know of open releases.
+    public override bool ReleasesInBackground => (_hold.For.ReleaseInBackground ?? Host.ReleasesInBackground) && !_guardsData;
 
     /// <summary>The coordinator sets it before any other code gets the lease.</summary>
     public TimeSpan GrantedAt { get; set; }
@@ -53,6 +57,7 @@ internal class RedisLease : LockLease
     public async Task PinAsync()
     {
         ThrowIfLost();
+        _guardsData = true;
         _hold.MarkPinned();
 
         // Checked again, because an earlier release may have passed the hold to the next lease, which is not pinned here.
@@ -82,6 +87,7 @@ internal class RedisLease : LockLease
     {
         if (!IsLive)
             return null;
+        _guardsData = true;
         _hold.MarkPinned();
 
         // Checked again, for the same reason as in PinAsync.
@@ -128,6 +134,17 @@ internal class RedisLease : LockLease
             _ = ReleaseTracedAsync(answer);
         else
             _hold.Owner.Release(_hold, answer);
+    }
+
+    protected override bool TryContinueInBackground(Task<bool> release)
+    {
+        if (!ReleasesInBackground || release is { IsCompletedSuccessfully: true, Result: true } || !Host.Background.Add(this, release))
+            return false;
+
+        // The next acquire can then follow the release at once. A quorum first learns from the answer whether other processes have the turn.
+        if (_hold.HasEnded && Host.Connection is not null)
+            _hold.Owner.OnReleased(_hold);
+        return true;
     }
 
     private async Task ReleaseTracedAsync(TaskCompletionSource<bool> answer)

@@ -10,16 +10,28 @@ internal class RedisJointLock(RedisLock[] locks, JointCalls calls) : JointLock(l
     // If locks are measured or traced, each is acquired separately.
     private bool IsObserved => locks[0].IsObserved;
 
+    private bool HasOpenReleases => Array.Exists(locks, static one => one.OpenReleases is not null);
+
     protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        wait == TimeSpan.Zero || IsObserved || locks[0].IsOfSession
+        wait == TimeSpan.Zero || IsObserved || locks[0].IsOfSession || HasOpenReleases
             ? base.AcquireInFlowAsync(wait, onConflict, cancellationToken)
             : WaitAsync(wait, onConflict, Rules.AddEntry(this, wait), cancellationToken);
 
     protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        wait == TimeSpan.Zero || IsObserved ? base.AcquireCoreAsync(wait, onConflict, cancellationToken) : WaitAsync(wait, onConflict, entry: null, cancellationToken);
+        HasOpenReleases ? AskAfterReleasesAsync(wait, onConflict, cancellationToken) : AskAsync(wait, onConflict, cancellationToken);
 
     protected override async ValueTask<JointAttempt> TakeAllAsync(CancellationToken cancellationToken) =>
         await calls.TakeAllAsync(locks).ConfigureAwait(false) ?? await TakeInOrderAsync(cancellationToken).ConfigureAwait(false);
+
+    private ValueTask<ILockLease?> AskAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
+        wait == TimeSpan.Zero || IsObserved ? base.AcquireCoreAsync(wait, onConflict, cancellationToken) : WaitAsync(wait, onConflict, entry: null, cancellationToken);
+
+    // The call for all locks is not batched, and would overtake the releases.
+    private async ValueTask<ILockLease?> AskAfterReleasesAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(locks.Select(static one => one.OpenReleases).OfType<Task>()).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await AskAsync(wait, onConflict, cancellationToken).ConfigureAwait(false);
+    }
 
     private ValueTask<ILockLease?> WaitAsync(TimeSpan wait, OnConflict onConflict, FlowEntry? entry, CancellationToken cancellationToken)
     {

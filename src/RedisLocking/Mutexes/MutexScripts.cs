@@ -16,7 +16,7 @@ internal static class MutexScripts
     private static LockScripts Load(TimeSpan? holdOff) => new(
         AcquireArguments: 2,
         LoadWithSingle(holdOff, "Mutexes/acquire.lua", "Mutexes/acquire-single.lua"),
-        LoadWithSingle(holdOff, "Mutexes/release.lua", "Mutexes/release-single.lua"),
+        LoadWithSingle(holdOff, "Mutexes/release.lua", "Mutexes/release-single.lua").AsDeleteIfEqual(),
         RedisScript.Load("Mutexes/renew.lua"),
         RedisScript.Load("Mutexes/extend.lua"),
         RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua"),

@@ -22,6 +22,7 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, Hold h
 
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
+        await Hold.Host.Background.WaitAsync(Name, cancellationToken).ConfigureAwait(false); // Disposed readers must not refuse the upgrade.
         ThrowIfLost();
         FlowLeases.Lend(this);
         if (await locks.UpgradeAsync(Hold, wait, cancellationToken).ConfigureAwait(false) is { } writer)

@@ -6,6 +6,8 @@ namespace RedisLocking.Scripting;
 /// <summary>Sends batches of one script to Redis.</summary>
 internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
 {
+    private static readonly RedisResult Deleted = RedisResult.Create((RedisValue)new byte[] { 0, 0, 0, 0, 0, 0, 0, 1 });
+
     /// <exception cref="StoreFailure">The batch was not run before its deadline.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RedisResult> SendAsync(ScriptBatch batch)
@@ -13,6 +15,21 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var multiplexer = await runner.OpenAsync(batch.Deadline).ConfigureAwait(false);
         var now = runner.Clock.Now;
         runner.ThrowIfLate(now, batch.Deadline);
+
+        // For several locks, one script call costs less than a command for each.
+        if (script.Script.IsDeleteIfEqual && runner.Delete is { IsAvailable: true } delete && batch.OnlyCall is { IsProbablyUnmarked: true } only)
+        {
+            batch.IsSent = true;
+            if (await delete.TryAsync(multiplexer, only.Keys.LockBytes, only.Id).ConfigureAwait(false))
+            {
+                runner.OnAnswered();
+                return Deleted;
+            }
+
+            now = runner.Clock.Now;
+            runner.ThrowIfLate(now, batch.Deadline);
+        }
+
         var cluster = runner.IsCluster();
         batch.Fill(runner, cluster, now);
 

@@ -24,6 +24,9 @@ internal abstract class BatchedCall
     /// <summary>Whether the call must still be sent. Otherwise it is dropped without a callback.</summary>
     public virtual bool IsWanted => true;
 
+    /// <summary>Whether the lock's value is probably the bare id, without the mark of a waiter or a pin.</summary>
+    public virtual bool IsProbablyUnmarked => false;
+
     /// <summary>Called directly before the call is sent. A TTL that it sets begins at <paramref name="now"/> or later.</summary>
     public virtual void OnSending(TimeSpan now)
     {

@@ -18,6 +18,9 @@ internal sealed class KeySpace(string prefix)
     /// <summary>Two keys with different hash tags in one slot, for the question whether the server has the slots of Redis Cluster.</summary>
     public RedisKey[] InOneSlot => [prefix + ":token:{a}", TokenOfSlot(SlotOf("a"), cluster: true)];
 
+    /// <summary>A key that never exists, for the question whether a command is allowed.</summary>
+    public RedisKey Missing => prefix + ":{a}:none";
+
     /// <summary>The reports about long waits, for the search for deadlocks.</summary>
     public RedisKey Waits { get; } = prefix + ":waits";
 

@@ -47,6 +47,9 @@ internal sealed class RedisScript
     /// <summary>The script to send if a server has refused an undeclared key of this one. Null unless this one is <see cref="Unflagged"/>.</summary>
     public RedisScript? Flagged { get; }
 
+    /// <summary>Whether the script only deletes a lock whose value is the lease id, so that <see cref="NativeDelete"/> can replace it in that case.</summary>
+    public bool IsDeleteIfEqual { get; private init; }
+
     /// <summary>The script with this hash, which the errors of Redis contain. Null if it is not one of ours.</summary>
     public static RedisScript? Find(string hash) => All.GetValueOrDefault(hash);
 
@@ -72,6 +75,9 @@ internal sealed class RedisScript
     /// must leave nothing half done, because it is sent again as <see cref="Flagged"/>.
     /// </summary>
     public RedisScript Unflagged() => new([.. _files.Where(file => file != Flag)], flagged: this);
+
+    /// <summary>This script with <see cref="IsDeleteIfEqual"/>.</summary>
+    public RedisScript AsDeleteIfEqual() => new([.. _files.Where(file => file != Flag)], Flagged) { IsDeleteIfEqual = true };
 
     /// <summary>Whether a call of this script has failed only because it lacks the flag.</summary>
     [MemberNotNullWhen(true, nameof(Flagged))]

@@ -31,6 +31,9 @@ internal sealed class ScriptBatch
 
     public int Count { get; private set; }
 
+    /// <summary>The only call. Null if there are several.</summary>
+    public BatchedCall? OnlyCall => Count == 1 ? _calls[0] : null;
+
     /// <summary>The deadline of the first call.</summary>
     public TimeSpan Deadline { get; private set; }
 

@@ -18,7 +18,9 @@ internal sealed partial class ScriptRunner
             var change = connection.NextChangeAsync();
             try
             {
-                return await RunAsync(deadline, (client, until) => AnswerAsync(_slots.AskAsync(client), until), deadline, script: null, needsLayout: false).ConfigureAwait(false);
+                var asked = await RunAsync(deadline, (client, until) => AnswerAsync(_slots.AskAsync(client), until), deadline, script: null, needsLayout: false).ConfigureAwait(false);
+                Delete?.Refresh(asked);
+                return asked;
             }
             catch (StoreFailure failure) when (failure.MayHaveRun)
             {
@@ -36,6 +38,7 @@ internal sealed partial class ScriptRunner
         if (!opening.IsCompletedSuccessfully)
             return new(ConnectAsync(opening, deadline));
         _slots.Refresh(opening.Result);
+        Delete?.Refresh(opening.Result);
         return new(opening.Result);
     }
 

@@ -30,6 +30,9 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <summary>Runs the scripts that must know on which server they run.</summary>
     public ServerIdentity Identity => LazyInitializer.EnsureInitialized(ref field, () => new ServerIdentity(this));
 
+    /// <summary>The server's own compare-and-delete. Null if no script of this runner can use it.</summary>
+    public NativeDelete? Delete { get; init; }
+
     /// <summary>Called with the remaining time when a slot of a Cluster is held off.</summary>
     public Action<TimeSpan>? OnSlotHeldOff { get; set; }
 

@@ -234,6 +234,7 @@ internal sealed class RedisSession : ILockSession
         _sessions.Forget(this);
         await _lossReported.ConfigureAwait(false);
         var failure = await ReleaseLeasesAsync().ConfigureAwait(false);
+        await _services.Host.Background.WaitForAllAsync().ConfigureAwait(false);
         var hasLasted = await answer.ConfigureAwait(false);
         return failure is null || !_layout.HasSlots ? hasLasted : throw new LockUnavailableException(_lease.Name, $"Not all locks of the session could be released. {failure.Message}", failure);
     }

@@ -83,6 +83,9 @@ public sealed class TcpProxy : IAsyncDisposable
     /// <param name="rewriter">What changes commands on their way. Default: null, nothing.</param>
     public static TcpProxy Start(int serverPort, RequestRewriter? rewriter = null) => Start(serverPort, () => rewriter);
 
+    /// <summary>Starts a proxy that imitates a newer server's compare-and-delete.</summary>
+    public static TcpProxy Start(int serverPort, ImitatedDelete imitation) => Start(serverPort, () => imitation);
+
     internal static TcpProxy Start(int serverPort, Func<IConnectionRewriter?> newRewriter)
     {
         while (true)

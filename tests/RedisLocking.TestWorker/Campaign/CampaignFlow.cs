@@ -3,13 +3,21 @@ namespace RedisLocking.TestWorker.Campaign;
 /// <summary>Takes locks over and over as its seed has it, writes under them, and says all that it saw.</summary>
 internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register, EventLog log, HolderWatch watch, Random random, CampaignOptions options)
 {
+    // The releases that this flow did not wait for, until their outcomes are in the log.
+    private Task _released = Task.CompletedTask;
+
     public async Task RunAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
             await RunOnceAsync();
-            await Task.Delay(random.Next(20), CancellationToken.None);
+
+            // Without a pause, the next acquire meets the open release.
+            if (_released.IsCompleted || random.Next(2) == 0)
+                await Task.Delay(random.Next(20), CancellationToken.None);
         }
+
+        await _released;
     }
 
     /// <summary>Acquires, holds and releases once.</summary>
@@ -62,7 +70,13 @@ internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register,
         foreach (var ask in asks)
             watch.Remove(ask);
         _ = Looks("releasing", asks, parts);
-        await ReleaseAsync(asks, lease);
+        if (options.ReleasesInBackground)
+            await lease.DisposeAsync();
+        var release = ReleaseAsync(asks, lease);
+        if (options.ReleasesInBackground && !choice.IsProbe)
+            _released = Task.WhenAll(_released, release);
+        else
+            await release;
     }
 
     private async Task WorkAsync(long granted, int[] asks, ILockLease[] parts)

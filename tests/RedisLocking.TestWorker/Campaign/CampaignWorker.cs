@@ -53,15 +53,23 @@ internal static class CampaignWorker
         }
     }
 
-    private static ILockProvider Open(CampaignOptions options, IConnectionMultiplexer? connection, ILoggerFactory logs) => options.ConnectionString.Split(';') switch
+    private static ILockProvider Open(CampaignOptions options, IConnectionMultiplexer? connection, ILoggerFactory logs)
     {
+        var servers = options.ConnectionString.Split(';');
+        var settings = new RedisLockOptions { ReleaseInBackground = options.ReleasesInBackground };
+
         // Held off for as long as a lease lasts and no longer: what is too short shows.
-        { Length: > 1 } servers => new RedisQuorumLockProvider(new RedisLockOptions { Quorum = servers, RestartHoldOff = options.Ttl, Ttl = options.Ttl }, loggerFactory: logs),
-        var server when options.IsGuarded => new RedisLockProvider(
-            new RedisLockOptions { ConnectionString = server[0], ReplicaAcks = 1, RestartHoldOff = options.Ttl, Ttl = options.Ttl }, loggerFactory: logs),
-        _ when connection is not null => new RedisLockProvider(connection, new RedisLockOptions(), loggerFactory: logs),
-        var server => new RedisLockProvider(new RedisLockOptions { ConnectionString = server[0] }, loggerFactory: logs),
-    };
+        if (servers.Length > 1 || options.IsGuarded)
+            (settings.RestartHoldOff, settings.Ttl) = (options.Ttl, options.Ttl);
+        if (servers.Length > 1)
+        {
+            settings.Quorum = servers;
+            return new RedisQuorumLockProvider(settings, loggerFactory: logs);
+        }
+
+        (settings.ConnectionString, settings.ReplicaAcks) = (servers[0], options.IsGuarded ? 1 : 0);
+        return connection is null ? new RedisLockProvider(settings, loggerFactory: logs) : new RedisLockProvider(connection, settings, loggerFactory: logs);
+    }
 
     private static async Task<ConnectionMultiplexer> ConnectAsync(string connectionString, string hash)
     {

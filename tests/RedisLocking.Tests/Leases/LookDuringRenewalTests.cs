@@ -130,6 +130,8 @@ public sealed class LookDuringRenewalTests : IDisposable
 
         public TimeSpan SentAt(BatchedCall call) => _sentAt;
 
+        public void OnReleased(Hold hold) => throw new NotSupportedException();
+
         public void OnLost(Hold hold)
         {
         }

@@ -52,11 +52,11 @@ internal sealed class CampaignWorker : IAsyncDisposable
         }
     }
 
-    public static async Task<CampaignWorker> StartAsync(string name, int seed, CampaignPlan plan, WorkerAccess access, RedisServer register)
+    public static async Task<CampaignWorker> StartAsync(string name, int seed, CampaignPlan plan, WorkerAccess access, RedisServer register, bool releasesInBackground)
     {
         const string Flows = "3";
         string[] trusted = access.Trusted is { } hash ? [hash] : [];
-        string[] arguments = ["campaign", Text(seed), Flows, Milliseconds(plan.Ttl), Milliseconds(plan.LongestHold), register.Endpoint, $"{access.IsGuarded}", .. trusted];
+        string[] arguments = ["campaign", Text(seed), Flows, Milliseconds(plan.Ttl), Milliseconds(plan.LongestHold), register.Endpoint, $"{access.IsGuarded}", $"{releasesInBackground}", .. trusted];
         return new CampaignWorker(name, await WorkerProcess.StartAsync(access.ConnectionString, arguments), access);
     }
 

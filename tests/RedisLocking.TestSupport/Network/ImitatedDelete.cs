@@ -1,0 +1,47 @@
+namespace RedisLocking.TestSupport;
+
+/// <summary>Lets any server look like one that has <c>DELEX</c>, <c>DELIFEQ</c> or neither, and counts the calls.</summary>
+/// <param name="command">The command that the server has at first, or null.</param>
+public sealed class ImitatedDelete(string? command) : IConnectionRewriter
+{
+    private const string Delete = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
+
+    private int _calls;
+    private int _questions;
+
+    /// <summary>The command that the server has now.</summary>
+    public string? Command { get; set; } = command;
+
+    /// <summary>The error that each call of the command gets, although <c>COMMAND INFO</c> describes it.</summary>
+    public string? Error { get; set; }
+
+    /// <summary>How often either command was sent.</summary>
+    public int Calls => Volatile.Read(ref _calls);
+
+    /// <summary>How often <c>COMMAND INFO</c> was sent.</summary>
+    public int Questions => Volatile.Read(ref _questions);
+
+    byte[] IConnectionRewriter.RewriteRequest(byte[] request)
+    {
+        switch (RespRequest.Parse(request))
+        {
+            case ["COMMAND", "INFO", .. var names]:
+                Interlocked.Increment(ref _questions);
+                return RespRequest.Format(["COMMAND", "INFO", .. names.Select(name => name == Command ? "DEL" : "NO-SUCH-COMMAND")]);
+            case ["DELEX", var key, "IFEQ", var value]:
+                return Answer("DELEX", key, value);
+            case ["DELIFEQ", var key, var value]:
+                return Answer("DELIFEQ", key, value);
+            default:
+                return request;
+        }
+    }
+
+    private byte[] Answer(string name, string key, string value)
+    {
+        Interlocked.Increment(ref _calls);
+        return (name == Command ? Error : $"ERR unknown command '{name}'") is { } error
+            ? RespRequest.Format("EVAL", "return { err = ARGV[1] }", "0", error)
+            : RespRequest.Format("EVAL", Delete, "1", key, value);
+    }
+}

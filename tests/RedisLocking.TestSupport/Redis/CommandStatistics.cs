@@ -1,0 +1,14 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace RedisLocking.TestSupport;
+
+/// <summary>Reads the answer to <c>INFO commandstats</c>.</summary>
+public static partial class CommandStatistics
+{
+    /// <summary>How often the server has run its own compare-and-delete.</summary>
+    public static long NativeDeletes(string statistics) => NativeDelete().Matches(statistics).Sum(row => long.Parse(row.Groups["calls"].Value, CultureInfo.InvariantCulture));
+
+    [GeneratedRegex("cmdstat_(?:delex|delifeq):calls=(?<calls>[0-9]+)")]
+    private static partial Regex NativeDelete();
+}

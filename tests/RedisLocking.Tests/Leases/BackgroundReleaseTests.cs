@@ -1,0 +1,273 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.Administration;
+using RedisLocking.Elections;
+using RedisLocking.Leases;
+using RedisLocking.MultiLocks;
+using RedisLocking.Mutexes;
+using RedisLocking.Permits;
+using RedisLocking.Scripting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Leases;
+
+/// <summary>With <see cref="RedisLockOptions.ReleaseInBackground"/>, disposal does not wait for Redis, and nothing else changes for the process.</summary>
+public sealed class BackgroundReleaseTests : IAsyncLifetime
+{
+    private const string Name = "order:42";
+    private const string Key = "locks:{order:42}";
+
+    private static readonly RedisScript[] Overtaking =
+    [
+        MutexScripts.All.Acquire, PermitScripts.All.Acquire, PermitScripts.All.Ask, ElectionScripts.For(holdOff: null).Acquire, ElectionScripts.Look, JointScripts.Acquire,
+        AdministrationScripts.Inspect,
+    ];
+
+    private readonly Measurements _measured = new();
+    private readonly RecordedLog _log = new(LogLevel.Warning);
+    private RedisServer _server = null!;
+    private TcpProxy _network = null!;
+    private RedisLockProvider _locks = null!;
+    private ILockSession? _session;
+
+    public static TheoryData<string> Kinds => ["mutex", "reader", "writer", "semaphore", "leader", "of a session", "all of"];
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await RedisServer.StartAsync();
+        _network = TcpProxy.Start(_server.Port, new ImitatedDelete(command: null));
+        _locks = Open(inBackground: true);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _network.PassRequests();
+        _network.PassReplies();
+        _locks.Dispose();
+        await _network.DisposeAsync();
+        await _server.DisposeAsync();
+        _measured.Dispose();
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Disposal_does_not_wait_and_ReleaseAsync_still_gets_the_answer(string kind)
+    {
+        var lease = (await TryTakeAsync(kind))!;
+        _network.HoldRequests();
+
+        lease.DisposeAsync().AsTask().IsCompletedSuccessfully.ShouldBeTrue();
+
+        var answer = lease.ReleaseAsync().AsTask();
+        answer.IsCompleted.ShouldBeFalse();
+        _network.PassRequests();
+        (await answer.WithPatience()).ShouldBeTrue();
+        (await _server.KeysAsync()).ShouldNotContain(Key);
+    }
+
+    [Theory]
+    [InlineData(false, null, false)]
+    [InlineData(false, true, true)]
+    [InlineData(true, false, false)]
+    public async Task The_option_is_off_by_default_and_a_lock_overrides_its_provider(bool ofProvider, bool? ofLock, bool expected)
+    {
+        await using var locks = ofProvider ? Open(inBackground: true) : Providers.Open(_network.Endpoint, options => options.OperationDeadline = TimeSpan.FromSeconds(20));
+        var lease = await locks.Mutex(Name, new LeaseOptions { ReleaseInBackground = ofLock }).AcquireAsync(TimeSpan.Zero);
+        _network.HoldRequests();
+
+        lease.DisposeAsync().AsTask().IsCompleted.ShouldBe(expected);
+
+        _network.PassRequests();
+    }
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("semaphore")]
+    [InlineData("writer")]
+    public async Task The_next_acquire_of_the_same_lock_is_sent_before_the_release_is_answered(string kind)
+    {
+        await (await TryTakeAsync(kind))!.ReleaseAsync();
+        var lease = (await TryTakeAsync(kind))!;
+        var before = _network.ScriptCalls;
+        _network.HoldReplies();
+
+        await lease.DisposeAsync();
+        var next = TryTakeAsync(kind);
+
+        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= before + 2, "both calls are sent");
+        _network.PassReplies();
+        (await next.WithPatience()).ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(lease.FencingToken);
+    }
+
+    [Theory]
+    [InlineData("mutex", "mutex")]
+    [InlineData("semaphore", "semaphore")]
+    [InlineData("reader", "writer")]
+    [InlineData("writer", "reader")]
+    [InlineData("leader", "leader")]
+    [InlineData("mutex", "semaphore")]
+    [InlineData("semaphore", "mutex")]
+    [InlineData("of a session", "mutex")]
+    [InlineData("mutex", "all of")]
+    [InlineData("all of", "mutex")]
+    [InlineData("mutex", "detached")]
+    public async Task A_caller_that_overtakes_the_release_is_not_refused(string first, string second)
+    {
+        var lease = (await TryTakeAsync(first))!;
+
+        var next = await OvertakeAsync(lease, () => TryTakeAsync(second));
+
+        next.ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task A_caller_that_throws_for_a_conflict_is_not_refused_either()
+    {
+        var lease = (await TryTakeAsync("mutex"))!;
+
+        var next = await OvertakeAsync(lease, () => _locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).AsTask());
+
+        next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
+        _measured.Tags("redislocking.acquisitions").ShouldBe(["redislocking.lock.kind=mutex redislocking.result=granted"]);
+    }
+
+    [Fact]
+    public async Task A_disposed_reader_does_not_refuse_an_upgrade()
+    {
+        var (staying, leaving) = ((await TryTakeAsync("reader"))!, (await TryTakeAsync("reader"))!);
+
+        (await OvertakeAsync(leaving, () => staying.TryUpgradeAsync(TimeSpan.Zero).AsTask())).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task The_process_no_longer_finds_the_holder_or_the_leader()
+    {
+        (await OvertakeAsync((await TryTakeAsync("mutex"))!, () => _locks.Administration.FindAsync(Name).AsTask())).ShouldBeNull();
+        (await OvertakeAsync((await TryTakeAsync("leader"))!, () => _locks.Election(Name).GetLeaderAsync().AsTask())).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task A_waiter_of_another_process_keeps_its_turn()
+    {
+        await using var other = await Waiting.Peer.OpenAsync(_server);
+        var lease = (await TryTakeAsync("mutex"))!;
+        var wait = OutsideOfTheFlow.RunAsync(() => other.Locks.Mutex(Name).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
+        await other.UntilJoinedAsync();
+
+        await lease.DisposeAsync();
+
+        await Should.ThrowAsync<LockConflictException>(() => _locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience());
+        await (await wait.WithPatience()).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_loss_that_only_the_answer_reveals_is_logged_and_counted()
+    {
+        await _locks.Mutex(Name).RunAsync((_, _) => _server.CliAsync("DEL", Key));
+
+        await Eventually.BecomesTrueAsync(() => _log.Count("was lost before its release") == 1, "the loss is logged");
+        Releases("not_ours").ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task RunAsync_does_not_wait_for_the_answer_and_still_throws_for_a_known_loss()
+    {
+        await _locks.AllOf("a", "b").RunAsync((_, _) => Task.Run(_network.HoldRequests, CancellationToken.None)).WithPatience();
+        Releases("released").ShouldBe(0);
+        _network.PassRequests();
+
+        await Should.ThrowAsync<LockLostException>(() => _locks.Mutex(Name).RunAsync(async (lease, _) =>
+        {
+            await _locks.Administration.ForceReleaseAsync(Name, CancellationToken.None);
+            await lease.Lost.CancelledAsync();
+        }));
+    }
+
+    [Fact]
+    public async Task A_failed_release_is_logged_counted_and_swept()
+    {
+        var lease = (await TryTakeAsync("mutex"))!;
+        _network.DetainNextRequestContaining(lease.LeaseId);
+
+        await lease.DisposeAsync();
+
+        await Eventually.BecomesTrueAsync(() => _log.Count("could not be released") == 1, "the failure is logged");
+        await Eventually.BecomesTrueAsync(async () => !(await _server.KeysAsync()).Contains(Key), "the lock is swept");
+        Releases("unavailable").ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Closing_the_provider_waits_for_open_releases(bool isSynchronous)
+    {
+        var lease = (await TryTakeAsync("mutex"))!;
+        await _server.CliAsync("SCRIPT", "FLUSH"); // The release needs a second call.
+        _network.HoldRequests();
+        await lease.DisposeAsync();
+
+        var closing = isSynchronous ? Task.Run(_locks.Dispose) : _locks.DisposeAsync().AsTask();
+        await Task.Delay(50);
+        _network.PassRequests();
+
+        await closing.WithPatience();
+        (await _server.KeysAsync()).ShouldNotContain(Key);
+    }
+
+    [Fact]
+    public async Task Beyond_the_limit_of_open_releases_disposal_waits()
+    {
+        var leases = await Task.WhenAll(Enumerable.Range(0, BackgroundReleases.MostOpen + 1).Select(number => TryTakeAsync("mutex", $"order:{number}")));
+        _network.HoldRequests();
+
+        var disposals = leases.Select(lease => lease!.DisposeAsync().AsTask()).ToList();
+
+        disposals.FindIndex(disposal => !disposal.IsCompleted).ShouldBe(BackgroundReleases.MostOpen);
+        _network.PassRequests();
+        await disposals[^1].WithPatience();
+    }
+
+    [Fact]
+    public async Task A_lease_that_a_handle_or_a_transaction_depends_on_waits_for_its_release()
+    {
+        var attached = (await TryTakeAsync("detached"))!;
+        var pinned = (RedisLease)(await TryTakeAsync("mutex", "other"))!;
+        await pinned.PinAsync();
+        _network.HoldRequests();
+
+        attached.DisposeAsync().AsTask().IsCompleted.ShouldBeFalse();
+        pinned.DisposeAsync().AsTask().IsCompleted.ShouldBeFalse();
+    }
+
+    /// <summary>Disposes the lease, and makes a call that Redis runs before the release, because it has forgotten only the script of the release.</summary>
+    private async Task<T> OvertakeAsync<T>(ILockLease lease, Func<Task<T>> call)
+    {
+        await _server.CliAsync("SCRIPT", "FLUSH");
+        foreach (var script in Overtaking)
+            await _server.CliAsync("SCRIPT", "LOAD", script.Text);
+        _network.HoldRequests();
+        await lease.DisposeAsync();
+        var called = call();
+        await Task.Delay(20);
+        _network.PassRequests();
+        return await called.WithPatience();
+    }
+
+    private async Task<ILockLease?> TryTakeAsync(string kind, string name = Name) => kind switch
+    {
+        "mutex" => await _locks.Mutex(name).TryAcquireAsync(),
+        "reader" => await _locks.ReadLock(name).TryAcquireAsync(),
+        "writer" => await _locks.WriteLock(name).TryAcquireAsync(),
+        "semaphore" => await _locks.Semaphore(name, 1).TryAcquireAsync(),
+        "leader" => await _locks.Election(name).TryCampaignAsync("here", TimeSpan.Zero),
+        "of a session" => await (_session ??= await _locks.OpenSessionAsync()).Mutex(name).TryAcquireAsync(),
+        "all of" => await _locks.AllOf(name, "second").TryAcquireAsync(),
+        _ => await _locks.Mutex(name).TryAcquireDetachedAsync(TimeSpan.Zero) is { } handle ? await _locks.Attach(handle).HoldAsync() : null,
+    };
+
+    private double Releases(string result) => _measured.Sum("redislocking.releases", $"redislocking.lock.kind=mutex redislocking.result={result}");
+
+    private RedisLockProvider Open(bool inBackground) => new(
+        new RedisLockOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromSeconds(20), ReleaseInBackground = inBackground },
+        loggerFactory: _log,
+        meterFactory: _measured);
+}

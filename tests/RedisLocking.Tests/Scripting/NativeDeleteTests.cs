@@ -1,0 +1,251 @@
+using RedisLocking.Scripting;
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Scripting;
+
+/// <summary>A release by the server's own command has the same results as the script. The clock stands, so every hold is short.</summary>
+public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposable
+{
+    private readonly string _prefix = Providers.NewPrefix();
+    private readonly ManualTime _time = new();
+    private readonly ImitatedDelete _delete = new("DELEX");
+    private readonly List<RedisLockProvider> _opened = [];
+
+    private TcpProxy Network => field ??= TcpProxy.Start(redis.Server.Port, _delete);
+
+    private string Key => $"{_prefix}:{{order:42}}";
+
+    public async ValueTask DisposeAsync()
+    {
+        _opened.ForEach(locks => locks.Dispose());
+        await Network.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("DELEX")]
+    [InlineData("DELIFEQ")]
+    public async Task A_free_lock_costs_one_script_and_one_command(string command)
+    {
+        _delete.Command = command;
+        var locks = await OpenWithCommandAsync();
+        var (calls, scripts) = (_delete.Calls, Network.ScriptCalls);
+
+        await TakeAndReleaseAsync(locks);
+
+        (_delete.Calls - calls, Network.ScriptCalls - scripts).ShouldBe((1, 1));
+    }
+
+    [Fact]
+    public async Task A_server_without_the_command_never_gets_it()
+    {
+        _delete.Command = null;
+        var locks = Open();
+
+        for (var round = 0; round < 5; round++)
+            await TakeAndReleaseAsync(locks);
+
+        _delete.Questions.ShouldBePositive();
+        _delete.Calls.ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData("NOPERM this user has no permissions to run the 'delex' command")]
+    [InlineData("ERR unsupported command 'DELEX'")]
+    public async Task A_command_that_is_refused_is_tried_once_for_each_question(string error)
+    {
+        _delete.Error = error;
+        var locks = Open();
+        await TakeAndReleaseAsync(locks);
+        await Eventually.BecomesTrueAsync(() => _delete.Calls > 0, "the command was tried");
+
+        for (var round = 0; round < 5; round++)
+            await TakeAndReleaseAsync(locks);
+
+        _delete.Calls.ShouldBeLessThanOrEqualTo(_delete.Questions);
+    }
+
+    [Theory]
+    [InlineData("ERR unknown command 'DELEX'", 1)]
+    [InlineData("NOPERM this user has no permissions to run the 'delex' command", 1)]
+    [InlineData("READONLY You can't write against a read only replica.", 3)]
+    [InlineData("TRYAGAIN Multiple keys request during rehashing of slot", 3)]
+    public async Task After_a_refusal_the_script_releases_and_only_a_lasting_one_ends_the_use(string error, int expected)
+    {
+        var locks = await OpenWithCommandAsync();
+        var (calls, questions) = (_delete.Calls, _delete.Questions);
+        _delete.Error = error;
+
+        for (var round = 0; round < 3; round++)
+            await TakeAndReleaseAsync(locks);
+
+        // After READONLY, the search for a primary may repeat the question, whose trial is a call too.
+        (_delete.Calls - calls).ShouldBeInRange(expected, expected + _delete.Questions - questions);
+    }
+
+    [Fact]
+    public async Task After_a_failover_the_command_of_the_new_server_is_used()
+    {
+        _delete.Command = null;
+        var locks = Open(time: TimeProvider.System);
+        await TakeAndReleaseAsync(locks);
+
+        _delete.Command = "DELIFEQ";
+        Network.DropConnections();
+
+        await Eventually.BecomesTrueAsync(async () => await locks.IsGrantingAsync() && _delete.Calls > 3, "releases use the command");
+    }
+
+    [Fact]
+    public async Task A_proxy_that_closes_the_connection_is_not_asked_again()
+    {
+        var cut = Network.CutAfterNextRequestContaining("\nIFEQ");
+        var locks = Open(time: TimeProvider.System);
+        await Eventually.BecomesTrueAsync(async () => await locks.IsGrantingAsync() && cut.IsCompleted, "the trial was cut");
+        await Eventually.BecomesTrueAsync(locks.IsGrantingAsync, "the client is connected again");
+
+        for (var round = 0; round < 5; round++)
+            await TakeAndReleaseAsync(locks);
+
+        (_delete.Questions, _delete.Calls).ShouldBe((1, 1));
+    }
+
+    [Theory]
+    [InlineData("$COMMAND=")]
+    [InlineData("$DELEX=")]
+    public async Task A_client_that_does_not_allow_a_command_still_releases(string commandMap)
+    {
+        var locks = Open(options => options.ConnectionString += "," + commandMap);
+
+        for (var round = 0; round < 5; round++)
+            await TakeAndReleaseAsync(locks);
+    }
+
+    [Fact]
+    public async Task A_marked_lock_is_handed_off_and_the_next_releases_go_straight_to_the_script()
+    {
+        var locks = await OpenWithCommandAsync();
+        await using var other = await Peer.OpenAsync(redis.Server, _prefix);
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var wait = OutsideOfTheFlow.RunAsync(() => other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
+        await other.UntilJoinedAsync();
+        var calls = _delete.Calls;
+
+        (await lease.ReleaseAsync()).ShouldBeTrue();
+
+        (await locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
+        await (await wait.WithPatience()).ReleaseAsync();
+        for (var round = 0; round < NativeDelete.PauseAfterMiss; round++)
+            await TakeAndReleaseAsync(locks);
+        _delete.Calls.ShouldBe(calls + 1);
+        await TakeAndReleaseAsync(locks);
+        _delete.Calls.ShouldBe(calls + 2);
+    }
+
+    [Fact]
+    public async Task A_long_hold_goes_straight_to_the_script()
+    {
+        var locks = await OpenWithCommandAsync();
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var calls = _delete.Calls;
+        _time.Advance(TimeSpan.FromMilliseconds(50));
+
+        (await lease.ReleaseAsync()).ShouldBeTrue();
+
+        _delete.Calls.ShouldBe(calls);
+    }
+
+    [Theory]
+    [InlineData("SET")]
+    [InlineData("RPUSH")]
+    public async Task A_lost_lease_deletes_nothing(string write)
+    {
+        var locks = await OpenWithCommandAsync();
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        await redis.Server.CliAsync("DEL", Key);
+        await redis.Server.CliAsync(write, Key, "v1/other/1/x/1");
+        var calls = _delete.Calls;
+
+        (await lease.ReleaseAsync()).ShouldBeFalse();
+
+        _delete.Calls.ShouldBe(calls + 1);
+        (await redis.Server.KeysAsync(_prefix)).ShouldContain(Key);
+    }
+
+    [Fact]
+    public async Task A_lost_answer_is_unknown_and_not_a_lost_lease()
+    {
+        var locks = await OpenWithCommandAsync();
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var cut = Network.CutAfterNextRequestContaining("\nIFEQ");
+
+        await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithPatience());
+
+        await cut.WithPatience();
+        (await redis.Server.KeysAsync(_prefix)).ShouldNotContain(Key);
+    }
+
+    [Fact]
+    public async Task Leaders_and_permits_keep_their_scripts_and_a_lock_of_a_session_uses_the_command()
+    {
+        var locks = await OpenWithCommandAsync();
+        var calls = _delete.Calls;
+
+        (await (await locks.Election("billing").CampaignAsync("first")).ResignAsync()).ShouldBeTrue();
+        (await (await locks.Semaphore("pool", 2).AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
+        _delete.Calls.ShouldBe(calls);
+
+        await using (var session = await locks.OpenSessionAsync())
+        {
+            (await (await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
+            _delete.Calls.ShouldBe(calls + 1);
+        }
+
+        (await redis.Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+    }
+
+    [Fact]
+    public async Task The_command_is_used_with_a_hold_off()
+    {
+        var locks = Open(options => options.RestartHoldOff = TimeSpan.FromMinutes(1));
+        await locks.InitializeAsync();
+
+        await UntilCommandIsUsedAsync(locks);
+    }
+
+    private async Task TakeAndReleaseAsync(RedisLockProvider locks)
+    {
+        var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
+        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await redis.Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
+    }
+
+    private async Task<RedisLockProvider> OpenWithCommandAsync()
+    {
+        var locks = Open();
+        await UntilCommandIsUsedAsync(locks);
+        return locks;
+    }
+
+    // The client reports its first connections as restored, which may repeat the question. Each question has one trial.
+    private Task UntilCommandIsUsedAsync(RedisLockProvider locks) => Eventually.BecomesTrueAsync(
+        async () =>
+        {
+            await TakeAndReleaseAsync(locks);
+            return _delete.Calls > _delete.Questions + 3;
+        },
+        "releases use the command");
+
+    private RedisLockProvider Open(Action<RedisLockOptions>? configure = null, TimeProvider? time = null)
+    {
+        _opened.Add(Providers.Open(
+            Network.Endpoint,
+            options =>
+            {
+                (options.KeyPrefix, options.OperationDeadline) = (_prefix, TimeSpan.FromSeconds(20));
+                configure?.Invoke(options);
+            },
+            time ?? _time));
+        return _opened[^1];
+    }
+}

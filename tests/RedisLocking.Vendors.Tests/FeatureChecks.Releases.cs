@@ -1,0 +1,42 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Vendors.Tests;
+
+public abstract partial class FeatureChecks
+{
+    [Fact]
+    public async Task A_free_mutex_is_released_by_the_servers_own_command_if_it_has_one()
+    {
+        const int Releases = 10;
+        var (locks, others) = (OpenLocks(), OpenLocks());
+        var hasCommand = (await FirstPrimary.CliAsync("COMMAND", "INFO", "DELEX", "DELIFEQ")).Items.Any(described => described.Items.Count > 0);
+        var (before, released) = (await CountNativeDeletesAsync(), 0);
+
+        // A hold that a stall makes long is released by the script.
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                var lease = await locks.Mutex($"order:{released++}").AcquireAsync(TimeSpan.Zero);
+                (await lease.ReleaseAsync()).ShouldBeTrue();
+                (await others.Administration.FindAsync(lease.Name)).ShouldBeNull();
+                return (hasCommand ? await CountNativeDeletesAsync() - before : released) >= Releases;
+            },
+            "ten locks were released in the cheapest way");
+    }
+
+    [Fact]
+    public async Task A_process_is_not_refused_because_of_its_own_release_in_the_background()
+    {
+        var locks = OpenLocks(options => options.ReleaseInBackground = true);
+        IDistributedLock[] kinds = [locks.Mutex("a"), locks.Semaphore("a", 1), locks.ReadLock("a"), locks.WriteLock("a"), locks.AllOf("a", "b")];
+
+        foreach (var kind in kinds.SelectMany(kind => Enumerable.Repeat(kind, 3)))
+            await (await kind.AcquireAsync(TimeSpan.Zero)).DisposeAsync();
+
+        await locks.DisposeAsync();
+        (await OpenLocks().AllOf("a", "b").TryAcquireAsync()).ShouldNotBeNull();
+    }
+
+    private async Task<long> CountNativeDeletesAsync() =>
+        (await Task.WhenAll(_vendor.Primaries.Select(primary => primary.CliAsync("INFO", "commandstats")))).Sum(reply => CommandStatistics.NativeDeletes(reply.Text!));
+}
