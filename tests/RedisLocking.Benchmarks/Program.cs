@@ -23,9 +23,9 @@ if (args is [WorkerProgram.Verb])
 
 IScenario[] scenarios =
 [
-    new PairScenario(), new AdapterScenario(), new HandoffScenario(), new DrainScenario(), new RefuseScenario(), new HeldScenario(), new GrowthScenario(),
-    new ReadWriteScenario(), new SemaphoreScenario(), new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),
-    new RequestScenario(), new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(), new FencingScenario(), new MicroScenario(),
+    new PairScenario(), ContentionScenario.Mutex, ContentionScenario.Semaphore, ContentionScenario.ReadWrite, new HandoffScenario(), new IdleScenario(),
+    new RefuseScenario(), new HeldScenario(), new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(), new RequestScenario(),
+    new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(), new WatchesScenario(), new FencingScenario(), new MicroScenario(),
 ];
 string[] names = [.. scenarios.Select(scenario => scenario.Name)];
 
@@ -34,7 +34,7 @@ ResultPage? page;
 try
 {
     options = CommandLineParser.Parse(args, names);
-    page = options.Page is { } path ? ResultPage.Open(path, names) : null;
+    page = options.Page is { } path ? ResultPage.Open(path, options.Scenarios) : null;
 }
 catch (UsageException wrong)
 {
@@ -53,7 +53,7 @@ IReport report = options.Json ? new JsonReport(Console.Out) : new TableReport(Co
 try
 {
     await using var run = await BenchmarkRun.StartAsync(options, stop.Token);
-    var chosen = scenarios.Where(scenario => options.Scenario is CommandLineParser.All || options.Scenario == scenario.Name);
+    var chosen = scenarios.Where(scenario => options.Scenarios.Contains(scenario.Name));
     return await new ScenarioRunner(run, report, page, Console.Error).RunAsync(chosen) ? Success : Failure;
 }
 catch (Exception failure) when (stop.IsCancellationRequested)

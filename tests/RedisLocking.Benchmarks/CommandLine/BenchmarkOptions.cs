@@ -3,8 +3,8 @@ namespace RedisLocking.Benchmarks.CommandLine;
 /// <summary>What to measure, and how.</summary>
 internal sealed record BenchmarkOptions
 {
-    /// <summary>A scenario's name, or <c>all</c>.</summary>
-    public string Scenario { get; init; } = "";
+    /// <summary>The names of the scenarios to run.</summary>
+    public IReadOnlyList<string> Scenarios { get; init; } = [];
 
     /// <summary>The Redis to use, <c>HOST:PORT</c>; null: a private one.</summary>
     public string? Redis { get; init; }

@@ -6,22 +6,22 @@ namespace RedisLocking.Benchmarks.CommandLine;
 
 internal static class CommandLineParser
 {
-    public const string All = "all";
+    private const string All = "all";
 
     public static string HelpText(IReadOnlyList<IScenario> scenarios) => $"""
         Measures RedisLocking beside other packages and the raw commands of Redis, in turns.
 
-        Usage: dotnet run -c Release --project tests/RedisLocking.Benchmarks -- SCENARIO [options]
+        Usage: dotnet run -c Release --project tests/RedisLocking.Benchmarks -- SCENARIO… [options]
 
           {All,-12}{Duration(scenarios.Sum(scenario => scenario.Takes.TotalSeconds))}  everything below
         {string.Join(Environment.NewLine, scenarios.Select(scenario => $"  {scenario.Name,-12}{Duration(scenario.Takes.TotalSeconds)}  {scenario.Summary}"))}
 
-          --redis HOST:PORT  use this standalone Redis, under keys of this run (default: a private redis-server)
+          --redis HOST:PORT  use this standalone Redis, under keys of this run (default: the redis-server of the PATH, started privately)
           --rounds N         how often all that is compared takes turns     (1 to 100, default 4)
-          --workers N,N,…    how many work at once (1 to 4096 each), in pair (default 1,64,256), refuse, request and service (default 1,64)
+          --workers N,N,…    how many work at once (1 to 4096 each), in pair, request and service (default 1,64) and refuse (default 1)
           --quick            shorter rounds: shows that everything runs, not how fast
           --json             print one JSON object per line and nothing else
-          --page FILE        also replace the tables of this Markdown page  (with {All} only)
+          --page FILE        also replace the tables of these scenarios in a Markdown page
           --help             print this
 
         The times are those of two cores. docs/benchmarks.md says what each number means.
@@ -43,16 +43,14 @@ internal static class CommandLineParser
                 "--page" => options with { Page = Value(argument, rest) },
                 "--json" => options with { Json = true },
                 "--help" or "-h" or "-?" => options with { Help = true },
-                _ when (argument == All || scenarios.Contains(argument)) && options.Scenario == "" => options with { Scenario = argument },
-                _ => throw new UsageException($"'{argument}' is neither an option nor the one scenario to run."),
+                All => options with { Scenarios = [.. scenarios] },
+                _ when scenarios.Contains(argument) => options with { Scenarios = [.. options.Scenarios, argument] },
+                _ => throw new UsageException($"'{argument}' is neither an option nor a scenario."),
             };
         }
 
-        if (options.Scenario == "" && !options.Help)
+        if (options.Scenarios.Count == 0 && !options.Help)
             throw new UsageException($"Name a scenario, or '{All}'.");
-        // The page shows one run, so that its figures can be compared with one another.
-        if (options.Page is not null && options.Scenario != All)
-            throw new UsageException($"--page needs the scenario '{All}'.");
         return options;
     }
 

@@ -1,24 +1,115 @@
+using System.Buffers;
+using System.Collections.Concurrent;
 using System.Net;
-using RedisLocking.TestSupport;
+using System.Net.Sockets;
 
 namespace RedisLocking.Benchmarks.Harness;
 
-/// <summary>Simulates a network in front of a local server.</summary>
-internal static class Network
+/// <summary>
+/// A proxy in front of a local server that adds 1 ms to each round trip. It delays only the way to the server, which clients cannot
+/// tell from half of the delay each way. Unlike the proxy of the tests, it reads on during a delay, so calls overlap as in a real network.
+/// It uses no thread of the pool.
+/// </summary>
+internal sealed class Network : IDisposable
 {
-    private static readonly TimeSpan EachWay = TimeSpan.FromMilliseconds(0.5);
+    private const int BufferSize = 16 * 1024;
 
-    /// <summary>Starts a proxy that adds 1 ms to each round trip. Returns null for a remote server, which has a network already.</summary>
-    public static TcpProxy? TryAddOneMillisecond(string endpoint)
+    private readonly DelayLine<(Socket To, byte[] Buffer, int Length)> _toServer = new(TimeSpan.FromMilliseconds(1), Deliver);
+    private readonly Socket _listener = NewSocket();
+    private readonly ConcurrentBag<Socket> _sockets = [];
+    private readonly ConcurrentBag<Thread> _readers = [];
+    private readonly Thread _accepting;
+
+    private Network(int serverPort)
+    {
+        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _listener.Listen();
+        Endpoint = $"{_listener.LocalEndPoint}";
+        _accepting = StartThread(() => Accept(serverPort));
+    }
+
+    /// <summary><c>127.0.0.1:port</c>.</summary>
+    public string Endpoint { get; }
+
+    /// <summary>Returns null for a remote server, which has a network already.</summary>
+    public static Network? TryStart(string endpoint)
     {
         var colon = endpoint.LastIndexOf(':');
-        var host = endpoint[..colon];
-        var isLocal = host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
-        if (!isLocal)
-            return null;
+        return endpoint[..colon] is "localhost" or "127.0.0.1" ? new Network(int.Parse(endpoint[(colon + 1)..])) : null;
+    }
 
-        var proxy = TcpProxy.Start(int.Parse(endpoint[(colon + 1)..]));
-        proxy.DelayToServer = proxy.DelayToClient = EachWay;
-        return proxy;
+    public void Dispose()
+    {
+        _listener.Dispose();
+        _accepting.Join();
+        foreach (var socket in _sockets)
+            socket.Dispose();
+        foreach (var reader in _readers)
+            reader.Join();
+        _toServer.Dispose();
+    }
+
+    private void Accept(int serverPort)
+    {
+        while (true)
+        {
+            var (client, server) = (_listener.Accept(), NewSocket());
+            _sockets.Add(client);
+            _sockets.Add(server);
+            client.NoDelay = true;
+            server.Connect(IPAddress.Loopback, serverPort);
+            _readers.Add(StartThread(() => Read(client, (buffer, length) => _toServer.Add((server, buffer, length)))));
+            _readers.Add(StartThread(() => Read(server, (buffer, length) => Deliver((client, buffer, length)))));
+        }
+    }
+
+    // The last chunk is empty and passes the end of the stream on.
+    private static void Read(Socket from, Action<byte[], int> forward)
+    {
+        int length;
+        do
+        {
+            var buffer = ArrayPool<byte>.Shared.Rent(BufferSize);
+            length = from.Receive(buffer, SocketFlags.None, out _);
+            forward(buffer, length);
+        }
+        while (length > 0);
+    }
+
+    private static void Deliver((Socket To, byte[] Buffer, int Length) chunk)
+    {
+        try
+        {
+            if (chunk.Length == 0)
+                chunk.To.Shutdown(SocketShutdown.Send);
+            else
+                chunk.To.Send(chunk.Buffer.AsSpan(0, chunk.Length));
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            // The receiver is gone. The other connections go on.
+        }
+
+        ArrayPool<byte>.Shared.Return(chunk.Buffer);
+    }
+
+    private static Socket NewSocket() => new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+
+    private static Thread StartThread(Action untilClosed)
+    {
+        var thread = new Thread(() =>
+        {
+            try
+            {
+                untilClosed();
+            }
+            catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+            {
+                // Dispose ends the threads by closing their sockets.
+            }
+        });
+        thread.IsBackground = true;
+        thread.Start();
+        return thread;
     }
 }

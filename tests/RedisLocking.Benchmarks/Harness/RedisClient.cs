@@ -27,10 +27,16 @@ internal sealed class RedisClient : IAsyncDisposable
     }
 
     /// <summary>A provider on this connection, which baselines use too.</summary>
-    public RedisLockProvider Provide(string keyPrefix, TimeProvider? time = null, DeadlockOptions? deadlocks = null) =>
-        new(Connection, new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, Deadlocks = deadlocks ?? new() }, time);
+    public RedisLockProvider Provide(string keyPrefix, TimeProvider? time = null, DeadlockOptions? deadlocks = null, bool releaseInBackground = false) => new(
+        Connection,
+        new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, Deadlocks = deadlocks ?? new(), ReleaseInBackground = releaseInBackground },
+        time);
 
     public RedisVersionedStore OpenStore(string keyPrefix) => new(Connection, new RedisStoreOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline });
+
+    /// <summary>The fields of a section of <c>INFO</c>.</summary>
+    public async Task<Dictionary<string, string>> ReadInfoAsync(string section) =>
+        (await Connection.GetServers()[0].InfoAsync(section)).SelectMany(fields => fields).ToDictionary();
 
     /// <summary>Closes the connection. On a thread of its own: closing waits for the client's reader, on which awaits go on.</summary>
     public ValueTask DisposeAsync() => new(Task.Run(Connection.Dispose));

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using Medallion.Threading.Redis;
@@ -9,20 +10,43 @@ namespace RedisLocking.Benchmarks.Harness;
 /// <summary>What a run's figures depend on.</summary>
 internal static class RunDescription
 {
-    public static async Task<IReadOnlyList<(string Name, string Value)>> ReadAsync(BenchmarkRun run)
+    public static async Task<string> ReadAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        var server = (string?)await redis.Database.ExecuteAsync("INFO", "server") ?? "";
+        var server = await redis.ReadInfoAsync("server");
         var etcd = await EtcdServer.TryReadVersionAsync(run.Stop) is { } version ? $", etcd {version}" : "";
-        return
-        [
-            ("machine", $"{Environment.ProcessorCount} × {Processor()}"),
-            ("system", $"{RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}"),
-            ("server", Field(server, "valkey_version") is { } valkey ? $"Valkey {valkey}" : $"Redis {Field(server, "redis_version")}"),
-            ("client", Package<ConnectionMultiplexer>("StackExchange.Redis")),
-            ("peers", $"{Package<RedisDistributedLock>("DistributedLock.Redis")}, {Package<RedLockFactory>("RedLock.net")}{etcd}"),
-            ("rounds", $"{run.Options.Rounds}{(run.Options.Quick ? ", too short for figures" : "")}"),
-        ];
+        return string.Join(
+            ' ',
+            $"{Environment.ProcessorCount} × {Processor()}, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}.",
+            server.TryGetValue("valkey_version", out var valkey) ? $"Valkey {valkey}," : $"Redis {server["redis_version"]},",
+            $"{Package<ConnectionMultiplexer>("StackExchange.Redis")},",
+            $"{Package<RedisDistributedLock>("DistributedLock.Redis")}, {Package<RedLockFactory>("RedLock.net")}{etcd}.",
+            $"Rounds: {run.Options.Rounds}, {(run.Options.Quick ? "too short for figures" : "after the warm-up")}.",
+            $"A `PING` takes {await PingAsync(run, run.Endpoint, callers: 1):0.00} ms{await ThroughNetworkAsync(run)}.");
+    }
+
+    private static async Task<string> ThroughNetworkAsync(BenchmarkRun run) => run.Network is { Endpoint: var far }
+        ? $"; with the network {await PingAsync(run, far, callers: 1):0.00} ms, and {await PingAsync(run, far, callers: 64):0.00} ms for each of 64 callers at once"
+        : "";
+
+    // The median in milliseconds.
+    private static async Task<double> PingAsync(BenchmarkRun run, string endpoint, int callers)
+    {
+        const int pingsEach = 300;
+        await using var redis = await RedisClient.OpenAsync(endpoint);
+        var times = await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
+        {
+            var mine = new List<double>();
+            while (mine.Count < pingsEach)
+            {
+                var sentAt = Stopwatch.GetTimestamp();
+                await redis.Database.PingAsync().WaitAsync(run.Stop);
+                mine.Add(Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);
+            }
+
+            return mine;
+        }));
+        return times.SelectMany(mine => mine).Median();
     }
 
     private static string Processor()
@@ -31,9 +55,6 @@ internal static class RunDescription
         var model = File.Exists(cpuInfo) ? File.ReadLines(cpuInfo).FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal)) : null;
         return model?[(model.IndexOf(':') + 1)..].Trim() ?? RuntimeInformation.ProcessArchitecture.ToString();
     }
-
-    private static string? Field(string info, string name) =>
-        info.Split("\r\n").FirstOrDefault(line => line.StartsWith(name + ":", StringComparison.Ordinal))?[(name.Length + 1)..];
 
     // The version that a package names is in its assembly's informational one, before the commit.
     private static string Package<T>(string name) =>

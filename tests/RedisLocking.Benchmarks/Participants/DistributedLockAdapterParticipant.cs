@@ -6,7 +6,7 @@ namespace RedisLocking.Benchmarks.Participants;
 /// <summary>This library through the interfaces of DistributedLock, called like <see cref="DistributedLockParticipant"/>.</summary>
 internal sealed class DistributedLockAdapterParticipant(IDistributedLockProvider provider) : IParticipant
 {
-    public string Name => "RedisLocking.DistributedLock";
+    public string Name => "adapter for DistributedLock";
 
     public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree) => clock => TryInTurnAsync(names, areFree, clock);
 

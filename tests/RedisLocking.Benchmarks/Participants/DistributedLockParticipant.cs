@@ -6,14 +6,17 @@ using StackExchange.Redis;
 namespace RedisLocking.Benchmarks.Participants;
 
 /// <summary>
-/// The package DistributedLock.Redis, used as its documentation shows it: a lock made from its name on the application's database, without options.
+/// The package DistributedLock.Redis, used as its documentation shows it: a lock made from its name on the application's database.
 /// The defaults are a TTL of 30 s, and a random pause of 10 to 800 ms between two tries of a waiter.
 /// </summary>
-internal sealed class DistributedLockParticipant(IDatabase database, string keyPrefix) : IWaitingParticipant
+internal sealed class DistributedLockParticipant(IDatabase database, string keyPrefix, LockKind kind, bool hasShortPauses) : IWaitingParticipant
 {
-    public const string Title = "DistributedLock.Redis";
+    public const string Title = "DistributedLock", ShortPausesTitle = "DistributedLock, 1–10 ms";
 
-    public string Name => Title;
+    private readonly Action<RedisDistributedSynchronizationOptionsBuilder>? _options =
+        hasShortPauses ? options => options.BusyWaitSleepTime(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(10)) : null;
+
+    public string Name => hasShortPauses ? ShortPausesTitle : Title;
 
     public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree)
     {
@@ -21,20 +24,37 @@ internal sealed class DistributedLockParticipant(IDatabase database, string keyP
         return clock => TryInTurnAsync(keys, areFree, clock);
     }
 
-    public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken) =>
-        await new RedisDistributedLock(KeyOf(name), database).AcquireAsync(Worker.LongestWait, cancellationToken);
+    public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken) => kind switch
+    {
+        LockKind.Mutex => await Mutex(KeyOf(name)).AcquireAsync(Worker.LongestWait, cancellationToken),
+        LockKind.Permit => await Semaphore(KeyOf(name)).AcquireAsync(Worker.LongestWait, cancellationToken),
+        LockKind.Read => await ReaderWriter(KeyOf(name)).AcquireReadLockAsync(Worker.LongestWait, cancellationToken),
+        LockKind.Write => await ReaderWriter(KeyOf(name)).AcquireWriteLockAsync(Worker.LongestWait, cancellationToken),
+        _ => throw new NotSupportedException($"{Name} has no {kind}."),
+    };
 
-    private RedisKey KeyOf(string name) => $"{keyPrefix}:distributedlock:{{{name}}}";
+    private string KeyOf(string name) => $"{keyPrefix}:distributedlock:{{{name}}}";
 
-    private async Task<long> TryInTurnAsync(RedisKey[] keys, bool areFree, TurnClock clock)
+    private RedisDistributedLock Mutex(string key) => new(key, database, _options);
+
+    private RedisDistributedSemaphore Semaphore(string key) => new(key, ParticipantSet.Permits, database, _options);
+
+    private RedisDistributedReaderWriterLock ReaderWriter(string key) => new(key, database, _options);
+
+    private async Task<long> TryInTurnAsync(string[] keys, bool areFree, TurnClock clock)
     {
         var tries = 0L;
         for (; clock.IsRunning; tries++)
         {
-            var handle = await new RedisDistributedLock(keys[tries % keys.Length], database).TryAcquireAsync();
+            var key = keys[tries % keys.Length];
+            await using IAsyncDisposable? handle = kind switch
+            {
+                LockKind.Mutex => await Mutex(key).TryAcquireAsync(),
+                LockKind.Permit => await Semaphore(key).TryAcquireAsync(),
+                LockKind.Read => await ReaderWriter(key).TryAcquireReadLockAsync(),
+                _ => throw new NotSupportedException($"{Name} is not measured with a free {kind}."),
+            };
             Expectation.Check(handle is not null, areFree, Title);
-            if (handle is not null)
-                await handle.DisposeAsync();
         }
 
         return tries;

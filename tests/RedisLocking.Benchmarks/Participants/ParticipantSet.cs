@@ -3,32 +3,38 @@ using RedisLocking.Benchmarks.Harness;
 
 namespace RedisLocking.Benchmarks.Participants;
 
-/// <summary>All that can wait for a lock, on one connection, in the order of the tables.</summary>
-internal sealed class ParticipantSet : IDisposable
+/// <summary>All participants that can wait for a lock, on one connection.</summary>
+internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, RawLock raw, string keyPrefix) : IDisposable
 {
-    public static readonly IReadOnlyList<string> Names =
-        [RedisLockingParticipant.Title, RawParticipant.Title, DistributedLockParticipant.Title, RedLockParticipant.Title];
+    public const int Permits = 5;
 
-    private readonly RedLockParticipant _redLock;
+    /// <summary>The libraries that have semaphores, readers and writers, in the order of the tables.</summary>
+    public static readonly IReadOnlyList<string> WithPermits =
+        [RedisLockingParticipant.Title, DistributedLockParticipant.Title, DistributedLockParticipant.ShortPausesTitle];
 
-    private ParticipantSet(RedisClient redis, ILockProvider locks, RawLock raw, string keyPrefix)
-    {
-        _redLock = new RedLockParticipant(redis.Connection, keyPrefix);
-        All =
-        [
-            new RedisLockingParticipant(locks),
-            new RawParticipant(raw, keyPrefix),
-            new DistributedLockParticipant(redis.Database, keyPrefix),
-            _redLock,
-        ];
-    }
+    /// <summary>The libraries that have mutexes.</summary>
+    public static readonly IReadOnlyList<string> WithMutexes = [.. WithPermits, RedLockParticipant.Title, RedLockParticipant.ShortPausesTitle];
 
-    public IReadOnlyList<IWaitingParticipant> All { get; }
-
-    public IWaitingParticipant this[string name] => All.Single(participant => participant.Name == name);
+    private readonly RedLockParticipant _redLock = new(redis.Connection, keyPrefix, hasShortPauses: false);
+    private readonly RedLockParticipant _eagerRedLock = new(redis.Connection, keyPrefix, hasShortPauses: true);
 
     public static async Task<ParticipantSet> OpenAsync(RedisClient redis, ILockProvider locks, string keyPrefix) =>
         new(redis, locks, await RawLock.LoadAsync(redis), keyPrefix);
 
-    public void Dispose() => _redLock.Dispose();
+    public IWaitingParticipant Get(string title, LockKind kind = LockKind.Mutex) => (title, kind) switch
+    {
+        (RedisLockingParticipant.Title, _) => new RedisLockingParticipant(locks, kind),
+        (DistributedLockParticipant.Title, _) => new DistributedLockParticipant(redis.Database, keyPrefix, kind, hasShortPauses: false),
+        (DistributedLockParticipant.ShortPausesTitle, _) => new DistributedLockParticipant(redis.Database, keyPrefix, kind, hasShortPauses: true),
+        (RedLockParticipant.Title, LockKind.Mutex) => _redLock,
+        (RedLockParticipant.ShortPausesTitle, LockKind.Mutex) => _eagerRedLock,
+        (RawParticipant.Title, LockKind.Mutex) => new RawParticipant(raw, keyPrefix),
+        _ => throw new NotSupportedException($"No participant '{title}' has the kind {kind}."),
+    };
+
+    public void Dispose()
+    {
+        _redLock.Dispose();
+        _eagerRedLock.Dispose();
+    }
 }

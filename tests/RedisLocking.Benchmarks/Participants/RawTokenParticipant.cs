@@ -9,7 +9,7 @@ internal sealed class RawTokenParticipant(RawLock raw, string keyPrefix) : IPart
 {
     private readonly RedisKey _lastToken = $"{keyPrefix}:raw:token";
 
-    public string Name => "raw commands with a token";
+    public string Name => "raw commands, token";
 
     public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree)
     {

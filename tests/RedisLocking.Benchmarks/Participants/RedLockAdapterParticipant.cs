@@ -8,7 +8,7 @@ internal sealed class RedLockAdapterParticipant(IDistributedLockFactory factory)
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);
 
-    public string Name => "RedisLocking.RedLock";
+    public string Name => "adapter for RedLock.net";
 
     public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree) => clock => TryInTurnAsync(names, areFree, clock);
 

@@ -8,26 +8,27 @@ namespace RedisLocking.Benchmarks.Participants;
 
 /// <summary>
 /// The package RedLock.net, used as its documentation shows it: one factory on the application's connection. By default it tries three times, with random
-/// pauses of up to 400 ms, before it reports that a lock is held.
+/// pauses of up to 400 ms, before it reports that a lock is held. With short pauses it tries once, and a waiter tries again after 10 ms, which is its minimum.
 /// </summary>
-internal sealed class RedLockParticipant(ConnectionMultiplexer connection, string keyPrefix) : IWaitingParticipant, IDisposable
+internal sealed class RedLockParticipant(ConnectionMultiplexer connection, string keyPrefix, bool hasShortPauses) : IWaitingParticipant, IDisposable
 {
-    public const string Title = "RedLock.net";
+    public const string Title = "RedLock.net", ShortPausesTitle = "RedLock.net, 10 ms";
 
     // There are no defaults for these two: they are the values of the documentation's examples.
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
+    private readonly TimeSpan _retry = TimeSpan.FromMilliseconds(hasShortPauses ? 10 : 1000);
 
     private readonly RedLockFactory _factory = RedLockFactory.Create(
-        new List<RedLockMultiplexer> { new(connection) { RedisKeyFormat = keyPrefix + ":redlock:{0}" } });
+        new List<RedLockMultiplexer> { new(connection) { RedisKeyFormat = keyPrefix + ":redlock:{0}" } },
+        hasShortPauses ? new RedLockRetryConfiguration(retryCount: 1) : null);
 
-    public string Name => Title;
+    public string Name => hasShortPauses ? ShortPausesTitle : Title;
 
     public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree) => clock => TryInTurnAsync(names, areFree, clock);
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken)
     {
-        var redLock = await _factory.CreateLockAsync(name, Expiry, Worker.LongestWait, Retry, cancellationToken);
+        var redLock = await _factory.CreateLockAsync(name, Expiry, Worker.LongestWait, _retry, cancellationToken);
         return redLock.IsAcquired ? redLock : throw new TimeoutException($"RedLock.net did not get {name}: {redLock.Status}.");
     }
 

@@ -4,16 +4,25 @@ using RedisLocking.Benchmarks.Workers;
 namespace RedisLocking.Benchmarks.Participants;
 
 /// <summary>This library. The lock is made from its name each time, as a request's handler does it.</summary>
-internal sealed class RedisLockingParticipant(ILockProvider locks) : IWaitingParticipant
+internal sealed class RedisLockingParticipant(ILockProvider locks, LockKind kind = LockKind.Mutex) : IWaitingParticipant
 {
     public const string Title = "RedisLocking";
 
-    public string Name => Title;
+    public string Name { get; init; } = Title;
 
     public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree) => clock => TryInTurnAsync(names, areFree, clock);
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken) =>
-        await locks.Mutex(name).AcquireAsync(Worker.LongestWait, cancellationToken);
+        await LockOf(name).AcquireAsync(Worker.LongestWait, cancellationToken);
+
+    private IDistributedLock LockOf(string name) => kind switch
+    {
+        LockKind.Mutex => locks.Mutex(name),
+        LockKind.Permit => locks.Semaphore(name, ParticipantSet.Permits),
+        LockKind.Read => locks.ReadLock(name),
+        LockKind.Write => locks.WriteLock(name),
+        _ => throw new NotSupportedException($"{Name} has no {kind}."),
+    };
 
     private async Task<long> TryInTurnAsync(string[] names, bool areFree, TurnClock clock)
     {
@@ -21,10 +30,8 @@ internal sealed class RedisLockingParticipant(ILockProvider locks) : IWaitingPar
         for (; clock.IsRunning; tries++)
         {
             var name = names[tries % names.Length];
-            var lease = await locks.Mutex(name).TryAcquireAsync(TimeSpan.Zero);
+            await using var lease = await LockOf(name).TryAcquireAsync(TimeSpan.Zero);
             Expectation.Check(lease is not null, areFree, name);
-            if (lease is not null && !await lease.ReleaseAsync())
-                throw new InvalidOperationException($"{name} was lost before its release.");
         }
 
         return tries;

@@ -3,66 +3,76 @@ using RedisLocking.Benchmarks.CommandLine;
 namespace RedisLocking.Benchmarks.Reporting;
 
 /// <summary>
-/// A Markdown page that shows the results of one run. Each section's text stands between two comments, of which the first names the
-/// section; everything outside of them stays as it is.
+/// A Markdown page that shows results. Each section's text stands between two comments, of which the first names the section;
+/// everything outside of them stays as it is. The section <c>runs</c> has a line for each run, with the scenarios that still show its figures.
 /// </summary>
 internal sealed class ResultPage
 {
-    private const string RunSection = "run";
-
-    private static readonly string[] NoTitles = ["", ""];
-
+    private const string RunsSection = "runs";
     private const string End = "<!-- end of results -->";
+    private const string NamesStart = "- **", NamesEnd = "**: ", Comma = ", ";
 
     private readonly string _path;
-    private string _text;
 
-    private ResultPage(string path, string text)
-    {
-        _path = path;
-        _text = text;
-    }
+    private ResultPage(string path) => _path = path;
 
-    /// <summary>Reads the page, and finds out before anything is measured whether a section is missing.</summary>
+    /// <summary>Finds out before anything is measured whether a section is missing.</summary>
     public static ResultPage Open(string path, IEnumerable<string> scenarios)
     {
         if (!File.Exists(path))
             throw new UsageException($"There is no page {path}.");
 
-        var page = new ResultPage(path, File.ReadAllText(path));
-        foreach (var section in scenarios.Append(RunSection))
-            page.Find(section);
+        var page = new ResultPage(path);
+        foreach (var section in scenarios.Append(RunsSection))
+            page.Find(File.ReadAllText(path), section);
+        page.ReadRuns(File.ReadAllText(path));
         return page;
     }
 
-    public void Replace(string scenario, IEnumerable<Measurement> measurements) =>
-        Replace(scenario, string.Join("\n\n", ResultTable.Build(measurements).Select(ToMarkdown)));
-
-    public void ReplaceFailed(string scenario) => Replace(scenario, "This scenario failed in the run.");
-
-    /// <summary>Says what the figures depend on.</summary>
-    public void ReplaceRun(IReadOnlyList<(string Name, string Value)> description) =>
-        Replace(RunSection, ToMarkdown([NoTitles, .. description.Select(fact => (string[])[fact.Name, fact.Value])]));
-
-    public void Save() => File.WriteAllText(_path, _text);
-
-    private void Replace(string section, string markdown)
+    /// <summary>Replaces the tables of a scenario, and moves its name to the line of the run with this description.</summary>
+    public void Save(string scenario, IEnumerable<Measurement> measurements, string description)
     {
-        var (from, to) = Find(section);
-        _text = $"{_text[..from]}\n{markdown}\n{_text[to..]}";
+        var text = Replace(File.ReadAllText(_path), scenario, string.Join("\n\n", ResultTable.Build(measurements).Select(ToMarkdown)));
+        var runs = ReadRuns(text)
+            .Where(run => run.Scenario != scenario)
+            .Append((Scenario: scenario, Description: description))
+            .GroupBy(run => run.Description, run => run.Scenario)
+            .OrderBy(run => run.Key != description)
+            .Select(run => $"{NamesStart}{string.Join(Comma, run)}{NamesEnd}{run.Key}");
+        File.WriteAllText(_path, Replace(text, RunsSection, string.Join('\n', runs)));
+    }
+
+    private List<(string Scenario, string Description)> ReadRuns(string text)
+    {
+        var runs = new List<(string, string)>();
+        foreach (var line in text[Find(text, RunsSection)].Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        {
+            if (!line.StartsWith(NamesStart, StringComparison.Ordinal) || line[NamesStart.Length..].Split(NamesEnd, 2) is not [var names, var description])
+                throw new UsageException($"A run in {_path} must look like '{NamesStart}SCENARIO{Comma}…{NamesEnd}DESCRIPTION', not like '{line}'.");
+            runs.AddRange(names.Split(Comma).Select(name => (name, description)));
+        }
+
+        return runs;
+    }
+
+    private string Replace(string text, string section, string markdown)
+    {
+        var old = Find(text, section);
+        return $"{text[..old.Start]}\n{markdown}\n{text[old.End..]}";
     }
 
     private static string ToMarkdown(IReadOnlyList<string[]> table)
     {
-        var rule = table[0].Select((_, column) => column < ResultTable.TextColumns ? "---" : "---:");
-        return string.Join('\n', table.Take(1).Append([.. rule]).Concat(table.Skip(1)).Select(row => $"| {string.Join(" | ", row)} |"));
+        var rule = string.Concat(table[0].Select((_, column) => column < ResultTable.TextColumns ? "|---" : "|--:")) + "|";
+        var rows = table.Select(row => string.Concat(row.Select(cell => cell == "" ? "| " : $"| {cell} ")) + "|").ToArray();
+        return string.Join('\n', [rows[0], rule, .. rows[1..]]);
     }
 
-    private (int From, int To) Find(string section)
+    private Range Find(string text, string section)
     {
         var start = $"<!-- results: {section} -->";
-        var from = _text.IndexOf(start, StringComparison.Ordinal);
-        var to = from < 0 ? from : _text.IndexOf(End, from, StringComparison.Ordinal);
-        return to < 0 ? throw new UsageException($"{_path} has no '{start}' with '{End}' after it.") : (from + start.Length, to);
+        var from = text.IndexOf(start, StringComparison.Ordinal);
+        var to = from < 0 ? from : text.IndexOf(End, from, StringComparison.Ordinal);
+        return to < 0 ? throw new UsageException($"{_path} has no '{start}' with '{End}' after it.") : (from + start.Length)..to;
     }
 }

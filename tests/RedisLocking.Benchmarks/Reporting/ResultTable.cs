@@ -21,7 +21,7 @@ internal static class ResultTable
         var hasRounds = results.Any(result => result.Rounds.Count > 1);
         return
         [
-            ["case", "measured", unit, "ratio", .. hasRounds ? ["ratio in rounds"] : Array.Empty<string>(), .. more],
+            ["case", "measured", unit, "ratio", .. hasRounds ? ["in rounds"] : Array.Empty<string>(), .. more],
             .. measurements.SelectMany(measurement => measurement.Results.Select(result => Row(measurement, result, hasRounds, more))),
         ];
     }
@@ -45,8 +45,7 @@ internal static class ResultTable
     private static string Text(double value) => Math.Abs(value) switch
     {
         double.NaN or double.PositiveInfinity => "–",
-        0 => "0",
-        >= 100 => value.ToString("N0", CultureInfo.InvariantCulture),
+        var whole when whole >= 100 || double.IsInteger(whole) => value.ToString("N0", CultureInfo.InvariantCulture),
         >= 10 => value.ToString("0.0", CultureInfo.InvariantCulture),
         >= 0.1 => value.ToString("0.00", CultureInfo.InvariantCulture),
         _ => value.ToString("0.0000", CultureInfo.InvariantCulture),

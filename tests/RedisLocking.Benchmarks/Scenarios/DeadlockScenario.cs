@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using RedisLocking.Benchmarks.Harness;
 using RedisLocking.Benchmarks.Reporting;
 using RedisLocking.Benchmarks.Workers;
@@ -12,8 +11,6 @@ internal sealed class DeadlockScenario : IScenario
     private const int TasksEach = 8;
     private const int Locks = 64;
 
-    // Every process has its request and its provider by then, so that all start together.
-    private static readonly TimeSpan Ahead = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(1);
 
     public string Name => "deadlock";
@@ -52,7 +49,7 @@ internal sealed class DeadlockScenario : IScenario
 
     private static Task<DeadlockReply[]> TakeTurnAsync(WorkerPool workers, DeadlockOptions options, TimeSpan length, TimeSpan wait)
     {
-        var startAt = Stopwatch.GetTimestamp() + (long)(Ahead.TotalSeconds * Stopwatch.Frequency);
+        var startAt = SharedStart.Soon();
         return workers.AskAllAsync<DeadlockReply>(_ => new DeadlockRequest(options, Locks, TasksEach, wait, startAt, length), takes: length + wait);
     }
 }

@@ -25,35 +25,30 @@ internal sealed class HandoffScenario : IScenario
 
     public string Summary => "a holder releases, and a waiter in another process gets the lock";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(75);
+    public TimeSpan Takes => TimeSpan.FromSeconds(65);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         yield return await MeasureAsync(run, "2 processes", run.Endpoint);
-
-        await using var proxy = Network.TryAddOneMillisecond(run.Endpoint);
-        if (proxy is not null)
-            yield return await MeasureAsync(run, "2 processes, 1 ms of network", proxy.Endpoint);
+        if (run.Network is not null)
+            yield return await MeasureAsync(run, "2 processes, network", run.Network.Endpoint);
     }
 
     private async Task<Measurement> MeasureAsync(BenchmarkRun run, string title, string endpoint)
     {
-        await using var workers = await run.StartWorkersAsync(2, endpoint);
-        var turns = ParticipantSet.Names.Select(participant => new Turns(workers, $"handoff:{title}", participant)).ToArray();
-        var length = run.Turn(seconds: 1.5, quickSeconds: 0.2);
-        var rounds = await Rounds.AlternateAsync(run.Options.Rounds, run.Stop, [.. turns.Select(turn => (Func<Task<Round>>)(() => turn.RunAsync(length)))]);
+        var workers = await run.ConnectSharedWorkersAsync(endpoint);
+        var turns = ParticipantSet.WithMutexes.Select(participant => new Turns(workers, $"handoff:{title}", participant)).ToArray();
+        var length = run.Turn(seconds: 1, quickSeconds: 0.2);
+        var rounds = await run.AlternateAsync([.. turns.Select(turn => (Func<Task<Round>>)(() => turn.RunAsync(length)))]);
 
         var measurement = new Measurement(Name, title, "µs");
-        foreach (var (participant, results) in ParticipantSet.Names.Zip(rounds))
+        foreach (var (participant, results) in ParticipantSet.WithMutexes.Zip(rounds))
         {
             var handoffs = results.SelectMany(round => round.Handoffs).ToArray();
-            measurement.Add(participant, results.Select(round => round.Handoffs.Median()), ("p99", handoffs.Percentile(0.99)), ("hand-offs", handoffs.Length));
+            measurement.Add(participant, results.Select(round => round.Handoffs.Median()), ("longest", handoffs.Max()), ("hand-offs", handoffs.Length));
         }
 
-        return measurement.Add(
-            "idle round trip (PING)",
-            rounds[0].Select(round => round.RoundTrips.Median()),
-            ("p99", rounds[0].SelectMany(round => round.RoundTrips).Percentile(0.99)));
+        return measurement.Add("idle PING", rounds[0].Select(round => round.RoundTrips.Median()));
     }
 
     private sealed record Round(IReadOnlyList<double> Handoffs, IReadOnlyList<double> RoundTrips);

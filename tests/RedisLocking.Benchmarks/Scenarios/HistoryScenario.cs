@@ -20,7 +20,7 @@ internal sealed class HistoryScenario : IScenario
 
     public string Summary => "writes with a history, and watches";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(45);
+    public TimeSpan Takes => TimeSpan.FromSeconds(60);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -30,12 +30,11 @@ internal sealed class HistoryScenario : IScenario
         await using var etcd = await EtcdServer.TryStartAsync(run.Stop);
         yield return await WatchDelays.MeasureAsync(run, new Measurement(Name, "2 processes", "µs"), run.Endpoint, etcd?.Address);
 
-        await using var toRedis = Network.TryAddOneMillisecond(run.Endpoint);
-        if (toRedis is null)
+        if (run.Network is null)
             yield break;
-        await using var toEtcd = etcd is null ? null : Network.TryAddOneMillisecond(etcd.Address.Authority);
+        using var toEtcd = etcd is null ? null : Network.TryStart(etcd.Address.Authority);
         yield return await WatchDelays.MeasureAsync(
-            run, new Measurement(Name, "2 processes, 1 ms of network", "µs"), toRedis.Endpoint, toEtcd is null ? null : new Uri($"http://{toEtcd.Endpoint}"));
+            run, new Measurement(Name, "2 processes, network", "µs"), run.Network.Endpoint, toEtcd is null ? null : new Uri($"http://{toEtcd.Endpoint}"));
     }
 
     private async Task<Measurement> WriteAsync(BenchmarkRun run, RedisClient redis)
@@ -47,8 +46,7 @@ internal sealed class HistoryScenario : IScenario
             await kept.ChangeAllAsync([.. Enumerable.Range(0, Keys).Select(key => EntryChange.Put($"{key}", version))], run.Stop);
 
         var turn = run.Turn(seconds: 1, quickSeconds: 0.1);
-        var rounds = await Rounds.AlternateAsync(
-            run.Options.Rounds, run.Stop,
+        var rounds = await run.AlternateAsync(
             async () =>
             {
                 // The versions of the turn before are now old, so this one removes as many as it adds.
@@ -84,7 +82,7 @@ internal sealed class HistoryScenario : IScenario
 
     private static async Task<TimeSpan> ProcessorTimeAsync(RedisClient redis)
     {
-        var info = await redis.Connection.GetServers()[0].InfoAsync("cpu");
-        return TimeSpan.FromSeconds(info.SelectMany(section => section).Where(one => one.Key is "used_cpu_user" or "used_cpu_sys").Sum(one => double.Parse(one.Value, CultureInfo.InvariantCulture)));
+        var info = await redis.ReadInfoAsync("cpu");
+        return TimeSpan.FromSeconds(info.Where(one => one.Key is "used_cpu_user" or "used_cpu_sys").Sum(one => double.Parse(one.Value, CultureInfo.InvariantCulture)));
     }
 }

@@ -18,9 +18,7 @@ internal sealed class LonePairs(BenchmarkRun run, RedisLockProvider locks, RawLo
     public async Task<Measurement> MeasureAsync(string title, int workers, Func<RedisLockProvider, int, string, IDistributedLock> of, int rawPairs = 1)
     {
         var turn = run.Turn(seconds: 0.4, quickSeconds: 0.1);
-        var rounds = await Rounds.AlternateAsync(
-            run.Options.Rounds,
-            run.Stop,
+        var rounds = await run.AlternateAsync(
             () => Load.RunAsync(workers, turn, (worker, clock) => TakeAsync(name => of(locks, worker, name), $"{scenario}:{worker}", clock), run.Stop),
             () => Load.RunAsync(workers, turn, (worker, clock) => RawAsync(worker, rawPairs, clock), run.Stop));
         return new Measurement(scenario, title, "pairs/s")

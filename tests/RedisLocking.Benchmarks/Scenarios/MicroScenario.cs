@@ -19,8 +19,6 @@ internal sealed class MicroScenario : IScenario
     private static readonly (string Title, string Baseline, Type Benchmarks)[] Cases =
     [
         ("refusal, held in the same process", "SemaphoreSlim", typeof(RefusalBenchmarks)),
-        ("LockName.Format", "an interpolated string", typeof(NameBenchmarks)),
-        ("FencingToken.Parse", "long.Parse", typeof(TokenBenchmarks)),
         ("acquire and release in memory", "SemaphoreSlim", typeof(InMemoryBenchmarks)),
         ("a request to an endpoint without a lock", "a pipeline without UseLocking", typeof(UnlockedEndpointBenchmarks)),
         ("a request to an endpoint under its lock in memory", "both without UseLocking", typeof(LockedEndpointBenchmarks)),

@@ -13,8 +13,7 @@ namespace RedisLocking.Benchmarks.Scenarios;
 internal sealed class OptimisticScenario : IScenario
 {
     private const int Workers = 64;
-
-    private static readonly int[] BlockSizes = [1000, 10_000];
+    private const int BlockSize = 1000;
 
     // Of 64 workers that add to one of so many, about every second one is too late.
     private const int SharedKeys = 48;
@@ -37,31 +36,24 @@ internal sealed class OptimisticScenario : IScenario
         var turn = run.Turn(seconds: 0.5, quickSeconds: 0.1);
         long attempts = 0, lateAttempts = 0;
 
-        var alone = await Rounds.AlternateAsync(
-            run.Options.Rounds, run.Stop,
+        var alone = await run.AlternateAsync(
             () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(clock, () => AddAsync(store, $"own:{worker}")), run.Stop),
             () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(clock, async () => await raw[worker].TryAddAsync()), run.Stop));
         yield return Compare("entries of their own", "additions/s", "transactions of the store", "WATCH, MULTI, EXEC", alone);
 
-        var shared = await Rounds.AlternateAsync(
-            run.Options.Rounds, run.Stop,
+        var shared = await run.AlternateAsync(
             () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, () => AddAsync(store, $"shared:{Random.Shared.Next(SharedKeys)}")), run.Stop),
             () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, () => AddByConditionAsync(redis.Database, $"{run.KeyPrefix}:raw:shared:{Random.Shared.Next(SharedKeys)}")), run.Stop));
         yield return Compare(
             $"{SharedKeys} entries", "additions/s", "transactions of the store", "client's transactions with conditions", shared, ("share of late attempts", (double)lateAttempts / attempts));
 
-        foreach (var size in BlockSizes)
-        {
-            var blocks = sequence.InBlocksOf(size);
-            var numbers = await Rounds.AlternateAsync(
-                run.Options.Rounds, run.Stop,
-                () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, async () => await blocks.NextAsync()), run.Stop),
-                () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, () => redis.Database.StringIncrementAsync($"{run.KeyPrefix}:raw:incr")), run.Stop));
-            yield return Compare("one sequence", "numbers/s", $"in blocks of {size:N0}", "INCR", numbers);
-        }
+        var blocks = sequence.InBlocksOf(BlockSize);
+        var numbers = await run.AlternateAsync(
+            () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, async () => await blocks.NextAsync()), run.Stop),
+            () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, () => redis.Database.StringIncrementAsync($"{run.KeyPrefix}:raw:incr")), run.Stop));
+        yield return Compare("one sequence", "numbers/s", $"in blocks of {BlockSize:N0}", "INCR", numbers);
 
-        var single = await Rounds.AlternateAsync(
-            run.Options.Rounds, run.Stop,
+        var single = await run.AlternateAsync(
             () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, async () => await sequence.NextAsync()), run.Stop),
             () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, () => redis.Database.StringIncrementAsync($"{run.KeyPrefix}:raw:incr")), run.Stop));
         yield return Compare("one sequence", "numbers/s", "one by one", "INCR", single);

@@ -5,26 +5,60 @@ using RedisLocking.Benchmarks.Reporting;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
-/// <summary>Acquire and release of free locks on one connection.</summary>
+/// <summary>Acquire and release of free locks on one connection: mutexes, permits and readers, and then mutexes over a network.</summary>
 internal sealed class PairScenario : IScenario
 {
-    private static readonly int[] UsualWorkers = [1, 64, 256];
+    private static readonly int[] UsualWorkers = [1, 64];
 
     public string Name => "pair";
 
     public string Summary => "acquire and release free locks";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(80);
+    public TimeSpan Takes => TimeSpan.FromSeconds(130);
 
-    public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
+    public IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run) =>
+        run.Network is null ? NearAsync(run) : NearAsync(run).Concat(FarAsync(run, run.Network));
+
+    private async IAsyncEnumerable<Measurement> NearAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
         await using var locks = redis.Provide(run.KeyPrefix);
-        using var waiting = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
-
-        IParticipant[] participants =
-            [.. waiting.All, new LockTakeParticipant(redis.Database, run.KeyPrefix), new RawTokenParticipant(await RawLock.LoadAsync(redis), run.KeyPrefix)];
-        await foreach (var measurement in FreeLocks.CompareAsync(run, Name, participants, UsualWorkers))
-            yield return measurement;
+        using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
+        using var redLockAdapter = new DistributedLockFactory(locks);
+        (string Title, IParticipant[] Participants)[] cases =
+        [
+            ("mutex",
+            [
+                set.Get(RedisLockingParticipant.Title), set.Get(DistributedLockParticipant.Title), set.Get(RedLockParticipant.Title),
+                set.Get(RawParticipant.Title), new RawTokenParticipant(await RawLock.LoadAsync(redis), run.KeyPrefix),
+                new DistributedLockAdapterParticipant(new DistributedSynchronizationProvider(locks)), new RedLockAdapterParticipant(redLockAdapter),
+            ]),
+            ("permit", [set.Get(RedisLockingParticipant.Title, LockKind.Permit), set.Get(DistributedLockParticipant.Title, LockKind.Permit)]),
+            ("reader", [set.Get(RedisLockingParticipant.Title, LockKind.Read), set.Get(DistributedLockParticipant.Title, LockKind.Read)]),
+        ];
+        foreach (var (title, participants) in cases)
+        {
+            foreach (var workers in run.Options.Workers ?? UsualWorkers)
+                yield return await CompareAsync(run, title, workers, participants);
+        }
     }
+
+    private async IAsyncEnumerable<Measurement> FarAsync(BenchmarkRun run, Network network)
+    {
+        await using var redis = await RedisClient.OpenAsync(network.Endpoint);
+        await using var locks = redis.Provide(run.KeyPrefix);
+        await using var inBackground = redis.Provide(run.KeyPrefix, releaseInBackground: true);
+        using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
+        IParticipant[] participants =
+        [
+            new RedisLockingParticipant(inBackground) { Name = "ReleaseInBackground" },
+            set.Get(RedisLockingParticipant.Title), set.Get(DistributedLockParticipant.Title), set.Get(RedLockParticipant.Title),
+            new UnawaitedReleaseParticipant(redis.Database, run.KeyPrefix),
+        ];
+        foreach (var workers in run.Options.Workers ?? UsualWorkers)
+            yield return await CompareAsync(run, "mutex, network", workers, participants);
+    }
+
+    private Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, IParticipant[] participants) =>
+        FreeLocks.CompareAsync(run, new Measurement(Name, $"{title}, {(workers == 1 ? "1 worker" : $"{workers} workers")}", "pairs/s"), workers, participants);
 }

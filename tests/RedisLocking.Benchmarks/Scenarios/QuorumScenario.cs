@@ -16,7 +16,7 @@ internal sealed class QuorumScenario : IScenario
 
     public string Summary => "locks on five servers";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(40);
+    public TimeSpan Takes => TimeSpan.FromSeconds(60);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -34,25 +34,22 @@ internal sealed class QuorumScenario : IScenario
         }
 
         await using var processes = await run.StartWorkersAsync(Processes, quorum: alive.Endpoints);
-        var drains = new Drains(processes, redis, run.Turn(seconds: 0.8, quickSeconds: 0.3));
-        int[] waiters = [.. Enumerable.Repeat(8, Processes)];
-        var rounds = await Rounds.AlternateAsync(
-            run.Options.Rounds,
-            run.Stop,
-            () => drains.RunAsync(RedisLockingParticipant.Title, waiters, Processes),
-            () => drains.RunAsync(RawParticipant.Title, waiters, Processes));
-        yield return new Measurement(Name, "64 waiters, 8 processes", "acquisitions/s")
+        var contention = new Contention(processes, redis, run.Turn(seconds: 0.8, quickSeconds: 0.3));
+        var rounds = await run.AlternateAsync(
+            () => contention.RunAsync(RedisLockingParticipant.Title, [LockKind.Mutex], waiters: 64, Processes),
+            () => contention.RunAsync(RawParticipant.Title, [LockKind.Mutex], waiters: 64, Processes));
+        yield return new Measurement(Name, "64 waiters, 8 processes", "grants/s")
             .Add("five servers", rounds[0].Select(turn => turn.PerSecond), Waits(rounds[0]))
             .Add("raw commands on one server", rounds[1].Select(turn => turn.PerSecond), Waits(rounds[1]));
     }
 
-    private static (string Name, double Value)[] Waits(IReadOnlyList<DrainResult> turns) =>
+    private static (string Name, double Value)[] Waits(IReadOnlyList<ContentionResult> turns) =>
         [("p50 µs", turns.Median(turn => turn.Waits.Microseconds(0.5))), ("p99 µs", turns.Median(turn => turn.Waits.Microseconds(0.99)))];
 
     // The time of one pair, of which as many run at once as there are workers.
     private async Task<Measurement> CompareAsync(BenchmarkRun run, int workers, (string Title, ILockProvider Locks) first, (string Title, ILockProvider Locks) second)
     {
-        var rounds = await Rounds.AlternateAsync(run.Options.Rounds, run.Stop, () => TurnAsync(run, workers, first.Locks), () => TurnAsync(run, workers, second.Locks));
+        var rounds = await run.AlternateAsync(() => TurnAsync(run, workers, first.Locks), () => TurnAsync(run, workers, second.Locks));
         return new Measurement(Name, workers == 1 ? "1 worker" : $"{workers} workers", "µs for each pair")
             .Add(first.Title, rounds[0].Select(turn => Micros(turn, workers)), ("bytes", rounds[0].Median(turn => turn.BytesEach)))
             .Add(second.Title, rounds[1].Select(turn => Micros(turn, workers)), ("bytes", rounds[1].Median(turn => turn.BytesEach)));

@@ -11,32 +11,36 @@ internal sealed class RefuseScenario : IScenario
     private const string HeldHere = "refuse:here";
     private const string HeldElsewhere = "refuse:elsewhere";
 
-    private static readonly int[] UsualWorkers = [1, 64];
+    private static readonly int[] UsualWorkers = [1];
+
+    // RedLock.net is left out: by default it pauses and tries again before it refuses.
+    private static readonly string[] Compared = [RedisLockingParticipant.Title, RawParticipant.Title, DistributedLockParticipant.Title];
 
     public string Name => "refuse";
 
     public string Summary => "try to acquire a lock that is held, without waiting";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(50);
+    public TimeSpan Takes => TimeSpan.FromSeconds(20);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
         await using var locks = redis.Provide(run.KeyPrefix);
-        using var participants = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
-        await using var others = await run.StartWorkersAsync(participants.All.Count);
+        using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
+        IWaitingParticipant[] participants = [.. Compared.Select(title => set.Get(title))];
+        await using var others = await run.StartWorkersAsync(participants.Length);
 
-        foreach (var (name, holder) in new[] { (HeldHere, "the same process"), (HeldElsewhere, "another process") })
+        foreach (var (name, holder) in new[] { (HeldHere, "here"), (HeldElsewhere, "elsewhere") })
         {
             foreach (var workers in run.Options.Workers ?? UsualWorkers)
             {
                 // Held anew for each case, because nobody renews the raw lock.
                 var held = new List<IAsyncDisposable>();
-                foreach (var participant in participants.All)
+                foreach (var participant in participants)
                     held.Add(await participant.AcquireAsync(HeldHere, run.Stop));
-                await others.AskAllAsync<AcquiredReply>(other => new AcquireRequest(HeldElsewhere, participants.All[other].Name));
+                await others.AskAllAsync<AcquiredReply>(other => new AcquireRequest(HeldElsewhere, participants[other].Name));
 
-                yield return await MeasureAsync(run, redis, participants.All, workers, name, holder);
+                yield return await MeasureAsync(run, redis, participants, workers, name, holder);
 
                 foreach (var hold in held)
                     await hold.DisposeAsync();
@@ -49,9 +53,9 @@ internal sealed class RefuseScenario : IScenario
         BenchmarkRun run, RedisClient redis, IReadOnlyList<IWaitingParticipant> participants, int workers, string name, string holder)
     {
         var turn = run.Turn(seconds: 0.4, quickSeconds: 0.1);
-        var rounds = await Rounds.AlternateAsync(run.Options.Rounds, run.Stop, [.. participants.Select(TurnOf)]);
+        var rounds = await run.AlternateAsync([.. participants.Select(TurnOf)]);
 
-        var measurement = new Measurement(Name, $"{(workers == 1 ? "1 worker" : $"{workers} workers")}, held by {holder}", "refusals/s");
+        var measurement = new Measurement(Name, $"{(workers == 1 ? "1 worker" : $"{workers} workers")}, held {holder}", "refusals/s");
         foreach (var (participant, results) in participants.Zip(rounds))
             measurement.Add(participant.Name, [.. results.Select(result => result.Load)], ("commands", results.Median(result => result.Commands)));
         return measurement;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Benchmarks.Baselines;
@@ -14,8 +13,8 @@ namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
 /// What a lock adds to a request: the same endpoint on Kestrel over loopback, with a lock, without, with nothing but two round trips
-/// (PING), and with the two commands that a lock is at least (SET NX PX, compare-and-delete), without a token. An idempotent request is a POST with a new key. The answer is a text,
-/// whose length is known, or JSON, which ASP.NET Core sends in chunks. A round is many short turns: how fast this machine wakes a
+/// (PING), and with the two commands that a lock is at least (SET NX PX, compare-and-delete), without a token. An idempotent request is a POST with a new key. The answer is
+/// JSON, which ASP.NET Core sends in chunks. A round is many short turns: how fast this machine wakes a
 /// thread changes by the second, and must meet all alike.
 /// </summary>
 internal sealed class RequestScenario : IScenario
@@ -24,7 +23,7 @@ internal sealed class RequestScenario : IScenario
 
     private static readonly int[] UsualWorkers = [1, 64];
 
-    private static readonly (string Name, IResult Answer)[] Answers = [("text", Results.Text("done")), ("JSON", Results.Json("done"))];
+    private static readonly IResult Answer = Results.Json("done");
 
     private const string WithoutLock = "freely", Idempotent = "once";
 
@@ -35,7 +34,7 @@ internal sealed class RequestScenario : IScenario
 
     public string Summary => "what a lock adds to a request of ASP.NET Core";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(75);
+    public TimeSpan Takes => TimeSpan.FromSeconds(55);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
@@ -44,28 +43,15 @@ internal sealed class RequestScenario : IScenario
         await using var app = await StartAsync(locks, redis, await RawLock.LoadAsync(redis), run.KeyPrefix);
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
 
-        // What the JIT compiler works in its first seconds under load is no cost of a request.
-        foreach (var (answer, _) in Answers)
+        var turn = run.Turn(seconds: 0.2, quickSeconds: 0.05);
+        foreach (var workers in run.Options.Workers ?? UsualWorkers)
         {
-            foreach (var (path, _) in Endpoints)
-                await AskAsync(answer, path, workers: 64, run.Turn(seconds: 2, quickSeconds: 0.1));
+            var rounds = await run.AlternateAsync(
+                TurnsInRound, [.. Endpoints.Select(endpoint => (Func<Task<TurnResult>>)(() => TurnAsync(workers, turn, worker => SendAsync(endpoint.Path, worker), run.Stop)))]);
+            yield return Compare(workers == 1 ? "1 client" : $"{workers} clients", rounds);
         }
 
-        foreach (var (answer, _) in Answers)
-        {
-            foreach (var workers in run.Options.Workers ?? UsualWorkers)
-            {
-                var turn = run.Turn(seconds: 0.2, quickSeconds: 0.05);
-                var rounds = await Rounds.AlternateAsync(
-                    run.Options.Rounds * TurnsInRound,
-                    run.Stop,
-                    [.. Endpoints.Select(endpoint => (Func<Task<TurnResult>>)(() => AskAsync(answer, endpoint.Path, workers, turn)))]);
-                yield return Compare($"{answer}, {(workers == 1 ? "1 client" : $"{workers} clients")}", rounds);
-            }
-        }
-
-        Task<TurnResult> AskAsync(string answer, string path, int workers, TimeSpan length) =>
-            TurnAsync(workers, length, worker => path == Idempotent ? PostAsync(http, $"{answer}/{path}/{worker}") : http.GetStringAsync($"{answer}/{path}/{worker}"), run.Stop);
+        Task SendAsync(string path, int worker) => path == Idempotent ? PostAsync(http, $"{path}/{worker}") : http.GetStringAsync($"{path}/{worker}");
     }
 
     private static async Task PostAsync(HttpClient http, string address)
@@ -84,7 +70,6 @@ internal sealed class RequestScenario : IScenario
             measurement.Add(
                 endpoint.Title,
                 turns.Select(turn => turn.LatencyUs),
-                ("CPU µs", turns.Median(turn => turn.CpuUs)),
                 ("added µs", Added(turns, turn => turn.LatencyUs)),
                 ("added CPU µs", Added(turns, turn => turn.CpuUs)),
                 ("bytes", turns.Median(turn => turn.Bytes)));
@@ -129,31 +114,30 @@ internal sealed class RequestScenario : IScenario
         var app = builder.Build();
         app.UseIdempotency();
         app.UseLocking();
-        foreach (var (name, answer) in Answers)
-            Map(app.MapGroup(name), answer, redis, raw, keyPrefix);
+        Map(app, redis, raw, keyPrefix);
         await app.StartAsync();
         return app;
     }
 
     // All of the same shape: what is compared is the lock, not a placeholder of the route.
-    private static void Map(RouteGroupBuilder group, IResult answer, RedisClient redis, RawLock raw, string keyPrefix)
+    private static void Map(WebApplication app, RedisClient redis, RawLock raw, string keyPrefix)
     {
-        group.MapGet("/freely/{id}", () => answer);
-        group.MapGet("/pinged/{id}", async () =>
+        app.MapGet("/freely/{id}", () => Answer);
+        app.MapGet("/pinged/{id}", async () =>
         {
             await redis.Database.PingAsync();
             await redis.Database.PingAsync();
-            return answer;
+            return Answer;
         });
-        group.MapGet("/by-raw/{id}", async (string id) =>
+        app.MapGet("/by-raw/{id}", async (string id) =>
         {
             var (key, leaseId) = ((RedisKey)$"{keyPrefix}:raw:{{request:{id}}}", raw.NextId());
             if (await raw.TakeAsync(key, leaseId))
                 await raw.ReleaseAsync(key, leaseId);
-            return answer;
+            return Answer;
         });
-        group.MapGet("/locked/{id}", () => answer).RequireLock("request:{id}");
-        group.MapPost($"/{Idempotent}/{{id}}", () => answer).RequireIdempotency(new IdempotencyPolicy { KeepFor = TimeSpan.FromSeconds(10) });
+        app.MapGet("/locked/{id}", () => Answer).RequireLock("request:{id}");
+        app.MapPost($"/{Idempotent}/{{id}}", () => Answer).RequireIdempotency(new IdempotencyPolicy { KeepFor = TimeSpan.FromSeconds(10) });
     }
 
     private sealed record TurnResult(double LatencyUs, double CpuUs, double Bytes);

@@ -7,7 +7,7 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// <summary>Runs scenarios one after the other. If one fails, the others run all the same.</summary>
 /// <param name="run">What they share.</param>
 /// <param name="report">Where measurements are printed.</param>
-/// <param name="page">The page that shows them in the end, if any.</param>
+/// <param name="page">The page that shows them, if any. A scenario that fails keeps its old tables there.</param>
 /// <param name="progress">Where everything else is printed.</param>
 internal sealed class ScenarioRunner(BenchmarkRun run, IReport report, ResultPage? page, TextWriter progress)
 {
@@ -15,8 +15,7 @@ internal sealed class ScenarioRunner(BenchmarkRun run, IReport report, ResultPag
     public async Task<bool> RunAsync(IEnumerable<IScenario> scenarios)
     {
         var description = await RunDescription.ReadAsync(run);
-        foreach (var (name, value) in description)
-            await progress.WriteLineAsync($"{name}: {value}");
+        await progress.WriteLineAsync(description);
 
         var times = new List<string>();
         var began = Stopwatch.GetTimestamp();
@@ -24,20 +23,17 @@ internal sealed class ScenarioRunner(BenchmarkRun run, IReport report, ResultPag
         foreach (var scenario in scenarios)
         {
             var scenarioBegan = Stopwatch.GetTimestamp();
-            isComplete &= await TryRunAsync(scenario);
+            isComplete &= await TryRunAsync(scenario, description);
             times.Add($"{scenario.Name} {Seconds(scenarioBegan)}");
         }
 
-        var time = $"{Seconds(began)}: {string.Join(", ", times)}";
-        await progress.WriteLineAsync($"Measured in {time}.");
-        page?.ReplaceRun([.. description, ("time", time)]);
-        page?.Save();
+        await progress.WriteLineAsync($"Measured in {Seconds(began)}: {string.Join(", ", times)}.");
         return isComplete;
     }
 
     private static string Seconds(long since) => $"{Stopwatch.GetElapsedTime(since).TotalSeconds:N0} s";
 
-    private async Task<bool> TryRunAsync(IScenario scenario)
+    private async Task<bool> TryRunAsync(IScenario scenario, string description)
     {
         var measurements = new List<Measurement>();
         report.Begin(scenario.Name);
@@ -49,13 +45,12 @@ internal sealed class ScenarioRunner(BenchmarkRun run, IReport report, ResultPag
                 report.Add(measurement);
             }
 
-            page?.Replace(scenario.Name, measurements);
+            page?.Save(scenario.Name, measurements, description);
             return true;
         }
         catch (Exception failure) when (!run.Stop.IsCancellationRequested)
         {
             await progress.WriteLineAsync($"{scenario.Name} failed: {failure}");
-            page?.ReplaceFailed(scenario.Name);
             return false;
         }
         finally

@@ -46,7 +46,7 @@ internal sealed class ServiceScenario : IScenario
     private async Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, params (string Name, Func<int, Task>? Pair)[] candidates)
     {
         var compared = Array.FindAll(candidates, one => one.Pair is not null);
-        var rounds = await Rounds.AlternateAsync(run.Options.Rounds, run.Stop, [.. compared.Select(one => (Func<Task<LoadResult>>)(() => TurnAsync(run, workers, one.Pair!)))]);
+        var rounds = await run.AlternateAsync([.. compared.Select(one => (Func<Task<LoadResult>>)(() => TurnAsync(run, workers, one.Pair!)))]);
         var measurement = new Measurement(Name, title, "pairs/s");
         foreach (var (one, turns) in compared.Zip(rounds))
             measurement = measurement.Add(one.Name, turns.Select(turn => turn.PerSecond));

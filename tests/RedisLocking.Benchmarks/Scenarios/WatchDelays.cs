@@ -33,19 +33,14 @@ internal static class WatchDelays
             compared.Add(("watch of etcd", () => ChangeAsync(watchers[1], () => etcd.PutAsync(Key, "1", run.Stop), run.Stop)));
         }
 
-        compared.Add(("idle round trip (PING)", async () => Stopwatch.GetElapsedTime(0, (await watchers[0].AskAsync<PingReply>(new PingRequest(Idle))).Ticks)));
+        compared.Add(("idle PING", async () => Stopwatch.GetElapsedTime(0, (await watchers[0].AskAsync<PingReply>(new PingRequest(Idle))).Ticks)));
 
         var turn = run.Turn(seconds: 1, quickSeconds: 0.1);
-        var rounds = await Rounds.AlternateAsync(run.Options.Rounds, run.Stop, [.. compared.Select(one => (Func<Task<List<double>>>)(() => SampleAsync(one.Sample, turn)))]);
+        var rounds = await run.AlternateAsync([.. compared.Select(one => (Func<Task<List<double>>>)(() => SampleAsync(one.Sample, turn)))]);
         await store.History.DisableAsync(run.Stop);
 
-        var roundTrip = rounds[^1].Median(round => round.Median());
         foreach (var (one, turns) in compared.Zip(rounds))
-        {
-            double[] medians = [.. turns.Select(delays => delays.Median())];
-            measurement.Add(one.Name, medians, ("p99", turns.SelectMany(delays => delays).Percentile(0.99)), ("round trips", medians.Median() / roundTrip));
-        }
-
+            measurement.Add(one.Name, turns.Select(delays => delays.Median()), ("p99", turns.SelectMany(delays => delays).Percentile(0.99)));
         return measurement;
     }
 

@@ -12,7 +12,7 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
     // A wait that fails this close to its limit is a timeout, because timers are less exact than the stopwatch.
     private static readonly TimeSpan TimerError = TimeSpan.FromMilliseconds(50);
 
-    private readonly long _end = request.StartAt + (long)(request.Length.TotalSeconds * Stopwatch.Frequency);
+    private readonly long _end = SharedStart.Add(request.StartAt, request.Length);
     private readonly ConcurrentQueue<RecordedWait> _waits = new();
     private long _pairs;
 
@@ -21,8 +21,7 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
     public async Task<WorkerReply> RunAsync(CancellationToken ended)
     {
         await using var locks = redis.Provide(keyPrefix, deadlocks: request.Options);
-        var untilStart = Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), request.StartAt);
-        await Task.Delay(untilStart > TimeSpan.Zero ? untilStart : TimeSpan.Zero, ended);
+        await SharedStart.WaitAsync(request.StartAt, ended);
         await Task.WhenAll(Enumerable.Range(0, request.Tasks).Select(_ => Task.Run(
             async () =>
             {

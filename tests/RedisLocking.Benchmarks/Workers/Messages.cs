@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using RedisLocking.Benchmarks.Participants;
 
 namespace RedisLocking.Benchmarks.Workers;
 
@@ -7,9 +8,13 @@ namespace RedisLocking.Benchmarks.Workers;
 [JsonDerivedType(typeof(AcquireRequest), "acquire")]
 [JsonDerivedType(typeof(ReleaseRequest), "release")]
 [JsonDerivedType(typeof(PingRequest), "ping")]
-[JsonDerivedType(typeof(DrainRequest), "drain")]
+[JsonDerivedType(typeof(CompilationTimeRequest), "compilation-time")]
+[JsonDerivedType(typeof(ContendRequest), "contend")]
 [JsonDerivedType(typeof(HoldRequest), "hold")]
-[JsonDerivedType(typeof(MixRequest), "mix")]
+[JsonDerivedType(typeof(BeginWaitingRequest), "begin-waiting")]
+[JsonDerivedType(typeof(WeighWaitersRequest), "weigh-waiters")]
+[JsonDerivedType(typeof(FreeLocksRequest), "free-locks")]
+[JsonDerivedType(typeof(ServeWaitersRequest), "serve-waiters")]
 [JsonDerivedType(typeof(WatchStoreRequest), "watch-store")]
 [JsonDerivedType(typeof(WatchEtcdRequest), "watch-etcd")]
 [JsonDerivedType(typeof(NextChangeRequest), "next-change")]
@@ -22,19 +27,22 @@ internal abstract record WorkerRequest;
 [JsonDerivedType(typeof(AcquiredReply), "acquired")]
 [JsonDerivedType(typeof(ReleasedReply), "released")]
 [JsonDerivedType(typeof(PingReply), "pong")]
-[JsonDerivedType(typeof(DrainReply), "drained")]
+[JsonDerivedType(typeof(NumberReply), "number")]
+[JsonDerivedType(typeof(ContendReply), "contended")]
 [JsonDerivedType(typeof(HoldReply), "held")]
-[JsonDerivedType(typeof(MixReply), "mixed")]
 [JsonDerivedType(typeof(ChangeReply), "changed")]
 [JsonDerivedType(typeof(DeadlockReply), "deadlocked")]
 internal abstract record WorkerReply;
 
 internal sealed record DoneReply : WorkerReply;
 
+/// <summary>The request says what the number means.</summary>
+internal sealed record NumberReply(double Value) : WorkerReply;
+
 /// <summary>The request failed; this is the exception.</summary>
 internal sealed record FailedReply(string Exception) : WorkerReply;
 
-/// <summary>The first request: connect, and make a provider.</summary>
+/// <summary>Connect, and make a provider. It is the first request; a later one replaces both.</summary>
 /// <param name="Endpoint">Of the server, and of what the baselines use.</param>
 /// <param name="KeyPrefix">Of all keys.</param>
 /// <param name="Quorum">Servers instead of it for our locks; null: none.</param>
@@ -60,18 +68,29 @@ internal sealed record PingRequest(TimeSpan After) : WorkerRequest;
 
 internal sealed record PingReply(long Ticks) : WorkerReply;
 
-/// <summary>Let so many waiters take one lock in turns, from a moment on.</summary>
+/// <summary>Tell for how many seconds the JIT compiler has worked.</summary>
+internal sealed record CompilationTimeRequest : WorkerRequest;
+
+/// <summary>Let waiters take one lock in turns, from a moment on.</summary>
 /// <param name="Name">The lock.</param>
 /// <param name="Participant">By whose lock.</param>
+/// <param name="Kinds">Each acquisition takes one of these, at random.</param>
 /// <param name="Waiters">How many.</param>
+/// <param name="Work">How long each lease is held.</param>
 /// <param name="StartAt">When they all start, in every process.</param>
 /// <param name="Length">How long they do.</param>
-internal sealed record DrainRequest(string Name, string Participant, int Waiters, long StartAt, TimeSpan Length) : WorkerRequest;
+internal sealed record ContendRequest(string Name, string Participant, IReadOnlyList<LockKind> Kinds, int Waiters, TimeSpan Work, long StartAt, TimeSpan Length)
+    : WorkerRequest;
 
-/// <param name="InTime">Grants before the end.</param>
-/// <param name="Waits">All waits, those that ended later included.</param>
-/// <param name="LongestTicks">The longest of them.</param>
-internal sealed record DrainReply(long InTime, Dictionary<int, long> Waits, long LongestTicks) : WorkerReply;
+/// <param name="Grants">Grants before the end.</param>
+/// <param name="Waits">All waits. Those that the end cut short count until then.</param>
+/// <param name="LongestWait">The longest of them.</param>
+/// <param name="LongestWriterWait">The longest one for a write lock.</param>
+/// <param name="Holds">Empty without work under the lock.</param>
+internal sealed record ContendReply(long Grants, Dictionary<int, long> Waits, long LongestWait, long LongestWriterWait, IReadOnlyList<RecordedHold> Holds)
+    : WorkerReply;
+
+internal sealed record RecordedHold(LockKind Kind, long From, long Until);
 
 /// <summary>Hold many locks of the default TTL for a while.</summary>
 /// <param name="Holding">As what.</param>
@@ -103,37 +122,26 @@ internal enum Holding
 internal sealed record HoldReply(IReadOnlyList<double> CpuShares, double BytesPerLease, long Timers, long TimersCreated, long ScriptCalls, long Commands, int Lost)
     : WorkerReply;
 
-/// <summary>Let so many tasks take locks of one kind or another over and over, from a moment on.</summary>
-/// <param name="Mix">What they take.</param>
-/// <param name="Name">The lock, or what the names of several begin with.</param>
-/// <param name="Permits">Of a semaphore.</param>
-/// <param name="Tasks">How many.</param>
-/// <param name="HoldTicks">How long each lease is held.</param>
-/// <param name="StartAt">When they all start, in every process.</param>
-/// <param name="Length">How long they do.</param>
-internal sealed record MixRequest(Mix Mix, string Name, int Permits, int Tasks, long HoldTicks, long StartAt, TimeSpan Length) : WorkerRequest;
+/// <summary>Start waiters, and answer while they wait.</summary>
+internal sealed record BeginWaitingRequest(Awaited Awaited, int Waiters) : WorkerRequest;
 
-/// <summary>What the tasks of a <see cref="MixRequest"/> take.</summary>
-internal enum Mix
+internal enum Awaited
 {
-    /// <summary>A mutex.</summary>
-    One,
+    DistinctLocks,
 
-    /// <summary>Two mutexes at once; every other task names them in the opposite order.</summary>
-    Both,
+    OneSemaphore,
 
-    /// <summary>One permit of a semaphore.</summary>
-    Permit,
-
-    /// <summary>A readers-writer lock: one time in four to write.</summary>
-    ReadOrWrite,
+    Election,
 }
 
-/// <param name="InTime">Grants before the end.</param>
-/// <param name="Waits">All waits but writers', those that ended later included.</param>
-/// <param name="WriterWaits">The writers'.</param>
-/// <param name="Held">What was held and when, as [from, until] in pairs; only of permits.</param>
-internal sealed record MixReply(long InTime, Dictionary<int, long> Waits, Dictionary<int, long> WriterWaits, IReadOnlyList<long> Held) : WorkerReply;
+/// <summary>Tell by how many bytes the heap has grown since the waiters began.</summary>
+internal sealed record WeighWaitersRequest : WorkerRequest;
+
+/// <summary>Acquire and release free locks one by one for so long, and tell the pairs a second.</summary>
+internal sealed record FreeLocksRequest(TimeSpan Length) : WorkerRequest;
+
+/// <summary>Let each waiter release its lock as soon as it gets it, and tell how many got it.</summary>
+internal sealed record ServeWaitersRequest : WorkerRequest;
 
 /// <summary>Watch a key of a versioned store, after a revision. A worker has one watch, which ends with the process.</summary>
 internal sealed record WatchStoreRequest(string KeyPrefix, string Key, long After) : WorkerRequest;

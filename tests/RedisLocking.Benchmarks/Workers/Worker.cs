@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime;
 using RedisLocking.Benchmarks.Baselines;
 using RedisLocking.Benchmarks.Harness;
 using RedisLocking.Benchmarks.Participants;
@@ -16,6 +17,7 @@ internal sealed class Worker : IAsyncDisposable
     private ILockProvider? _locks;
     private RawLock? _raw;
     private ParticipantSet? _participants;
+    private IdleWork? _idle;
     private string _keyPrefix = "";
     private IAsyncDisposable? _held;
 
@@ -27,8 +29,12 @@ internal sealed class Worker : IAsyncDisposable
         AcquireRequest acquire => AcquireAsync(acquire, ended),
         ReleaseRequest release => ReleaseAsync(release.After, ended),
         PingRequest ping => PingAsync(ping.After, ended),
-        DrainRequest drain => new DrainWork(_participants![drain.Participant]).RunAsync(drain, ended),
-        MixRequest mix => new MixWork(_locks!).RunAsync(mix, ended),
+        CompilationTimeRequest => Task.FromResult<WorkerReply>(new NumberReply(JitInfo.GetCompilationTime().TotalSeconds)),
+        ContendRequest contend => new ContendWork(_participants!, contend).RunAsync(ended),
+        BeginWaitingRequest begin => (_idle = new IdleWork(_locks!)).BeginAsync(begin, ended),
+        WeighWaitersRequest => Task.FromResult(_idle!.Weigh()),
+        FreeLocksRequest free => _idle!.TakeFreeLocksAsync(free.Length, ended),
+        ServeWaitersRequest => _idle!.ServeAsync(ended),
         HoldRequest hold => new HoldWork(Redis, _locks!, _raw!, _keyPrefix, _time).RunAsync(hold, ended),
         WatchStoreRequest watch => Task.FromResult(_watch.Start(Redis, watch, ended)),
         WatchEtcdRequest watch => _watch.StartAsync(watch, ended),
@@ -40,8 +46,14 @@ internal sealed class Worker : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _watch.Completion;
+        await DisconnectAsync();
+    }
+
+    private async Task DisconnectAsync()
+    {
         if (_held is not null)
             await _held.DisposeAsync();
+        _held = null;
         _participants?.Dispose();
         if (_locks is IAsyncDisposable locks)
             await locks.DisposeAsync();
@@ -51,6 +63,7 @@ internal sealed class Worker : IAsyncDisposable
 
     private async Task<WorkerReply> ConnectAsync(ConnectRequest request)
     {
+        await DisconnectAsync();
         _keyPrefix = request.KeyPrefix;
         _redis = await RedisClient.OpenAsync(request.Endpoint);
         _raw = await RawLock.LoadAsync(_redis);
@@ -62,7 +75,7 @@ internal sealed class Worker : IAsyncDisposable
     private async Task<WorkerReply> AcquireAsync(AcquireRequest request, CancellationToken ended)
     {
         var askedAt = Stopwatch.GetTimestamp();
-        _held = await _participants![request.Participant].AcquireAsync(request.Name, ended);
+        _held = await _participants!.Get(request.Participant).AcquireAsync(request.Name, ended);
         return new AcquiredReply(askedAt, Stopwatch.GetTimestamp());
     }
 

@@ -7,6 +7,8 @@ internal sealed class WorkerPool : IAsyncDisposable
 
     private WorkerPool(WorkerProcess[] workers) => _workers = workers;
 
+    public bool IsDisposed { get; private set; }
+
     public WorkerProcess this[int index] => _workers[index];
 
     public static async Task<WorkerPool> StartAsync(int processes, ConnectRequest connect, CancellationToken stop)
@@ -29,5 +31,9 @@ internal sealed class WorkerPool : IAsyncDisposable
         where TReply : WorkerReply =>
         Task.WhenAll(_workers.Take(processes ?? _workers.Length).Select((worker, index) => worker.AskAsync<TReply>(request(index), takes)));
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_workers.Select(worker => worker.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync()
+    {
+        IsDisposed = true;
+        await Task.WhenAll(_workers.Select(worker => worker.DisposeAsync().AsTask()));
+    }
 }

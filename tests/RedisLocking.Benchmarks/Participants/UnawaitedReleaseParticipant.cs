@@ -1,0 +1,33 @@
+using Medallion.Threading.Redis;
+using RedisLocking.Benchmarks.Harness;
+using StackExchange.Redis;
+
+namespace RedisLocking.Benchmarks.Participants;
+
+/// <summary>DistributedLock with a caller that does not await the disposal. Neither peer has an option like <c>ReleaseInBackground</c>, and this comes closest.</summary>
+internal sealed class UnawaitedReleaseParticipant(IDatabase database, string keyPrefix) : IParticipant
+{
+    public string Name => $"{DistributedLockParticipant.Title}, not awaited";
+
+    public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree)
+    {
+        var keys = Array.ConvertAll(names, name => (RedisKey)$"{keyPrefix}:distributedlock:{{{name}}}");
+        return clock => TryInTurnAsync(keys, areFree, clock);
+    }
+
+    private async Task<long> TryInTurnAsync(RedisKey[] keys, bool areFree, TurnClock clock)
+    {
+        var releases = new List<Task>();
+        var tries = 0L;
+        for (; clock.IsRunning; tries++)
+        {
+            var handle = await new RedisDistributedLock(keys[tries % keys.Length], database).TryAcquireAsync();
+            Expectation.Check(handle is not null, areFree, Name);
+            if (handle is not null)
+                releases.Add(handle.DisposeAsync().AsTask());
+        }
+
+        await Task.WhenAll(releases);
+        return tries;
+    }
+}

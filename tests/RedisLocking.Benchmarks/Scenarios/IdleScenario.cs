@@ -1,0 +1,85 @@
+using RedisLocking.Benchmarks.Harness;
+using RedisLocking.Benchmarks.Participants;
+using RedisLocking.Benchmarks.Reporting;
+using RedisLocking.Benchmarks.Workers;
+
+namespace RedisLocking.Benchmarks.Scenarios;
+
+/// <summary>
+/// What waiters cost while the holders keep their locks. Each case has two sites with the same holders, and only one of them has the
+/// waiters. The difference is their cost. All sites are counted at the same time, because that takes most of a minute.
+/// </summary>
+internal sealed class IdleScenario : IScenario
+{
+    public string Name => "idle";
+
+    public string Summary => "10,000 waiters, and a standby candidate, while nothing is released";
+
+    public TimeSpan Takes => TimeSpan.FromSeconds(85);
+
+    public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
+    {
+        var waiters = run.Options.Quick ? 500 : 10_000;
+        await using var distinct = new Case(run, $"{waiters:N0} on distinct locks", Awaited.DistinctLocks, holders: waiters, waiters);
+        await using var semaphore = new Case(run, $"{waiters:N0} on one semaphore", Awaited.OneSemaphore, ParticipantSet.Permits, waiters);
+        await using var election = new Case(run, "1 standby candidate", Awaited.Election, holders: 1, waiters: 1);
+        Case[] cases = [distinct, semaphore, election];
+        foreach (var one in cases)
+            await one.StartAsync();
+
+        // A new waiter asks more often. The window is a multiple of the time between renewals, and of the pauses of a settled waiter.
+        await Task.Delay(run.Turn(seconds: 20, quickSeconds: 1), run.Stop);
+        var window = run.Turn(seconds: 30, quickSeconds: 2);
+        var costs = await Task.WhenAll(cases.Select(one => Task.WhenAll(one.WithWaiters.CountAsync(window), one.Without.CountAsync(window))));
+        var freeLocks = await CompareFreeLocksAsync(run, [distinct, semaphore]);
+
+        foreach (var (one, cost) in cases.Zip(costs))
+            yield return await ServeAsync(one, cost[0], cost[1]);
+        foreach (var measurement in freeLocks)
+            yield return measurement;
+    }
+
+    private async Task<Measurement> ServeAsync(Case one, IdleCost with, IdleCost without)
+    {
+        var (served, time) = await one.WithWaiters.ServeAsync();
+        // The bytes of a single waiter are less than the noise.
+        (string, double)[] bytes = one.Waiters == 1
+            ? []
+            : [("bytes", with.ProcessBytes / one.Waiters), ("bytes in Redis", (with.ServerBytes - without.ServerBytes) / one.Waiters)];
+        return new Measurement(Name, one.Title, "commands/s")
+            .Add(
+                "waiters",
+                [with.CommandsPerSecond - without.CommandsPerSecond],
+                [("scripts/s", with.ScriptsPerSecond - without.ScriptsPerSecond), .. bytes, ("served", served), ("in s", time.TotalSeconds)])
+            .Add("holders", [without.CommandsPerSecond], ("scripts/s", without.ScriptsPerSecond));
+    }
+
+    // The turns together last about as long as the longest pause of a waiter, so they meet the asks even if those come in bursts.
+    private async Task<IEnumerable<Measurement>> CompareFreeLocksAsync(BenchmarkRun run, Case[] cases)
+    {
+        var turn = run.Turn(seconds: 0.12, quickSeconds: 0.01);
+        var sites = cases.SelectMany(one => new[] { one.WithWaiters, one.Without });
+        var turns = await run.AlternateAsync(FreeLocks.TurnsInRound, [.. sites.Select(site => (Func<Task<double>>)(() => site.TakeFreeLocksAsync(turn)))]);
+        var times = turns.Select(rates => rates.Chunk(FreeLocks.TurnsInRound).Select(round => 1e6 / round.Average()));
+        return cases.Zip(times.Chunk(2), (one, both) => new Measurement(Name, one.Title, "µs of a free lock").Add("beside them", both[0]).Add("without them", both[1]));
+    }
+
+    private sealed class Case(BenchmarkRun run, string title, Awaited awaited, int holders, int waiters) : IAsyncDisposable
+    {
+        public string Title => title;
+
+        public int Waiters => waiters;
+
+        public IdleSite WithWaiters { get; } = new(run, awaited);
+
+        public IdleSite Without { get; } = new(run, awaited);
+
+        public Task StartAsync() => Task.WhenAll(WithWaiters.StartAsync(holders, waiters), Without.StartAsync(holders, waiters: 0));
+
+        public async ValueTask DisposeAsync()
+        {
+            await WithWaiters.DisposeAsync();
+            await Without.DisposeAsync();
+        }
+    }
+}

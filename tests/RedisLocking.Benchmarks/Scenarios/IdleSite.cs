@@ -1,0 +1,69 @@
+using System.Diagnostics;
+using System.Globalization;
+using RedisLocking.Benchmarks.Harness;
+using RedisLocking.Benchmarks.Workers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Benchmarks.Scenarios;
+
+/// <summary>What a site used while nothing happened.</summary>
+internal sealed record IdleCost(double CommandsPerSecond, double ScriptsPerSecond, double ProcessBytes, double ServerBytes);
+
+/// <summary>A private server, locks that this process holds on it, and a worker process that may wait for them.</summary>
+internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDisposable
+{
+    private RedisServer? _server;
+    private RedisClient? _redis;
+    private RedisLockProvider? _locks;
+    private WorkerPool? _workers;
+    private IAsyncDisposable[] _held = [];
+
+    private WorkerProcess Worker => _workers![0];
+
+    public async Task StartAsync(int holders, int waiters)
+    {
+        _server = await RedisServer.StartAsync();
+        _redis = await RedisClient.OpenAsync(_server.Endpoint);
+        _locks = _redis.Provide(run.KeyPrefix);
+        _workers = await run.StartWorkersAsync(1, _server.Endpoint);
+        _held = await Task.WhenAll(Enumerable.Range(0, holders).Select(index => IdleWork.AcquireAsync(_locks, awaited, IdleWork.NameOf(awaited, index), run.Stop)));
+        await Worker.AskAsync<DoneReply>(new BeginWaitingRequest(awaited, waiters));
+    }
+
+    public async Task<IdleCost> CountAsync(TimeSpan window)
+    {
+        var (before, began) = (await ServerCommands.ReadAsync(_redis!), Stopwatch.GetTimestamp());
+        await Task.Delay(window, run.Stop);
+        var commands = (await ServerCommands.ReadAsync(_redis!)).Since(before);
+        var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        return new IdleCost(
+            commands.All / seconds,
+            commands.Scripts / seconds,
+            (await Worker.AskAsync<NumberReply>(new WeighWaitersRequest())).Value,
+            double.Parse((await _redis!.ReadInfoAsync("memory"))["used_memory"], CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Returns the pairs a second of one caller in the worker process.</summary>
+    public async Task<double> TakeFreeLocksAsync(TimeSpan turn) => (await Worker.AskAsync<NumberReply>(new FreeLocksRequest(turn))).Value;
+
+    /// <summary>Releases the locks. Each waiter releases its lock as soon as it gets it.</summary>
+    public async Task<(double Served, TimeSpan Time)> ServeAsync()
+    {
+        var began = Stopwatch.GetTimestamp();
+        var served = Worker.AskAsync<NumberReply>(new ServeWaitersRequest());
+        await ReleaseAsync();
+        return ((await served).Value, Stopwatch.GetElapsedTime(began));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_workers is not null)
+            await _workers.DisposeAsync();
+        // A provider that is disposed waits for its holders.
+        await ReleaseAsync();
+        foreach (var part in new IAsyncDisposable?[] { _locks, _redis, _server }.OfType<IAsyncDisposable>())
+            await part.DisposeAsync();
+    }
+
+    private Task ReleaseAsync() => Task.WhenAll(_held.Select(lease => lease.DisposeAsync().AsTask()));
+}

@@ -1,0 +1,96 @@
+using RedisLocking.Benchmarks.Harness;
+using RedisLocking.Benchmarks.Reporting;
+using RedisLocking.Optimistic;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Benchmarks.Scenarios;
+
+/// <summary>The bytes that Redis sends to a process with many watches, counted by a proxy that only the watches use.</summary>
+internal sealed class WatchesScenario : IScenario
+{
+    private const int Watches = 1000;
+    private const int Puts = 200;
+    private const string Watched = "watched:";
+
+    private static readonly string Value = new('x', 1000);
+
+    // Most changes are read one by one then, which is the worst case for the bytes.
+    private static readonly TimeSpan BetweenPuts = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    public string Name => "watches";
+
+    public string Summary => "what Redis sends to 1,000 watches";
+
+    public TimeSpan Takes => TimeSpan.FromSeconds(15);
+
+    public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
+    {
+        var (watches, puts) = run.Options.Quick ? (Watches / 10, Puts / 10) : (Watches, Puts);
+        KeyRange[] keys = [.. Enumerable.Range(0, watches).Select(index => KeyRange.Key($"{Watched}{index}"))];
+        (string Title, KeyRange[] Ranges, string Written)[] compared =
+        [
+            ($"{watches:N0} watches", keys, Watched),
+            ("1 watch of the same keys", [KeyRange.Prefix(Watched)], Watched),
+            ($"{watches:N0} watches, other keys written", keys, "other:"),
+        ];
+
+        var measurement = new Measurement(Name, $"{puts} puts of 1 KB", "KB sent");
+        foreach (var (title, ranges, written) in compared)
+        {
+            var (atStart, later) = await CountAsync(run, ranges, [.. Enumerable.Range(0, puts).Select(index => $"{written}{index}")]);
+            measurement.Add(title, [later / 1000.0], ("KB at the start", atStart / 1000.0));
+        }
+
+        yield return measurement;
+    }
+
+    private static async Task<(long AtStart, long Later)> CountAsync(BenchmarkRun run, KeyRange[] ranges, string[] written)
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var proxy = TcpProxy.Start(server.Port);
+        await using var direct = await RedisClient.OpenAsync(server.Endpoint);
+        await using var counted = await RedisClient.OpenAsync(proxy.Endpoint);
+        await using var writer = direct.OpenStore(run.KeyPrefix);
+        await using var watcher = counted.OpenStore(run.KeyPrefix);
+        await writer.History.EnableAsync(new HistoryLimits { MaxVersions = HistoryScenario.KeptVersions }, run.Stop);
+        var revision = (await writer.PutAsync("first", 0, run.Stop)).ModifyRevision;
+
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(run.Stop);
+        using var arrived = new SemaphoreSlim(0);
+        var connected = proxy.BytesToClient;
+        var watching = Task.WhenAll(ranges.Select(async range =>
+        {
+            await foreach (var _ in watcher.WatchAsync<string>(range, revision, end.Token))
+                arrived.Release();
+        }));
+        try
+        {
+            await Task.Delay(Settling, run.Stop);
+            var started = proxy.BytesToClient;
+            foreach (var key in written)
+            {
+                await writer.PutAsync(key, Value, run.Stop);
+                await Task.Delay(BetweenPuts, run.Stop);
+            }
+
+            foreach (var key in written.Where(key => ranges.Any(range => range.Contains(key))))
+            {
+                if (!await arrived.WaitAsync(Patience, run.Stop))
+                    throw new TimeoutException("The watches did not get all changes.");
+            }
+
+            await Task.Delay(Settling, run.Stop);
+            return (started - connected, proxy.BytesToClient - started);
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // A watch that has failed gets no more bytes, so the count would be too low.
+            if (watching.IsFaulted)
+                await watching;
+        }
+    }
+}
