@@ -45,7 +45,7 @@ internal static class ResultTable
     private static string Text(double value) => Math.Abs(value) switch
     {
         double.NaN or double.PositiveInfinity => "–",
-        var whole when whole >= 100 || double.IsInteger(whole) => value.ToString("N0", CultureInfo.InvariantCulture),
+        var size when size >= 100 || double.IsInteger(size) => value.ToString("N0", CultureInfo.InvariantCulture),
         >= 10 => value.ToString("0.0", CultureInfo.InvariantCulture),
         >= 0.1 => value.ToString("0.00", CultureInfo.InvariantCulture),
         _ => value.ToString("0.0000", CultureInfo.InvariantCulture),
