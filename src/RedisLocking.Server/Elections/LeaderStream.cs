@@ -6,8 +6,8 @@ using RedisLocking.Server.Streaming;
 namespace RedisLocking.Server.Elections;
 
 /// <summary>
-/// Sends a listener the current leader, and then each change. A slow listener may miss states, but always gets the latest. Each
-/// listener reads the store at least once a second, so it counts as a waiting request.
+/// Sends a listener the current leader, and then each change. A slow listener may miss states, but always gets the latest. The
+/// listeners of one election share their reads of the store. Each keeps a request open, so it counts as a waiting one.
 /// </summary>
 internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, TimeProvider time, ILogger<LeaderStream> logger)
 {

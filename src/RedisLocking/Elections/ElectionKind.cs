@@ -57,5 +57,10 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
             : null;
     }
 
+    /// <summary>Returns the caller's exception for a failure of <see cref="LookAsync"/>.</summary>
+    public static LockUnavailableException LookFailed(LockName name, StoreFailure failure) => failure.OfLock is { } rest
+        ? new LockUnavailableException(name, $"Lock '{name}' {rest}.", failure) { IsOtherKind = failure.IsOtherKind }
+        : new LockUnavailableException(name, $"The leader of election '{name}' is unknown: {failure.Message}.", failure);
+
     private static long Number(RedisResult field) => long.Parse((string)field!, CultureInfo.InvariantCulture);
 }

@@ -5,7 +5,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Elections;
 
 /// <summary>
-/// Tells one observer when to read the leader again: after a message on the election's channel, after a connection was
+/// Tells a reader when to read the leader again: after a message on the election's channel, after a connection was
 /// lost or restored, or at the end of an interval. Nothing depends on the messages. If a subscription is missing without
 /// the client's knowledge, this delays the report by one interval.
 /// </summary>
@@ -17,7 +17,7 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
     private readonly CancellationTokenSource _ended = new();
     private TaskCompletionSource _woken = New();
-    private IConnectionMultiplexer? _heardOn;
+    private IConnectionMultiplexer? _subscribedOn;
     private IConnectionMultiplexer? _triedOn;
     private Task? _watched;
     private WheelLinks _links;
@@ -35,7 +35,7 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
             Volatile.Write(ref _woken, woken = New());
 
         WatchConnection();
-        await ListenAsync().ConfigureAwait(false);
+        await SubscribeAsync().ConfigureAwait(false);
         if (!wheel.Schedule(this, clock.Now + Interval))
             Wake();
         return woken.Task;
@@ -59,7 +59,7 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
         await _ended.CancelAsync().ConfigureAwait(false);
         _ended.Dispose();
         Wake();
-        if ((_heardOn ?? _triedOn) is { } multiplexer)
+        if ((_subscribedOn ?? _triedOn) is { } multiplexer)
             await multiplexer.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
     }
 
@@ -70,12 +70,12 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
             _ = (_watched = change).ContinueWith(_ => Wake(), _ended.Token, TaskContinuationOptions.None, TaskScheduler.Default);
     }
 
-    private async Task ListenAsync()
+    private async Task SubscribeAsync()
     {
         try
         {
             var multiplexer = await connection.OpenAsync().WaitAsync(Interval, clock.Provider).ConfigureAwait(false);
-            if (multiplexer == _heardOn)
+            if (multiplexer == _subscribedOn)
                 return;
 
             // The client keeps the handler of a failed subscription, so remove it before the next attempt. Otherwise each
@@ -85,7 +85,7 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
             _triedOn = multiplexer;
             if (!await multiplexer.TrySubscribeAsync(_channel, OnMessage).WaitAsync(Interval, clock.Provider).ConfigureAwait(false))
                 return;
-            (_heardOn, _triedOn) = (multiplexer, null);
+            (_subscribedOn, _triedOn) = (multiplexer, null);
         }
         catch (Exception)
         {

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using RedisLocking.Connections;
 using RedisLocking.Contention;
-using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 
@@ -11,7 +10,7 @@ namespace RedisLocking.Elections;
 /// <param name="candidate">The lock of the election.</param>
 /// <param name="kind">The kind of that lock.</param>
 /// <param name="connection">The connection that observers subscribe on.</param>
-/// <param name="observers">All observers of this process.</param>
+/// <param name="observers">All observers of the provider.</param>
 internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, RedisConnection connection, ElectionObservers observers) : Election(candidate.Name)
 {
     public override async ValueTask<LeaderInfo?> GetLeaderAsync(CancellationToken cancellationToken = default)
@@ -25,52 +24,26 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
         }
         catch (StoreFailure failure)
         {
-            throw Unavailable(failure);
+            throw ElectionKind.LookFailed(Name, failure);
         }
     }
 
     public override async IAsyncEnumerable<LeadershipChange> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        ObjectDisposedException.ThrowIf(observers.IsClosed, typeof(ILockProvider));
-        var ear = new LeaderChangeSignal(connection, kind.Host.Wheel, kind.Host.Clock, candidate.Keys.LeaderChannel);
-        await using var listening = ear.ConfigureAwait(false);
-        observers.Add(ear, candidate.Keys.Lock);
+        var observer = new ElectionObserver();
+        var reader = observers.Add(observer, kind, candidate.Keys, connection);
         try
         {
             var sequence = new LeadershipSequence();
-            var answered = true;
             while (true)
             {
-                // Subscribes first and reads the leader after that, so that no later change is missed.
-                var next = await ear.NextAsync().ConfigureAwait(false);
-                cancellationToken.ThrowIfCancellationRequested();
-                if (observers.IsClosed)
-                    throw new LockUnavailableException(Name, $"The provider was closed while election '{Name}' was observed.");
-                LeadershipChange? change = null;
-                try
-                {
-                    change = sequence.Look(await kind.LookAsync(candidate.Keys).ConfigureAwait(false));
-                    answered = true;
-                }
-                catch (StoreFailure failure) when (failure.OfLock is null)
-                {
-                    if (answered)
-                        kind.Host.Logger.ElectionUnseen(Name, failure.Message);
-                    answered = false;
-                }
-                catch (StoreFailure otherKind)
-                {
-                    throw Unavailable(otherKind);
-                }
-
-                if (change is not null)
+                if (sequence.Look(await observer.TakeAsync(cancellationToken).ConfigureAwait(false)) is { } change)
                     yield return change;
-                await next.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
         }
         finally
         {
-            observers.Remove(ear);
+            reader.Remove(observer);
         }
     }
 
@@ -100,8 +73,4 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
             await leadership.DisposeAsync().ConfigureAwait(false);
         }
     }
-
-    private LockUnavailableException Unavailable(StoreFailure failure) => failure.OfLock is { } rest
-        ? new LockUnavailableException(Name, $"Lock '{Name}' {rest}.", failure) { IsOtherKind = failure.IsOtherKind }
-        : new LockUnavailableException(Name, $"The leader of election '{Name}' is unknown: {failure.Message}.", failure);
 }

@@ -31,9 +31,10 @@ public sealed class ObservingTests
         await using var told = Observe(locks);
         (await NextAsync(told)).ShouldBeNull();
 
-        await server.CliAsync("SET", Lock, "v1/gone/1/random/1e", "PX", "700");
+        await server.CliAsync("SET", Lock, "v1/gone/1/random/1e");
         await server.CliAsync("HSET", Lock + ":leader", "id", "v1/gone/1/random/1e", "token", "5", "since", "1", "revision", "1", "value", "a");
         (await NextAsync(told))!.Value.ShouldBe("a");
+        await server.CliAsync("PEXPIRE", Lock, "100");
         (await NextAsync(told)).ShouldBeNull();
     }
 

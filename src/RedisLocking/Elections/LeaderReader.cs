@@ -1,0 +1,109 @@
+using System.Diagnostics.CodeAnalysis;
+using RedisLocking.Connections;
+using RedisLocking.Diagnostics;
+using RedisLocking.Scripting;
+
+namespace RedisLocking.Elections;
+
+/// <summary>Reads the leader of one election for all its observers in a provider, with one subscription and one look at a time.</summary>
+/// <remarks>
+/// The result of a look, also an error, goes only to the observers that were there before it was sent. A new observer
+/// causes a look, so it gets nothing that is older than its start. Observers that come during one look share the next.
+/// </remarks>
+[SuppressMessage("Design", "CA1001", Justification = "Each run disposes its signal.")]
+internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnection connection)
+{
+    private readonly Lock _gate = new();
+    private readonly HashSet<ElectionObserver> _observers = [];
+    private volatile LeaderChangeSignal? _signal;
+    private bool _isOutageLogged;
+
+    public bool HasObservers
+    {
+        get
+        {
+            lock (_gate)
+                return _observers.Count > 0;
+        }
+    }
+
+    public void Add(ElectionObserver observer)
+    {
+        lock (_gate)
+            _observers.Add(observer);
+        Wake();
+    }
+
+    public void Remove(ElectionObserver observer)
+    {
+        lock (_gate)
+        {
+            if (_observers.Remove(observer) && _observers.Count == 0)
+                Wake();
+        }
+    }
+
+    /// <summary>Causes a look that is sent after this call.</summary>
+    public void Wake() => _signal?.Wake();
+
+    /// <summary>Ends all observers, because the provider is closed.</summary>
+    public void Close() => End(Observers(), () => new LockUnavailableException(keys.Name, $"The provider was closed while election '{keys.Name}' was observed."));
+
+    /// <summary>Subscribes, looks until no observer is left, and unsubscribes.</summary>
+    public async Task RunAsync()
+    {
+        var signal = _signal = new LeaderChangeSignal(connection, kind.Host.Wheel, kind.Host.Clock, keys.LeaderChannel);
+        await using var subscription = signal.ConfigureAwait(false);
+        while (HasObservers)
+        {
+            // In this order, a change or an observer that this look misses completes the task.
+            var next = await signal.NextAsync().ConfigureAwait(false);
+            if (Observers() is not [_, ..] observers)
+                return;
+
+            await LookAsync(observers).ConfigureAwait(false);
+            await next.ConfigureAwait(false);
+        }
+    }
+
+    private async Task LookAsync(ElectionObserver[] observers)
+    {
+        try
+        {
+            var state = await kind.LookAsync(keys).ConfigureAwait(false);
+            _isOutageLogged = false;
+            foreach (var observer in observers)
+                observer.Offer(state);
+        }
+        catch (StoreFailure outage) when (outage.OfLock is null)
+        {
+            foreach (var observer in observers)
+                observer.Withdraw();
+            if (!_isOutageLogged && HasObservers)
+            {
+                _isOutageLogged = true;
+                kind.Host.Logger.ElectionUnseen(keys.Name, outage.Message);
+            }
+        }
+        catch (Exception failure)
+        {
+            End(observers, () => failure is StoreFailure ofLock ? ElectionKind.LookFailed(keys.Name, ofLock) : failure);
+        }
+    }
+
+    // Callers should not share an exception, because throwing changes its stack trace.
+    private void End(ElectionObserver[] observers, Func<Exception> newFailure)
+    {
+        foreach (var observer in observers)
+        {
+            observer.End(newFailure());
+            Remove(observer);
+        }
+    }
+
+    private ElectionObserver[] Observers()
+    {
+        lock (_gate)
+            return [.. _observers];
+    }
+}

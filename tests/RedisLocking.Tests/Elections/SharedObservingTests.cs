@@ -1,0 +1,267 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Elections;
+
+/// <summary>The observers of one election share their calls. The clock stands still, so no interval makes up for a look that was missed.</summary>
+public sealed class SharedObservingTests : IAsyncLifetime
+{
+    private const string Lock = "locks:{billing}", Channel = "locks:wake:leader:" + Lock;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1.01);
+
+    private readonly ManualTime _time = new();
+    private readonly RecordedLog _log = new(LogLevel.Warning);
+    private RedisServer _server = null!;
+    private TcpProxy _proxy = null!;
+    private RedisLockProvider _locks = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await RedisServer.StartAsync();
+        _proxy = TcpProxy.Start(_server.Port);
+        _locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _proxy.Endpoint, OperationDeadline = TimeSpan.FromSeconds(20) }, _time, _log);
+        await LeadSilentlyAsync("a");
+        await _locks.Election("billing").GetLeaderAsync().WithPatience();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _locks.DisposeAsync();
+        await _proxy.DisposeAsync();
+        await _server.DisposeAsync();
+        _log.Dispose();
+    }
+
+    [Fact]
+    public async Task A_thousand_observers_cost_what_one_does()
+    {
+        var first = await ObserveAsync("a");
+        var (calls, subscriptions) = (_proxy.ScriptCalls, await CallsAsync("subscribe"));
+        _proxy.HoldReplies();
+        var others = Enumerable.Range(0, 999).Select(_ => ObserveAsync("a")).ToList();
+        _proxy.PassReplies();
+        IAsyncEnumerator<LeadershipChange>[] all = [first, .. await Task.WhenAll(others)];
+
+        for (var round = 0; round < 6; round++)
+        {
+            await LeadSilentlyAsync($"{round}");
+            if (round % 2 == 0)
+                await TellAsync();
+            else
+                _time.Advance(Interval);
+            (await Task.WhenAll(all.Select(NextAsync))).ShouldAllBe(value => value == $"{round}");
+        }
+
+        // One or two looks for those that joined, one for each round, and one if the client reports its second connection late.
+        (_proxy.ScriptCalls - calls).ShouldBeInRange(7, 9);
+        (await CallsAsync("subscribe")).ShouldBe(subscriptions);
+    }
+
+    [Fact]
+    public async Task An_observer_that_joins_during_a_look_does_not_get_its_older_state()
+    {
+        await using var early = await ObserveAsync("a");
+        await HoldLookAsync();
+        await LeadSilentlyAsync("b");
+
+        var late = ObserveAsync("b");
+        _proxy.PassReplies();
+
+        await using var joined = await late;
+        joined.Current.Previous.ShouldBeNull();
+        (await NextAsync(early)).ShouldBe("b");
+    }
+
+    [Fact]
+    public async Task An_error_ends_all_observers_except_one_that_joined_after_its_look()
+    {
+        await using var waiting = await ObserveAsync("a");
+        await using var slow = await ObserveAsync("a");
+        var next = NextAsync(waiting);
+        await _server.CliAsync("SET", Lock, "v1/other/1/random/1");
+        await HoldLookAsync();
+        await _server.CliAsync("DEL", Lock);
+
+        var late = ObserveAsync(null);
+        _proxy.PassReplies();
+
+        await using var joined = await late;
+        var first = await Should.ThrowAsync<LockUnavailableException>(next);
+        var second = await Should.ThrowAsync<LockUnavailableException>(NextAsync(slow));
+        (first.IsOtherKind, second.IsOtherKind).ShouldBe((true, true));
+        first.ShouldNotBeSameAs(second);
+    }
+
+    [Fact]
+    public async Task An_observer_that_joins_after_the_last_has_left_during_a_look_is_served()
+    {
+        var leaving = await ObserveAsync("a");
+        await HoldLookAsync();
+        await leaving.DisposeAsync().AsTask().WithPatience();
+        await LeadSilentlyAsync("b");
+
+        var late = ObserveAsync("b");
+        _proxy.PassReplies();
+
+        await using var joined = await late;
+        await LeadSilentlyAsync("c");
+        await TellAsync();
+        (await NextAsync(joined)).ShouldBe("c");
+    }
+
+    [Fact]
+    public async Task An_observer_that_joins_while_the_subscription_ends_gets_messages()
+    {
+        for (var round = 0; round < 200; round++)
+        {
+            await using var observer = await ObserveAsync(round == 0 ? "a" : $"{round - 1}");
+            await LeadSilentlyAsync($"{round}");
+            await TellAsync();
+            (await NextAsync(observer)).ShouldBe($"{round}");
+        }
+    }
+
+    [Fact]
+    public async Task A_slow_observer_delays_no_other_and_gets_the_last_state()
+    {
+        await using var slow = await ObserveAsync("a");
+        await using var fast = await ObserveAsync("a");
+        foreach (var value in (string[])["b", "c", "d"])
+        {
+            await LeadSilentlyAsync(value);
+            await TellAsync();
+            (await NextAsync(fast)).ShouldBe(value);
+        }
+
+        // A look starts only after all have got the result of the one before.
+        await using var later = await ObserveAsync("d");
+
+        (await NextAsync(slow)).ShouldBe("d");
+        slow.Current.Previous!.Value.ShouldBe("a");
+    }
+
+    [Fact]
+    public async Task A_slow_observer_gets_no_state_from_before_an_outage_until_Redis_confirms_it()
+    {
+        await using var slow = await ObserveAsync("a");
+        await LeadSilentlyAsync("b");
+        await using var fast = await ObserveAsync("b");
+        await _server.CliAsync("ACL", "SETUSER", "default", "-evalsha");
+        await TellAsync();
+        await Eventually.BecomesTrueAsync(() => _log.Count("is unknown now") == 1, "the failed look was logged");
+
+        var next = NextAsync(slow);
+        next.IsCompleted.ShouldBeFalse();
+        await _server.CliAsync("ACL", "SETUSER", "default", "+evalsha");
+        await TellAsync();
+
+        (await next).ShouldBe("b");
+    }
+
+    [Fact]
+    public async Task The_end_of_the_provider_reaches_all_observers_during_a_look()
+    {
+        await using var waiting = await ObserveAsync("a");
+        await using var slow = await ObserveAsync("a");
+        await LeadSilentlyAsync("b");
+        await TellAsync();
+        (await NextAsync(waiting)).ShouldBe("b");
+        await HoldLookAsync();
+        Task[] ending = [NextAsync(waiting), ObserveAsync("b")];
+
+        _locks.Dispose();
+
+        foreach (var ended in ending.Append(NextAsync(slow)))
+            (await Should.ThrowAsync<LockUnavailableException>(ended)).Message.ShouldContain("The provider was closed");
+        _proxy.PassReplies();
+    }
+
+    [Fact]
+    public async Task The_first_observer_can_cancel_without_the_others_and_leaves_nothing_of_its_flow()
+    {
+        using var stop = new CancellationTokenSource();
+        var (ofFlow, ended) = await Task.Run(async () =>
+        {
+            var local = new AsyncLocal<object> { Value = new() };
+            var first = _locks.Election("billing").ObserveAsync(stop.Token).GetAsyncEnumerator();
+            await NextAsync(first);
+            return (new WeakReference(local.Value), IsCancelledAsync(first));
+        });
+        await using var second = await ObserveAsync("a");
+
+        await stop.CancelAsync();
+
+        (await ended).ShouldBeTrue();
+        await LeadSilentlyAsync("b");
+        await TellAsync();
+        (await NextAsync(second)).ShouldBe("b");
+        await CollectedAsync(ofFlow);
+
+        static async Task<bool> IsCancelledAsync(IAsyncEnumerator<LeadershipChange> observer) => await Record.ExceptionAsync(() => NextAsync(observer)) is OperationCanceledException;
+    }
+
+    [Fact]
+    public async Task Nothing_is_left_when_the_last_observer_has_gone()
+    {
+        var name = await Task.Run(async () =>
+        {
+            LockName billing = new string("billing");
+            await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(async () =>
+            {
+                for (var round = 0; round < 50; round++)
+                    (await _locks.Election(billing).ObserveAsync().FirstAsync().WithPatience()).Leader!.Value.ShouldBe("a");
+            })));
+            return new WeakReference(billing);
+        });
+
+        // The reader, its timer and its subscription would each keep the name.
+        await CollectedAsync(name);
+        await Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 0, "the subscription has ended");
+    }
+
+    private static Task CollectedAsync(WeakReference reference) => Eventually.BecomesTrueAsync(
+        () =>
+        {
+            GC.Collect();
+            return !reference.IsAlive;
+        },
+        "the object was collected");
+
+    private static async Task<string?> NextAsync(IAsyncEnumerator<LeadershipChange> observer)
+    {
+        (await observer.MoveNextAsync().WithPatience()).ShouldBeTrue();
+        return observer.Current.Leader?.Value;
+    }
+
+    // The observer has joined when this method returns its task.
+    private async Task<IAsyncEnumerator<LeadershipChange>> ObserveAsync(string? expected)
+    {
+        var observer = _locks.Election("billing").ObserveAsync().GetAsyncEnumerator();
+        (await NextAsync(observer)).ShouldBe(expected);
+        return observer;
+    }
+
+    private async Task LeadSilentlyAsync(string value)
+    {
+        const string Id = "v1/other/1/random/1e";
+        await _server.CliAsync("SET", Lock, Id);
+        await _server.CliAsync("HSET", Lock + ":leader", "id", Id, "token", "5", "since", "1", "revision", "1", "value", value);
+    }
+
+    private Task<RedisReply> TellAsync() => _server.CliAsync("PUBLISH", Channel, "v1");
+
+    /// <summary>Returns when Redis has run a look whose answer the proxy holds back.</summary>
+    private async Task HoldLookAsync()
+    {
+        // Answers come in order, so after this call no look that was counted is still on its way.
+        var looks = await CallsAsync("evalsha") + 1;
+        await _locks.Election("other").GetLeaderAsync().WithPatience();
+        _proxy.HoldReplies();
+        _time.Advance(Interval);
+        await Eventually.BecomesTrueAsync(async () => await CallsAsync("evalsha") > looks, "Redis has run the look");
+    }
+
+    private async Task<int> CallsAsync(string command) =>
+        int.Parse((await _server.CliAsync("INFO", "commandstats")).Text!.Split($"cmdstat_{command}:calls=")[1].Split(',')[0], provider: null);
+}
