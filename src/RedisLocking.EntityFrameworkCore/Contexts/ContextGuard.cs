@@ -38,7 +38,7 @@ internal static class ContextGuard
 
         var refused = watch.Passed.IsEmpty ? unsaved : unsaved.FindAll(entry => watch.Abandoned.Contains(entry.Entity));
         if (refused.Count == 0)
-            refused = await StaleChanges.FindAsync(unsaved, watch.Saved, cancellationToken).ConfigureAwait(false);
+            refused = await new StaleChanges(watch.Context, unsaved, watch.Saves.Saved).FindAsync(cancellationToken).ConfigureAwait(false);
         if (refused.Count > 0)
         {
             throw new InvalidOperationException(
@@ -46,6 +46,7 @@ internal static class ContextGuard
                 + "Make them after the guard, or save or discard them before it.");
         }
 
+        watch.Saves.NoteSaveOfGuard(unsaved);
         await watch.Context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
     }
 

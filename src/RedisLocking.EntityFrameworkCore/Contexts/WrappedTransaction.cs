@@ -2,6 +2,7 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
@@ -33,13 +34,13 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
     public void CreateSavepoint(string name)
     {
         inner.CreateSavepoint(name);
-        Watch?.Passed.NoteSavepoint(name);
+        AfterSavepoint(name);
     }
 
     public async Task CreateSavepointAsync(string name, CancellationToken cancellationToken = default)
     {
         await inner.CreateSavepointAsync(name, cancellationToken).ConfigureAwait(false);
-        Watch?.Passed.NoteSavepoint(name);
+        AfterSavepoint(name);
     }
 
     public void RollbackToSavepoint(string name)
@@ -58,12 +59,28 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
 
     public Task ReleaseSavepointAsync(string name, CancellationToken cancellationToken = default) => inner.ReleaseSavepointAsync(name, cancellationToken);
 
+    private void AfterSavepoint(string name)
+    {
+        if (Watch is not { } watch)
+            return;
+
+        watch.Passed.NoteSavepoint(name);
+        watch.Saves.NoteSavepoint(name, TrackedEntities.Unsaved(watch.Context));
+    }
+
     private Task AfterRollbackAsync(string savepoint, CancellationToken cancellationToken)
     {
         if (Watch is not { } watch)
             return Task.CompletedTask;
 
         watch.AbandonChanges();
-        return ContextGuard.RepeatAsync(watch, savepoint, cancellationToken);
+        if (watch.Saves.RollBackTo(savepoint) is not { } lost)
+            return ContextGuard.RepeatAsync(watch, savepoint, cancellationToken);
+
+        // It is thrown at the next use, because here it would hide the reason for the rollback.
+        watch.Fail(new InvalidOperationException(
+            $"A rollback has undone changes of {watch.Context.GetType().Name} from before the savepoint: {lost}. The guard of a nested lock had saved them after it, so nothing is committed. "
+            + "Call SaveChangesAsync before BeginTransaction or CreateSavepoint, or make the changes after it."));
+        return Task.CompletedTask;
     }
 }

@@ -69,8 +69,7 @@ internal sealed class TransactionWatch
     /// <summary>The entities whose changes the application has given up, because a save failed or it rolled back.</summary>
     public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>The entities that were saved in the transaction.</summary>
-    public HashSet<object> Saved { get; } = new(ReferenceEqualityComparer.Instance);
+    public TransactionSaves Saves { get; } = new();
 
     private string Name => Context.GetType().Name;
 
@@ -203,7 +202,7 @@ internal sealed class TransactionWatch
     {
         Find(Context)?.ThrowIfFailed();
         Abandoned.Clear();
-        Saved.UnionWith(TrackedEntities.Unsaved(Context).Select(entry => entry.Entity));
+        Saves.NoteSave(TrackedEntities.Unsaved(Context));
     }
 
     private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs args)

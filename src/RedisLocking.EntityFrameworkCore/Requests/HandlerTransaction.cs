@@ -108,8 +108,9 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
     private async Task LeaveJoinedAsync()
     {
-        // The savepoint takes the handler's guards with it.
+        // The savepoint takes the handler's guards and saves with it. Older changes were saved before it.
         watch.Passed.TakeAfter(Savepoint);
+        watch.Saves.RollBackTo(Savepoint);
         try
         {
             watch.Scope?.Rollback();

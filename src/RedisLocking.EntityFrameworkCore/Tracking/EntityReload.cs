@@ -47,7 +47,7 @@ internal static class EntityReload
     {
         foreach (var property in entry.Metadata.GetProperties().Where(property => !property.IsShadowProperty() && !property.IsPrimaryKey()))
             entry.Property(property).CurrentValue = property.ValueOf(stored);
-        foreach (var complex in entry.Metadata.GetComplexProperties().Where(complex => !AreEqual(complex, entry.Entity, stored)))
+        foreach (var complex in entry.Metadata.GetComplexProperties().Where(complex => !ComplexValues.AreEqual(complex, entry.Entity, stored)))
             entry.Member(complex).CurrentValue = complex.ValueOf(stored);
         return CopyOwnedAsync(entry, stored, cancellationToken);
     }
@@ -85,12 +85,4 @@ internal static class EntityReload
     // An untracked copy has no shadow values. The key of an element in a table is usually one.
     private static bool CanCopy(INavigation owned) => owned.TargetEntityType.IsMappedToJson()
         || (!owned.IsCollection && owned.TargetEntityType.GetProperties().All(property => !property.IsShadowProperty() || property.IsPrimaryKey()));
-
-    private static bool AreEqual(IComplexProperty complex, object left, object right)
-    {
-        var (lefts, rights) = (complex.ObjectsOf(left), complex.ObjectsOf(right));
-        return lefts.Count == rights.Count && lefts.Zip(rights).All(pair =>
-            complex.ComplexType.GetProperties().All(property => property.IsShadowProperty() || property.GetValueComparer().Equals(property.ValueOf(pair.First), property.ValueOf(pair.Second)))
-            && complex.ComplexType.GetComplexProperties().All(inner => AreEqual(inner, pair.First, pair.Second)));
-    }
 }

@@ -12,6 +12,12 @@ internal static class Members
 
     public static object? ValueOf(this IPropertyBase member, object owner) => member.GetGetter().GetClrValue(owner);
 
+    public static bool WasLoadedAs(this PropertyEntry property, object? value) => property.Metadata.GetValueComparer().Equals(property.OriginalValue, value);
+
+    /// <summary>Whether the values of a key are the first values of these properties of another entry.</summary>
+    public static bool HasKey(this EntityEntry entry, IKey key, EntityEntry other, IEnumerable<IProperty> properties) =>
+        key.Properties.Zip(properties).All(pair => pair.First.GetKeyValueComparer().Equals(entry.Property(pair.First).CurrentValue, other.Property(pair.Second).CurrentValue));
+
     /// <summary>The elements of a collection, or the object of a reference if there is one.</summary>
     public static List<object> ObjectsOf(this IPropertyBase member, object owner) => member.ValueOf(owner) switch
     {

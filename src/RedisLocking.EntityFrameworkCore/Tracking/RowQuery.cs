@@ -19,7 +19,10 @@ internal abstract class RowQuery
     /// <summary>Adds the owned objects that the entity does not have yet.</summary>
     public abstract Task TrackAsync(CancellationToken cancellationToken);
 
-    public sealed record StoredRow(object Entity, IEnumerable<(IProperty Property, object? Value)> ShadowValues);
+    public sealed record StoredRow(object Entity, IEnumerable<(IProperty Property, object? Value)> ShadowValues)
+    {
+        public object? ValueOf(IProperty property) => property.IsShadowProperty() ? ShadowValues.First(shadow => shadow.Property == property).Value : property.ValueOf(Entity);
+    }
 
     private sealed class Typed<TEntity>(EntityEntry entry) : RowQuery
         where TEntity : class

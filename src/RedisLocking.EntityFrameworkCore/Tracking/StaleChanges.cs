@@ -1,34 +1,80 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>Finds unsaved changes that would overwrite what another transaction has committed since the entity was loaded.</summary>
-internal static class StaleChanges
+/// <summary>
+/// Finds unsaved changes that would overwrite what another transaction has committed since the entity was loaded. <c>Update</c> marks all
+/// properties as modified without changing one. It overwrites on purpose, so only the values count.
+/// </summary>
+/// <param name="context">The context.</param>
+/// <param name="unsaved">Its entries with changes.</param>
+/// <param name="saved">What the transaction has saved, which is not compared.</param>
+internal sealed class StaleChanges(DbContext context, List<EntityEntry> unsaved, SavedMembers saved)
 {
-    /// <param name="unsaved">The entries with changes.</param>
-    /// <param name="saved">The entities that this transaction has saved. It has locked their rows, and the database may have rounded their values.</param>
-    /// <param name="cancellationToken">Cancels the queries.</param>
-    public static async Task<List<EntityEntry>> FindAsync(IEnumerable<EntityEntry> unsaved, HashSet<object> saved, CancellationToken cancellationToken)
+    private readonly Lazy<LoadedJson> _json = new(() => new LoadedJson(context, saved));
+    private readonly HashSet<(EntityEntry Owner, INavigation Column)> _checkedJson = [];
+
+    public async Task<List<EntityEntry>> FindAsync(CancellationToken cancellationToken)
     {
+        var addedOrRemoved = TrackedEntities.Objects(unsaved.Where(entry => entry.State != EntityState.Modified && !entry.Metadata.IsOwned()).SelectMany(WithOwned));
         var stale = new List<EntityEntry>();
-        foreach (var entry in unsaved.Where(entry => entry.State == EntityState.Modified && !entry.Metadata.IsOwned() && !saved.Contains(entry.Entity)))
+        foreach (var entry in unsaved.Where(entry => !addedOrRemoved.Contains(entry.Entity)))
         {
-            if (await IsStaleAsync(entry, cancellationToken).ConfigureAwait(false))
+            var isStale = !entry.Metadata.IsOwned() ? IsEntityStaleAsync(entry, cancellationToken)
+                : entry.Metadata.IsMappedToJson() ? IsJsonStaleAsync(entry, cancellationToken)
+                : IsOwnedStaleAsync(entry, cancellationToken);
+            if (await isStale.ConfigureAwait(false))
                 stale.Add(entry);
         }
 
         return stale;
     }
 
-    // Update marks all properties as modified without changing one. It overwrites on purpose, so only the values count.
-    private static async Task<bool> IsStaleAsync(EntityEntry entry, CancellationToken cancellationToken)
+    private static IEnumerable<EntityEntry> WithOwned(EntityEntry entry) =>
+        entry.Ownerships().SelectMany(navigation => navigation.ObjectsOf(entry.Entity)).Select(entry.Context.Entry).SelectMany(WithOwned).Append(entry);
+
+    // An entity that was attached, and not loaded, has no original value for a shadow property.
+    private static bool IsChanged(PropertyEntry property) =>
+        !property.WasLoadedAs(property.CurrentValue) && !(property.Metadata.IsShadowProperty() && property.WasLoadedAs(property.Metadata.Sentinel));
+
+    private IEnumerable<PropertyEntry> NotSaved(EntityEntry entry) => entry.Properties.Where(property => !saved.Contains(entry, property.Metadata));
+
+    // If the row is gone, the save fails by itself.
+    private async Task<bool> IsEntityStaleAsync(EntityEntry entry, CancellationToken cancellationToken)
     {
-        var changed = entry.Properties.Where(property => !property.Metadata.IsShadowProperty() && Differs(property, property.CurrentValue)).ToList();
-        return changed.Count > 0
-            && await RowQuery.Of(entry).ReadAsync(cancellationToken).ConfigureAwait(false) is { } row
-            && changed.Exists(property => Differs(property, property.Metadata.GetGetter().GetClrValue(row.Entity)));
+        var changed = NotSaved(entry).Where(IsChanged).ToList();
+        var complexes = entry.Metadata.GetComplexProperties().Where(complex => !saved.Contains(entry, complex)).ToList();
+        if (changed.Count + complexes.Count == 0 || await RowQuery.Of(entry).ReadAsync(cancellationToken).ConfigureAwait(false) is not { } row)
+            return false;
+
+        var original = complexes.Count > 0 ? entry.OriginalValues.ToObject() : null;
+        return changed.Exists(property => !property.WasLoadedAs(row.ValueOf(property.Metadata)))
+            || complexes.Exists(complex => ComplexValues.Conflict(complex, original!, entry.Entity, row.Entity));
     }
 
-    private static bool Differs(PropertyEntry property, object? value) => !property.Metadata.GetValueComparer().Equals(property.OriginalValue, value);
+    // A replaced object has two entries with one key. The deleted one has the values that were loaded.
+    private async Task<bool> IsOwnedStaleAsync(EntityEntry owned, CancellationToken cancellationToken)
+    {
+        if (owned.State == EntityState.Added)
+        {
+            var key = owned.Metadata.FindPrimaryKey()!;
+            return owned.Metadata.FindOwnership()!.IsUnique
+                && !unsaved.Exists(other => other.State == EntityState.Deleted && other.Metadata == owned.Metadata && other.HasKey(key, owned, key.Properties))
+                && await owned.GetDatabaseValuesAsync(cancellationToken).ConfigureAwait(false) is not null;
+        }
+
+        var overwritten = NotSaved(owned).Where(property => !property.Metadata.IsKey() && (owned.State == EntityState.Deleted || IsChanged(property))).ToList();
+        return overwritten.Count > 0
+            && (await owned.GetDatabaseValuesAsync(cancellationToken).ConfigureAwait(false) is not { } stored || overwritten.Exists(property => !property.WasLoadedAs(stored[property.Metadata])));
+    }
+
+    // A save may write the whole column, or find an element by its place. So the column counts as one value.
+    private async Task<bool> IsJsonStaleAsync(EntityEntry owned, CancellationToken cancellationToken) =>
+        (owned.State != EntityState.Modified || owned.Properties.Any(IsChanged))
+        && _json.Value.ColumnOf(owned) is var (owner, column)
+        && _checkedJson.Add((owner, column))
+        && await RowQuery.Of(owner).ReadAsync(cancellationToken).ConfigureAwait(false) is { } row
+        && !_json.Value.IsAsLoaded(owner, column, row.Entity);
 }

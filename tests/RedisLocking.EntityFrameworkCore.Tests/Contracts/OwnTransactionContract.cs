@@ -19,6 +19,83 @@ public abstract class OwnTransactionContract(Databases databases, Provider provi
         await StockShouldBeAsync(100);
     }
 
+    [Theory]
+    [InlineData("dispose")]
+    [InlineData("rollback")]
+    [InlineData("savepoint")]
+    public async Task A_rollback_that_undoes_earlier_changes_which_a_nested_guard_has_saved_fails_the_transaction(string how)
+    {
+        await ShouldRefuseAsync(() => RunAsync(async fenced =>
+        {
+            await BuyInBulkAsync(Db);
+            Db.Add(new Product { Id = -Id });
+            await using (var own = await Db.Database.BeginTransactionAsync())
+            {
+                await own.CreateSavepointAsync("inner");
+                await fenced.GuardAsync(FakeLease.New());
+                if (how == "rollback")
+                    await own.RollbackAsync();
+                if (how == "savepoint")
+                    await own.RollbackToSavepointAsync("inner");
+            }
+
+            await Db.SaveChangesAsync();
+        }), "from before the savepoint: Product is Added");
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
+    public async Task A_rollback_of_a_fenced_request_with_its_senders_changes_fails_the_transaction_from_before_the_lock()
+    {
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+        await Db.GuardAsync(FakeLease.New());
+        (await Db.Products.FindAsync(Id))!.Stock = 50;
+        await transaction.CreateSavepointAsync("before");
+        await RunAsync(_ => Task.CompletedTask);
+
+        await transaction.RollbackToSavepointAsync("before");
+
+        await ShouldRefuseAsync(() => transaction.CommitAsync(), "from before the savepoint: Product is Modified");
+    }
+
+    [Fact]
+    public async Task A_nested_guard_may_save_inside_a_savepoint_that_commits_or_that_has_only_its_own_changes()
+    {
+        await RunAsync(async fenced =>
+        {
+            var product = await Db.Products.FindAsync(Id);
+            product!.Stock = 50;
+            await using (var own = await Db.Database.BeginTransactionAsync())
+            {
+                await fenced.GuardAsync(FakeLease.New());
+                await own.CommitAsync();
+            }
+
+            await using (await Db.Database.BeginTransactionAsync())
+            {
+                product.Stock = 0;
+                await fenced.GuardAsync(FakeLease.New());
+            }
+        });
+
+        await StockShouldBeAsync(50);
+    }
+
+    [Fact]
+    public async Task A_nested_guard_refuses_a_change_of_a_value_that_was_rolled_back()
+    {
+        await ShouldRefuseAsync(() => RunAsync(async fenced =>
+        {
+            await using (await Db.Database.BeginTransactionAsync())
+                await BuyAsync(Db);
+            (await Db.Products.FindAsync(Id))!.Stock--;
+            await fenced.GuardAsync(FakeLease.New());
+        }), "left from a failed save or a rollback");
+
+        await StockShouldBeAsync(100);
+    }
+
     [Fact]
     public async Task An_entity_that_was_saved_after_a_rollback_is_no_longer_given_up() => await ShouldRefuseAsync(() => RunAsync(async _ =>
     {

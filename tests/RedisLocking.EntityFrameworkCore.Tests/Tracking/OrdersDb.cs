@@ -84,6 +84,8 @@ public sealed class Page
 public sealed class Money
 {
     public int Number { get; set; }
+
+    public int Cents { get; set; }
 }
 
 public sealed class Customer

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
 
 /// <summary>After a guard or a rollback, a tracked order is what a new context would load.</summary>
-public abstract class ReloadTests(Databases databases, Provider provider) : IAsyncLifetime
+public abstract partial class ReloadTests(Databases databases, Provider provider) : IAsyncLifetime
 {
     private static readonly Dictionary<string, Action<Order>> Changes = new()
     {
@@ -25,7 +25,9 @@ public abstract class ReloadTests(Databases databases, Provider provider) : IAsy
         ["JSON elements are reordered"] = order => order.Document!.Pages.Reverse(),
         ["a JSON element is added"] = order => order.Document!.Pages.AddRange([new() { Number = 9 }, new() { Number = 8 }, new() { Number = 7 }]),
         ["a complex value"] = order => order.Price!.Number++,
+        ["another property of a complex value"] = order => order.Price!.Cents++,
         ["a complex value is removed"] = order => order.Price = null,
+        ["a complex element"] = order => order.Discounts[0].Number++,
         ["a complex element is added"] = order => order.Discounts.Add(new() { Number = 9 }),
         ["a referenced entity"] = order => order.Customer!.Number++,
         ["a reference is replaced"] = order => order.Customer = new() { Number = 9 },

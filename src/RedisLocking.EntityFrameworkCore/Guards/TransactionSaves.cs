@@ -1,0 +1,50 @@
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using RedisLocking.EntityFrameworkCore.Tracking;
+
+namespace RedisLocking.EntityFrameworkCore.Guards;
+
+/// <summary>
+/// The saves of a transaction, and what a rollback to a savepoint does to them. A guard saves changes without a call of the application.
+/// If those are older than the savepoint, the application still expects them after the rollback, but EF takes them for saved.
+/// </summary>
+internal sealed class TransactionSaves
+{
+    private readonly Dictionary<string, Savepoint> _savepoints = new(StringComparer.OrdinalIgnoreCase);
+
+    public SavedMembers Saved { get; private set; } = new();
+
+    public void NoteSavepoint(string name, List<EntityEntry> unsaved) => _savepoints[name] = new Savepoint(Saved.Copy(), TrackedEntities.Objects(unsaved));
+
+    /// <summary>Call it before a guard saves. <see cref="NoteSave"/> follows.</summary>
+    public void NoteSaveOfGuard(List<EntityEntry> unsaved)
+    {
+        foreach (var savepoint in _savepoints.Values)
+        {
+            if (unsaved.FindAll(entry => savepoint.Unsaved.Contains(entry.Entity)) is [_, ..] older)
+                savepoint.OlderChanges = TrackedEntities.Describe(older);
+        }
+    }
+
+    public void NoteSave(List<EntityEntry> unsaved)
+    {
+        unsaved.ForEach(Saved.Add);
+        foreach (var savepoint in _savepoints.Values)
+            savepoint.Unsaved.Clear();
+    }
+
+    /// <summary>Forgets the saves after a savepoint, and describes the older changes that are lost with them. Returns null if there are none.</summary>
+    public string? RollBackTo(string name)
+    {
+        // A savepoint that is not known is older than the first guard.
+        var savepoint = _savepoints.GetValueOrDefault(name);
+        Saved = savepoint?.Saved.Copy() ?? new SavedMembers();
+        return savepoint?.OlderChanges;
+    }
+
+    /// <param name="Saved">What was saved before it.</param>
+    /// <param name="Unsaved">The entities that had changes when it was created, until the next save.</param>
+    private sealed record Savepoint(SavedMembers Saved, HashSet<object> Unsaved)
+    {
+        public string? OlderChanges { get; set; }
+    }
+}

@@ -1,0 +1,29 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace RedisLocking.EntityFrameworkCore.Tracking;
+
+/// <summary>Compares a complex property of several objects that have it.</summary>
+internal static class ComplexValues
+{
+    public static bool AreEqual(IComplexProperty complex, object left, object right)
+    {
+        var (lefts, rights) = (complex.ObjectsOf(left), complex.ObjectsOf(right));
+        return lefts.Count == rights.Count && lefts.Zip(rights).All(pair =>
+            complex.ComplexType.GetProperties().All(property => AreEqual(property, pair.First, pair.Second))
+            && complex.ComplexType.GetComplexProperties().All(inner => AreEqual(inner, pair.First, pair.Second)));
+    }
+
+    /// <summary>Whether a column differs from <paramref name="original"/> in both <paramref name="current"/> and <paramref name="stored"/>.</summary>
+    public static bool Conflict(IComplexProperty complex, object original, object current, object stored)
+    {
+        if (complex.ComplexType.IsMappedToJson() || (complex.ValueOf(original), complex.ValueOf(current), complex.ValueOf(stored)) is not ({ } before, { } mine, { } theirs))
+            return !AreEqual(complex, original, current) && !AreEqual(complex, original, stored);
+
+        return complex.ComplexType.GetProperties().Any(property => !AreEqual(property, before, mine) && !AreEqual(property, before, theirs))
+            || complex.ComplexType.GetComplexProperties().Any(inner => Conflict(inner, before, mine, theirs));
+    }
+
+    private static bool AreEqual(IProperty property, object left, object right) =>
+        property.IsShadowProperty() || property.GetValueComparer().Equals(property.ValueOf(left), property.ValueOf(right));
+}

@@ -1,0 +1,40 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace RedisLocking.EntityFrameworkCore.Tracking;
+
+/// <summary>
+/// The owned objects in JSON columns, as the context has loaded them. Navigations show only the current objects, so the loaded ones are
+/// found by their keys. Such a key is that of the owner, and for an element also its place.
+/// </summary>
+internal sealed class LoadedJson(DbContext context, SavedMembers saved)
+{
+    private readonly ILookup<IEntityType, EntityEntry> _loaded = context.ChangeTracker.Entries().Where(entry => entry.State != EntityState.Added).ToLookup(entry => entry.Metadata.GetRootType());
+
+    /// <summary>Returns the entity and its navigation whose column has this object. Null if the entity is new.</summary>
+    public (EntityEntry Owner, INavigation Column)? ColumnOf(EntityEntry owned)
+    {
+        var ownership = owned.Metadata.FindOwnership()!;
+        while (ownership.PrincipalEntityType.IsMappedToJson())
+            ownership = ownership.PrincipalEntityType.FindOwnership()!;
+
+        var key = owned.Metadata.FindPrimaryKey()!.Properties;
+        var owner = _loaded[ownership.PrincipalEntityType.GetRootType()].FirstOrDefault(entry => entry.HasKey(ownership.PrincipalKey, owned, key));
+        return owner is null ? null : (owner, ownership.PrincipalToDependent!);
+    }
+
+    /// <summary>Whether an untracked copy of the owner has what the context has loaded.</summary>
+    public bool IsAsLoaded(EntityEntry owner, INavigation navigation, object storedOwner)
+    {
+        var ownership = navigation.ForeignKey;
+        var loaded = _loaded[navigation.TargetEntityType].Where(owned => owner.HasKey(ownership.PrincipalKey, owned, ownership.Properties))
+            .OrderBy(owned => navigation.IsCollection ? JsonArrays.PlaceOf(owned) : 0).ToList();
+        var stored = navigation.ObjectsOf(storedOwner);
+        return loaded.Count == stored.Count && loaded.Zip(stored).All(pair => IsAsLoaded(pair.First, pair.Second));
+    }
+
+    private bool IsAsLoaded(EntityEntry owned, object stored) =>
+        owned.Properties.All(property => property.Metadata.IsShadowProperty() || saved.Contains(owned, property.Metadata) || property.WasLoadedAs(property.Metadata.ValueOf(stored)))
+        && owned.Ownerships().All(inner => IsAsLoaded(owned, inner, stored));
+}

@@ -1,0 +1,146 @@
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
+
+// A second guard in a transaction saves the pending changes, unless they would overwrite those of another transaction.
+public abstract partial class ReloadTests
+{
+    public static TheoryData<string, string> Conflicts => new()
+    {
+        { "a list of values", "a list of values" },
+        { "a reference is replaced", "a reference is replaced" },
+        { "an owned object", "an owned object" },
+        { "an owned object", "an owned object is removed" },
+        { "an owned object is removed", "an owned object" },
+        { "an owned object is replaced", "an owned object" },
+        { "an owned object is added", "an owned object is added" },
+        { "an owned element", "an owned element" },
+        { "what an owned element owns is removed", "an owned element" },
+        { "an owned element is removed", "an owned element" },
+        { "JSON", "JSON" },
+        { "JSON", "JSON is removed" },
+        { "JSON is removed", "JSON" },
+        { "JSON", "a JSON element is removed" },
+        { "a JSON element is added", "a JSON element is added" },
+        { "a JSON element is added", "the last JSON element is removed" },
+        { "the last JSON element is removed", "JSON" },
+        { "a JSON element is removed", "a JSON element is added" },
+        { "a complex value", "a complex value" },
+        { "a complex value", "a complex value is removed" },
+        { "a complex value is removed", "a complex value" },
+        { "a complex element", "a complex element" },
+        { "a complex element", "a complex element is added" },
+        { "a complex element is added", "a complex element" },
+        { "a complex element is added", "a complex element is added" },
+    };
+
+    public static TheoryData<string, string> Neighbors => new()
+    {
+        { "an owned object", "a complex value" },
+        { "an owned object is replaced", "JSON" },
+        { "an owned element is added", "an owned element is added" },
+        { "JSON", "an owned object" },
+        { "a complex value", "a complex element" },
+        { "a complex value", "another property of a complex value" },
+        { "a complex element is added", "a list of values" },
+    };
+
+    [Theory]
+    [MemberData(nameof(Conflicts))]
+    public async Task A_nested_guard_refuses_to_overwrite_another_transaction(string mine, string theirs)
+    {
+        await using var transaction = await BeginGuardedAsync();
+        Changes[mine](_order);
+        await ChangeBehindAsync(theirs);
+
+        (await Should.ThrowAsync<InvalidOperationException>(() => _db.GuardAsync(FakeLease.New()))).Message.ShouldContain("has changes from before the guard");
+    }
+
+    [Fact]
+    public async Task The_save_of_one_property_does_not_hide_that_another_is_stale()
+    {
+        await using var transaction = await BeginGuardedAsync();
+        await ChangeBehindAsync("a list of values");
+        _order.Price!.Number++;
+        await _db.SaveChangesAsync();
+        _order.Labels.Add("mine");
+
+        (await Should.ThrowAsync<InvalidOperationException>(() => _db.GuardAsync(FakeLease.New()))).Message.ShouldContain("Order is Modified");
+    }
+
+    [Theory]
+    [MemberData(nameof(Neighbors))]
+    public async Task A_nested_guard_saves_beside_the_change_of_another_transaction(string mine, string theirs)
+    {
+        await using var transaction = await BeginGuardedAsync();
+        Changes[mine](_order);
+        await ChangeBehindAsync(theirs);
+
+        await _db.GuardAsync(FakeLease.New());
+
+        await transaction.CommitAsync();
+        await ShouldBeAsStoredAsync();
+    }
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public async Task A_nested_guard_saves_what_no_other_transaction_has_changed(string change)
+    {
+        await using var transaction = await BeginGuardedAsync();
+        Changes[change](_order);
+
+        await _db.GuardAsync(FakeLease.New());
+
+        await transaction.CommitAsync();
+        await ShouldBeAsStoredAsync();
+    }
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public async Task A_nested_guard_does_not_take_an_earlier_save_for_another_transaction(string change)
+    {
+        await using var transaction = await BeginGuardedAsync();
+        Changes[change](_order);
+        await _db.SaveChangesAsync();
+        (_order.Address, _order.Price, _order.Discounts[0].Number) = (new() { Number = 20 }, new() { Number = 21 }, 22);
+        (_order.Document ??= new()).Number = 23;
+
+        await _db.GuardAsync(FakeLease.New());
+
+        await transaction.CommitAsync();
+        await ShouldBeAsStoredAsync();
+    }
+
+    [Theory]
+    [InlineData(EntityState.Added)]
+    [InlineData(EntityState.Modified)]
+    [InlineData(EntityState.Deleted)]
+    public async Task A_nested_guard_saves_an_order_that_is_added_or_updated_or_removed_as_a_whole(EntityState state)
+    {
+        await using var transaction = await BeginGuardedAsync();
+        _db.ChangeTracker.Clear();
+        var order = new Order { Id = state == EntityState.Added ? new(Guid.NewGuid()) : _id, Address = new() { Number = 7 }, Document = new() { Number = 7 }, Price = new() { Number = 7 } };
+        _ = state switch { EntityState.Added => _db.Add(order), EntityState.Modified => _db.Update(order), _ => _db.Remove(order) };
+
+        await _db.GuardAsync(FakeLease.New());
+
+        (await _db.Orders.CountAsync(stored => stored.Id == order.Id && stored.Address!.Number == 7)).ShouldBe(state == EntityState.Deleted ? 0 : 1);
+    }
+
+    private async Task<IDbContextTransaction> BeginGuardedAsync()
+    {
+        var transaction = await _db.Database.BeginTransactionAsync();
+        await _db.GuardAsync(FakeLease.New());
+        return transaction;
+    }
+
+    // SQLite has one writer at a time, so the change uses the same transaction. The first context cannot tell it from a commit of another one.
+    private async Task ChangeBehindAsync(string change)
+    {
+        await using var other = NewDb();
+        other.Database.SetDbConnection(_db.Database.GetDbConnection());
+        await other.Database.UseTransactionAsync(_db.Database.CurrentTransaction!.GetDbTransaction());
+        Changes[change](await LoadAsync(other));
+        await other.SaveChangesAsync();
+    }
+}
