@@ -24,7 +24,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         {
             return await work.RunAsync(scope, RunGuardedAsync, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (_flow is null && guard is not null && OpenTransaction.IsOutage(failure))
+        catch (Exception failure) when (_flow is null && guard is not null && DatabaseErrors.IsOutage(failure))
         {
             throw OpenTransaction.Unavailable(guard, failure);
         }

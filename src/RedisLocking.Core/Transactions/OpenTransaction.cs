@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Net.Sockets;
 using System.Runtime.ExceptionServices;
 
 namespace RedisLocking.Transactions;
@@ -28,9 +27,6 @@ internal sealed class OpenTransaction
 
     /// <summary>The leases of nested requests. The transactions of one scope share them, and the outermost releases them.</summary>
     public KeptLeases Kept { get; }
-
-    /// <summary>Whether a database did not answer, or answered with an error.</summary>
-    public static bool IsOutage(Exception failure) => failure is DbException or TimeoutException or SocketException;
 
     public static LockUnavailableException Unavailable(ILockLease lease, Exception failure) =>
         new(lease.Name, $"The transaction under lock '{lease.Name}' failed in its database: {failure.Message}", failure);
@@ -68,7 +64,7 @@ internal sealed class OpenTransaction
         }
         catch (Exception failure)
         {
-            _failure = IsOutage(failure) ? Unavailable(lease, failure) : failure;
+            _failure = DatabaseErrors.IsOutage(failure) ? Unavailable(lease, failure) : failure;
             ExceptionDispatchInfo.Throw(_failure);
         }
     }
@@ -108,7 +104,7 @@ internal sealed class OpenTransaction
             _isCommitSent = true;
             await _database.CommitAsync().ConfigureAwait(false);
         }
-        catch (Exception failure) when (IsOutage(failure) && (!_isCommitSent || MayRepeat(failure, answer)) && _leases is [var lease, ..])
+        catch (Exception failure) when (DatabaseErrors.IsOutage(failure) && (!_isCommitSent || MayRepeat(failure, answer)) && _leases is [var lease, ..])
         {
             throw Unavailable(lease, failure);
         }

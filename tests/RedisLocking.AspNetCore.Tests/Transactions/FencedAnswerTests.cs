@@ -42,6 +42,19 @@ public sealed class FencedAnswerTests
     }
 
     [Theory]
+    [InlineData("begin")]
+    [InlineData("guard key")]
+    [InlineData("keep")]
+    [InlineData("commit")]
+    public async Task An_error_of_the_network_that_the_driver_has_not_wrapped_is_an_outage(string step)
+    {
+        await using var app = await FencedApp.StartAsync(app => Map(app));
+        app.Database().FailOnce(step, new IOException());
+
+        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(503);
+    }
+
+    [Theory]
     [InlineData(false, true)]
     [InlineData(true, true)]
     [InlineData(true, false)]
