@@ -58,4 +58,7 @@ internal static partial class RequestLog
 
     [LoggerMessage(18, LogLevel.Warning, "A request to {Route} is refused: its transaction lost a lock, or its database failed")]
     public static partial void TransactionFailed(this ILogger logger, string route, Exception failure);
+
+    [LoggerMessage(19, LogLevel.Warning, "The answer of {Route} is not in the commit of its fenced message {Message}, so a repeated request may run it again after a crash. Make the [Idempotent] endpoint [Fenced] too")]
+    public static partial void AnswerBesideCommit(this ILogger logger, string route, string message);
 }

@@ -11,6 +11,8 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <param name="Identity">Computed at the first request, because that looks at all endpoints.</param>
 internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy Policy, RequestTags Tags, Lazy<EndpointIdentity> Identity)
 {
+    private int _isReported;
+
     /// <summary>Whether requests with this method change something, so that they must not run twice.</summary>
     public static bool Includes(string method) =>
         !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && !HttpMethods.IsOptions(method) && !HttpMethods.IsTrace(method) && !HttpMethods.IsConnect(method)
@@ -19,4 +21,7 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
     /// <summary>Whether the pipeline runs again to show an error. That page is no answer to the key, even if its controller or group is idempotent.</summary>
     public static bool IsErrorPage(HttpContext context) =>
         context.Features.Get<IExceptionHandlerFeature>() is not null || context.Features.Get<IStatusCodeReExecuteFeature>() is not null;
+
+    /// <summary>Returns true only once, so that a mistake in the endpoint is logged once.</summary>
+    public bool IsFirstReport() => Interlocked.Exchange(ref _isReported, 1) == 0;
 }

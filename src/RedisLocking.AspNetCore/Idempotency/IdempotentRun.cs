@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Rejections;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -15,6 +16,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         if (isInnermost)
             lifetime.FollowTimeout();
         var captured = CapturedResponse.Begin(context, policy.MaxAnswerBytes, lifetime.FollowClient);
+        var commits = MessageCommits.Enter();
         KeptAnswer? answer;
         bool isFinal, isLast;
         try
@@ -33,6 +35,10 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         }
 
         metrics.CountIdempotent(tags, isLast ? IdempotencyResults.Executed : answer is null ? ReportStop(pending, lifetime, tags) : IdempotencyResults.Lost);
+
+        // "At most once" repeats nothing, wherever its answer is.
+        if (isFinal && commits.First is { } message && !pending.IsKeptWithData && !policy.AtMostOnce && endpoint.IsFirstReport())
+            logger.AnswerBesideCommit(tags.Route, message.Name);
 
         // A repeated request finds the stored answer also while the lock is held, so the client need not wait for the release.
         var release = ReleaseAsync(lease, tags);

@@ -83,7 +83,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
             try
             {
                 using (Enter(lease))
-                    result = await (settings.Fenced is { } fenced ? RunFencedAsync(fenced, scope!, around, lease, work, held.Token) : work(held.Token)).ConfigureAwait(false);
+                    result = await (settings.Fenced is { } fenced ? RunFencedAsync(message, fenced, scope!, around, lease, work, held.Token) : work(held.Token)).ConfigureAwait(false);
             }
             catch (OperationCanceledException stopped) when (held.StoppedByLoss)
             {
@@ -98,7 +98,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     }
 
     private Task<TResult> RunFencedAsync<TResult>(
-        IFencedWork fenced, IServiceProvider scope, OpenTransaction? around, ILockLease lease, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
+        object message, IFencedWork fenced, IServiceProvider scope, OpenTransaction? around, ILockLease lease, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
     {
         if (around?.Find(fenced) is { } open)
             return open.JoinAsync(() => work(cancellationToken));
@@ -115,6 +115,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         {
             var result = await work(cancellationToken).ConfigureAwait(false);
             await run.CommitAsync(answer: null, cancellationToken).ConfigureAwait(false);
+            MessageCommits.Add(message.GetType());
             return result;
         }
     }
