@@ -21,6 +21,8 @@ internal sealed class NativeDelete(KeySpace keys)
 
     private static readonly Command[] Known = [new("DELEX", Condition: "IFEQ"), new("DELIFEQ", Condition: null)];
 
+    private static readonly RedisScript Denied = RedisScript.Load("Scripting/denied.lua");
+
     private volatile Command? _command;
     private volatile bool _hasQuestion = true;
     private bool _isAsking;
@@ -96,7 +98,11 @@ internal sealed class NativeDelete(KeySpace keys)
         if (Known.Where((_, index) => index < described.Length && !described[index].IsNull).FirstOrDefault() is not { } found)
             return null;
 
-        // Only a call shows whether the user, the client and a proxy allow it.
+        RedisValue[] call = found.Condition is null ? [found.Name, ""] : [found.Name, found.Condition, ""];
+        if ((long)await client.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(Denied, [keys.Missing], call), ScriptRunner.OnPrimary).ConfigureAwait(false) == 1)
+            return null;
+
+        // Only a call shows whether the client and a proxy allow it.
         await found.SendAsync(client, keys.Missing, "").ConfigureAwait(false);
         return found;
     }

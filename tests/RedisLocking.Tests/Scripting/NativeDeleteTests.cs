@@ -7,6 +7,8 @@ namespace RedisLocking.Tests.Scripting;
 /// <summary>A release by the server's own command has the same results as the script. The clock stands, so every hold is short.</summary>
 public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposable
 {
+    private const string CallOfCommand = "*4\r\n$5\r\nDELEX";
+
     private readonly string _prefix = Providers.NewPrefix();
     private readonly ManualTime _time = new();
     private readonly ImitatedDelete _delete = new("DELEX");
@@ -99,7 +101,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Fact]
     public async Task A_proxy_that_closes_the_connection_is_not_asked_again()
     {
-        var cut = Network.CutAfterNextRequestContaining("\nIFEQ");
+        var cut = Network.CutAfterNextRequestContaining(CallOfCommand);
         var locks = Open(time: TimeProvider.System);
         await Eventually.BecomesTrueAsync(async () => await locks.IsGrantingAsync() && cut.IsCompleted, "the trial was cut");
         await Eventually.BecomesTrueAsync(locks.IsGrantingAsync, "the client is connected again");
@@ -177,7 +179,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     {
         var locks = await OpenWithCommandAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var cut = Network.CutAfterNextRequestContaining("\nIFEQ");
+        var cut = Network.CutAfterNextRequestContaining(CallOfCommand);
 
         await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithPatience());
 
