@@ -26,8 +26,6 @@ internal abstract class LockLease : ILockLease, IDetachable
 
     public abstract TimeSpan? Ttl { get; }
 
-    public virtual bool ReleasesInBackground => false;
-
     /// <summary>The rules of the provider that granted the lease.</summary>
     public abstract FlowRules Rules { get; }
 

@@ -46,9 +46,6 @@ public interface ILockLease : IAsyncDisposable
     /// </summary>
     TimeSpan? Ttl => null;
 
-    /// <summary>Whether disposing this lease does not wait for the store's answer (<see cref="LeaseOptions.ReleaseInBackground"/>).</summary>
-    bool ReleasesInBackground => false;
-
     /// <summary>Throws if the lease has ended by this process's clock. Call it right before an important write.</summary>
     /// <exception cref="LockLostException">The lease is lost or was released.</exception>
     void ThrowIfLost();

@@ -109,7 +109,7 @@ public static class DistributedLockExtensions
     private static async Task EnsureHeldToTheEndAsync(ILockLease lease)
     {
         lease.ThrowIfLost();
-        if (lease.ReleasesInBackground)
+        if (lease is IBackgroundReleasable { ReleasesInBackground: true })
             return;
         try
         {

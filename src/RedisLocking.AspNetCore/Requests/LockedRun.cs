@@ -38,7 +38,7 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
 
     private async ValueTask EndAsync(ILockLease lease, RequestTags tags)
     {
-        if (!lease.ReleasesInBackground)
+        if (lease is not IBackgroundReleasable { ReleasesInBackground: true })
         {
             await ReleaseAsync(lease, tags).ConfigureAwait(false);
             return;

@@ -3,7 +3,7 @@ using RedisLocking.DetachedLeases;
 namespace RedisLocking.MultiLocks;
 
 /// <summary>Several leases that were taken together, as one. It is lost as soon as one of them is lost, and releases all of them.</summary>
-internal sealed class JointLease : ILockLease
+internal sealed class JointLease : ILockLease, IBackgroundReleasable
 {
     private readonly ILockLease[] _parts;
     private readonly int[]? _order;
@@ -30,7 +30,7 @@ internal sealed class JointLease : ILockLease
 
     public TimeSpan? Ttl => _parts.Min(static part => part.Ttl);
 
-    public bool ReleasesInBackground => Array.TrueForAll(_parts, static part => part.ReleasesInBackground);
+    public bool ReleasesInBackground => Array.TrueForAll(_parts, static part => part is IBackgroundReleasable { ReleasesInBackground: true });
 
     public CancellationToken Lost
     {

@@ -164,7 +164,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
 
     private async Task<(long Now, RedisResult[] Locks)> InspectAsync(IReadOnlyList<LockKeys> locks, int mostWaiters)
     {
-        await Task.WhenAll(locks.Select(keys => background.Find(keys.Name)).OfType<Task>()).ConfigureAwait(false);
+        await Task.WhenAll(locks.Select(keys => background.WaitAsync(keys.Name))).ConfigureAwait(false);
         var reply = (RedisResult[])(await runner.RunAsync(
             AdministrationScripts.Inspect,
             cluster => [.. locks.Select(keys => (RedisKey)keys.LockBytes), .. locks.Select(keys => keys.QueueBytes), .. locks.Where(_ => cluster).Select(keys => runner.CounterOf(keys.Name, cluster))],

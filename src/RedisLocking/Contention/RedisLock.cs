@@ -26,8 +26,8 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     public virtual bool IsOfSession => false;
 
-    /// <inheritdoc cref="BackgroundReleases.Find"/>
-    public Task? OpenReleases => Host.Background.Find(Name);
+    /// <inheritdoc cref="BackgroundReleases.WaitAsync"/>
+    public Task OpenReleases => Host.Background.WaitAsync(Name);
 
     private LeaseHost Host => kind.Host;
 
@@ -40,7 +40,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     // If no other code stands between the table and the caller, the waiter completes the flow's entry. That saves an async frame.
     protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        IsObserved || IsOfSession || OpenReleases is not null
+        IsObserved || IsOfSession || !OpenReleases.IsCompleted
             ? base.AcquireInFlowAsync(wait, onConflict, cancellationToken)
             : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken, addToFlow: this);
 
@@ -50,7 +50,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     protected override async ValueTask<LeaseHandle?> AcquireDetachedCoreAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         var budget = new WaitBudget(Host.Clock.Provider, wait);
-        if (kind is ScriptedKind { GrantsToHandles: true } scripted && terms.MaxHold is null && OpenReleases is null && !table.Contends(Name))
+        if (kind is ScriptedKind { GrantsToHandles: true } scripted && terms.MaxHold is null && OpenReleases.IsCompleted && !table.Contends(Name))
         {
             if (await TakeAsync(scripted, budget).ConfigureAwait(false) is { } taken)
                 return await HandleAsync(taken, cancellationToken).ConfigureAwait(false);
@@ -61,7 +61,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         return await base.AcquireDetachedCoreAsync(budget.Left, cancellationToken).ConfigureAwait(false);
     }
 
-    private ValueTask<ILockLease?> AskAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) => OpenReleases is { } releases
+    private ValueTask<ILockLease?> AskAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) => OpenReleases is { IsCompleted: false } releases
         ? AskBehindAsync(releases, wait, onConflict, cancellationToken)
         : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken);
 

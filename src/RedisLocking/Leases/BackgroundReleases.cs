@@ -8,7 +8,7 @@ namespace RedisLocking.Leases;
 /// The releases that were sent and whose holders do not wait for the answer (<see cref="LeaseOptions.ReleaseInBackground"/>). Code
 /// that could still find such a lease in Redis waits in the holder's place.
 /// </summary>
-/// <remarks>Each release ends within the operation deadline. The tasks of this class never fail.</remarks>
+/// <remarks>Each release ends within the operation deadline. A failed release fails no task of this class.</remarks>
 internal sealed class BackgroundReleases(ILogger logger)
 {
     /// <summary>Further holders wait for their releases. So many complete well within the timeout of a call.</summary>
@@ -31,19 +31,16 @@ internal sealed class BackgroundReleases(ILogger logger)
         }
     }
 
-    /// <summary>Completes when the releases of a lock have ended that are open now. Null if there is none.</summary>
-    public Task? Find(LockName name)
+    /// <summary>Completes when the releases of a lock have ended that are open now.</summary>
+    public Task WaitAsync(LockName name, CancellationToken cancellationToken = default)
     {
         if (_count == 0)
-            return null;
+            return Task.CompletedTask;
         lock (_gate)
-            return _open.GetValueOrDefault(name).Ended;
+            return _open.GetValueOrDefault(name).Ended?.WaitAsync(cancellationToken) ?? Task.CompletedTask;
     }
 
-    /// <summary>Waits for the releases of a lock that are open now.</summary>
-    public Task WaitAsync(LockName name, CancellationToken cancellationToken) => Find(name)?.WaitAsync(cancellationToken) ?? Task.CompletedTask;
-
-    /// <summary>Waits for all releases that are open now.</summary>
+    /// <summary>Same, for all locks.</summary>
     public Task WaitForAllAsync()
     {
         lock (_gate)

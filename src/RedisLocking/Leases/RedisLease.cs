@@ -8,7 +8,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Leases;
 
 /// <summary>The lease of one holder, which uses a <see cref="Hold"/> until it is released or lost.</summary>
-internal class RedisLease : LockLease
+internal class RedisLease : LockLease, IBackgroundReleasable
 {
     private readonly Hold _hold;
     private readonly int _pass;
@@ -29,7 +29,7 @@ internal class RedisLease : LockLease
     public override TimeSpan? Ttl => _hold.Ttl;
 
     // Transactions and entries of the versioned store that depend on the lease do not know of open releases.
-    public override bool ReleasesInBackground => (_hold.For.ReleaseInBackground ?? Host.ReleasesInBackground) && !_guardsData;
+    public virtual bool ReleasesInBackground => (_hold.For.ReleaseInBackground ?? Host.ReleasesInBackground) && !_guardsData;
 
     /// <summary>The coordinator sets it before any other code gets the lease.</summary>
     public TimeSpan GrantedAt { get; set; }

@@ -10,7 +10,7 @@ internal class RedisJointLock(RedisLock[] locks, JointCalls calls) : JointLock(l
     // If locks are measured or traced, each is acquired separately.
     private bool IsObserved => locks[0].IsObserved;
 
-    private bool HasOpenReleases => Array.Exists(locks, static one => one.OpenReleases is not null);
+    private bool HasOpenReleases => Array.Exists(locks, static one => !one.OpenReleases.IsCompleted);
 
     protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         wait == TimeSpan.Zero || IsObserved || locks[0].IsOfSession || HasOpenReleases
@@ -29,7 +29,7 @@ internal class RedisJointLock(RedisLock[] locks, JointCalls calls) : JointLock(l
     // The call for all locks is not batched, and would overtake the releases.
     private async ValueTask<ILockLease?> AskAfterReleasesAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        await Task.WhenAll(locks.Select(static one => one.OpenReleases).OfType<Task>()).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await Task.WhenAll(locks.Select(static one => one.OpenReleases)).WaitAsync(cancellationToken).ConfigureAwait(false);
         return await AskAsync(wait, onConflict, cancellationToken).ConfigureAwait(false);
     }
 

@@ -61,7 +61,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             call.Deadline = now + timeout;
             pending.Add(call, alone);
             if (!_waiting.Contains(pending))
-                _waiting.Add(pending);
+                _waiting.Insert(pending.GoesFirst ? 0 : _waiting.Count, pending);
             var next = TakeNext_NeedsGate(now, ref late);
             pending.StartTimer(now);
             return next;

@@ -21,6 +21,9 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
 
     public int WaitingCount => _waiting.Count;
 
+    /// <summary>Releases are sent before the other calls of their dispatch, because an acquire of the same lock may follow one at once.</summary>
+    public bool GoesFirst { get; } = script.Script.Operation == "release";
+
     public void Add(BatchedCall call, bool alone) => _waiting.Add(call, alone);
 
     /// <summary>Creates the next batch. Returns null if no call waits that is still wanted.</summary>

@@ -24,6 +24,22 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
 
     [Theory]
     [OfferedKinds]
+    public async Task A_lease_that_is_released_in_the_background_never_refuses_its_own_process(HeldAs kind)
+    {
+        for (var round = 0; round < 5; round++)
+        {
+            var lease = await Locks.Lock(kind, "order:42", new LeaseOptions { ReleaseInBackground = true }).AcquireAsync(TimeSpan.Zero).WithPatience();
+
+            await lease.DisposeAsync();
+
+            await using var next = await Locks.Rival(kind, "order:42").TryAcquireAsync().WithPatience();
+            next.ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(lease.FencingToken);
+            (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        }
+    }
+
+    [Theory]
+    [OfferedKinds]
     public async Task A_conflict_names_the_lock_and_says_when_to_ask_again(HeldAs kind)
     {
         await using var lease = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithPatience();

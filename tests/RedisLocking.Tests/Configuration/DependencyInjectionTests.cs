@@ -29,6 +29,18 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     }
 
     [Fact]
+    public async Task ReleaseInBackground_comes_from_a_configuration_section()
+    {
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection(
+            [new("ConnectionString", redis.Server.ConnectionString), new("KeyPrefix", _prefix), new("OperationDeadline", "00:00:20"), new("ReleaseInBackground", "true")]).Build();
+        await using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
+
+        await using var lease = await services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+
+        lease.ShouldBeAssignableTo<IBackgroundReleasable>()!.ReleasesInBackground.ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task From_the_multiplexer_that_the_application_registered()
     {
         using var multiplexer = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);

@@ -72,6 +72,21 @@ public sealed class BatchSchedulerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_release_is_sent_before_the_acquires_that_leave_with_it()
+    {
+        var held = await _peer.Locks.Mutex("held").AcquireAsync(TimeSpan.Zero).WithPatience();
+        HoldReplies();
+        Acquire(4 + 1);
+
+        var release = held.ReleaseAsync().AsTask();
+        Acquire(2);
+
+        _peer.Measured.TagsInOrder("redislocking.call.locks")[^2..].ShouldBe(["redislocking.operation=release", "redislocking.operation=acquire"]);
+        await UntilGrantedAsync();
+        (await release.WithPatience()).ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task Where_the_network_is_slow_a_call_does_not_wait_for_company()
     {
         HoldReplies();

@@ -1,0 +1,50 @@
+using RedisLocking.Messages;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Leases;
+
+/// <summary>Messages, and so the requests of MediatR, with <see cref="LockPolicy.ReleaseInBackground"/>.</summary>
+public sealed class BackgroundMessageTests(RedisServerFixture redis)
+{
+    private readonly string _prefix = Providers.NewPrefix();
+
+    private string Key => $"{_prefix}:{{order:42}}";
+
+    [Fact]
+    public async Task A_message_ends_before_Redis_has_its_release()
+    {
+        await using var network = TcpProxy.Start(redis.Server.Port);
+        await using var locks = Providers.Open(network.Endpoint, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, TimeSpan.FromSeconds(20)));
+
+        await RunAsync(locks, WhenLost.Signal, () => Task.Run(network.HoldRequests)).WithPatience();
+
+        (await redis.Server.KeysAsync(_prefix)).ShouldContain(Key);
+        network.PassRequests();
+    }
+
+    [Fact]
+    public async Task A_policy_that_aborts_still_waits_for_the_answer()
+    {
+        await using var locks = Providers.Open(redis.Server, options => options.KeyPrefix = _prefix);
+
+        await Should.ThrowAsync<LockLostException>(() => RunAsync(locks, WhenLost.Abort, () => redis.Server.CliAsync("DEL", Key)).WithPatience());
+    }
+
+    private static Task<bool> RunAsync(ILockProvider locks, WhenLost whenLost, Func<Task> work)
+    {
+        var policies = new LockPolicies { Default = new LockPolicy { ReleaseInBackground = true, WhenLost = whenLost } };
+        return MessageTypeLocks.Find(typeof(Pay), locks, policies, logger: null)!.RunAsync(
+            new Pay(42),
+            scope: null,
+            async _ =>
+            {
+                await work();
+                return true;
+            },
+            onConflict: null,
+            CancellationToken.None);
+    }
+
+    [Locked("order:{Id}")]
+    private sealed record Pay(int Id);
+}
