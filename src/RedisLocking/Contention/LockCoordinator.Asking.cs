@@ -10,10 +10,13 @@ namespace RedisLocking.Contention;
 /// a message. It has the lock when an answer says so. The place in the queue belongs to the process: if a
 /// local waiter leaves, the next one uses the place, and the last one leaves the queue.
 /// </summary>
-internal sealed partial class LockCoordinator : IWakeable
+internal partial class LockCoordinator : IWakeable
 {
     /// <summary>Set only while the coordinator is in the queue, so that a held lock takes less memory.</summary>
     private QueuePlace? _place;
+
+    /// <summary>Whether Redis has answered that the coordinator waits in its queue.</summary>
+    public bool IsQueued => _place is { IsQueued: true };
 
     public bool OnGrantMessage(in Grant grant)
     {
@@ -32,7 +35,7 @@ internal sealed partial class LockCoordinator : IWakeable
         return true;
     }
 
-    private Step JoinQueue_NeedsGate(bool inFront = false)
+    protected Step JoinQueue_NeedsGate(bool inFront = false)
     {
         _terms = Waiters.First!.Terms;
         _id = _kind.NextId(_terms.Owner);
@@ -154,8 +157,8 @@ internal sealed partial class LockCoordinator : IWakeable
     {
         _holderUntil = Now + holderLeft;
         _outage = null;
-        var refused = Waiters.RemoveAll(static waiter => waiter.AsksOnce);
-        return LeaveIfUnused_NeedsGate() with { Ended = refused, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+        var refused = TakeOverdue_NeedsGate(failure: null);
+        return Refuse_NeedsGate(LeaveIfUnused_NeedsGate(), refused, failure: null);
     }
 
     private bool IsAsking_NeedsGate(string id) => _stage == Stage.Asking && _id == id;

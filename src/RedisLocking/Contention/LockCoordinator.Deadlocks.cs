@@ -4,18 +4,18 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>The part of the coordinator that lets its waiters take part in the search for deadlocks.</summary>
-internal sealed partial class LockCoordinator
+internal partial class LockCoordinator
 {
     public FlowRules Rules => Host.Rules;
 
-    public void OnLongWait(Waiter waiter, ExecutionContext flow) => _kind.Deadlocks?.Add(waiter, FlowLeases.Of(Rules, flow));
+    public void OnLongWait(Waiter waiter, ExecutionContext flow) => _kind.OnLongWait(waiter, flow);
 
     public BlockedWait? Describe(Waiter waiter)
     {
         lock (_stripe.Gate)
         {
             // A caller that only waits for a slow Redis may get the lock beside its holders.
-            var isBlocked = _stage == Stage.Held || _place is { IsQueued: true };
+            var isBlocked = _stage == Stage.Held || IsQueued;
             return isBlocked && waiter.IsIn_NeedsGate(this) ? new BlockedWait(_kind.Permits, _kind.ReaderId, waiter.Taken_NeedsGate()) : null;
         }
     }
@@ -24,11 +24,7 @@ internal sealed partial class LockCoordinator
 
     public void Abort(Waiter waiter, LockDeadlockException deadlock)
     {
-        if (!TryRemove(waiter))
-            return;
-
-        Host.Metrics.VictimEnded(Kind);
-        Host.Logger.Deadlocked(Name, deadlock.Message);
-        waiter.EndAsVictim(deadlock);
+        if (TryRemove(waiter))
+            _kind.EndVictim(waiter, deadlock);
     }
 }

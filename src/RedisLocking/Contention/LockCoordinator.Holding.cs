@@ -2,6 +2,7 @@ using RedisLocking.DetachedLeases;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
+using RedisLocking.Waiting;
 using StackExchange.Redis;
 
 namespace RedisLocking.Contention;
@@ -10,7 +11,7 @@ namespace RedisLocking.Contention;
 /// The part of the coordinator that has the lock. It gives the hold to one local waiter after the other, fetches their
 /// fencing tokens, and releases the lock in Redis when no local waiter may have it next.
 /// </summary>
-internal sealed partial class LockCoordinator : IHoldOwner
+internal partial class LockCoordinator : IHoldOwner
 {
     /// <summary>Creates the lease of a hold that this coordinator did not acquire itself.</summary>
     public RedisLease Adopt(string leaseId, TimeSpan until, FencingToken token)
@@ -43,15 +44,10 @@ internal sealed partial class LockCoordinator : IHoldOwner
         var passes = false;
         lock (_stripe.Gate)
         {
-            var now = Now;
-            passes = _hold == hold && CanPass_NeedsGate(hold, now);
-
-            // Ends the budget, so that the hold gets its full TTL before the next holder starts.
-            if (passes && hold.IsShortAt(now))
-                _passUntil = now;
-            step = passes ? GiveToNext_NeedsGate(hold, LockResults.Local, now)
-                : _hold == hold ? BeginRelease_NeedsGate(hold, answer)
-                : Step.Release(hold, answer); // The hold was lost, but its id may still be in Redis and must be deleted.
+            if (_hold != hold)
+                step = Step.Release(hold, answer); // The hold was lost, but its id may still be in Redis and must be deleted.
+            else if (!(passes = TryPass_NeedsGate(hold, Now, out step)))
+                step = BeginRelease_NeedsGate(hold, answer);
         }
 
         if (passes)
@@ -78,12 +74,30 @@ internal sealed partial class LockCoordinator : IHoldOwner
         {
             if (_hold != hold)
                 return;
+            OnTurnEnding_NeedsGate();
             _hold = null;
             step = ContinueOrForget_NeedsGate();
         }
 
         _kind.Wake.Remove(hold.Id);
         Do(step);
+    }
+
+    /// <summary>Called before the coordinator forgets a hold that was released or lost.</summary>
+    protected virtual void OnTurnEnding_NeedsGate()
+    {
+    }
+
+    /// <summary>Passes a released hold to the next local waiter. Returns false if it must go back to Redis.</summary>
+    protected virtual bool TryPass_NeedsGate(Hold hold, TimeSpan now, out Step step)
+    {
+        var passes = CanPass_NeedsGate(hold, now);
+
+        // Ends the budget, so that the hold gets its full TTL before the next holder starts.
+        if (passes && hold.IsShortAt(now))
+            _passUntil = now;
+        step = passes ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : Step.Nothing;
+        return passes;
     }
 
     /// <summary>
@@ -96,7 +110,7 @@ internal sealed partial class LockCoordinator : IHoldOwner
 
     private Step StartHold_NeedsGate(string id, TimeSpan until, long token, int tokens, string? how)
     {
-        var hold = new Hold(this, id, _terms, until);
+        var hold = new Hold(this, id, _terms, until) { IsContended = _stage == Stage.Asking };
         if (hold.IsOver)
             return FailLateGrant_NeedsGate();
 
@@ -107,24 +121,29 @@ internal sealed partial class LockCoordinator : IHoldOwner
         _othersWait = false;
         _holderUntil = TimeSpan.Zero;
         if (_kind.Acks is null)
-            return StartTurn_NeedsGate(hold, how);
+            return AcceptGrant_NeedsGate(hold, how);
 
         MoveTo_NeedsGate(Stage.Acknowledging);
         return Step.Acknowledge(hold, how);
     }
 
-    private Step StartTurn_NeedsGate(Hold hold, string? how)
+    private Step AcceptGrant_NeedsGate(Hold hold, string? how)
+    {
+        _outage = null;
+        return StartTurn_NeedsGate(hold, how);
+    }
+
+    protected virtual Step StartTurn_NeedsGate(Hold hold, string? how)
     {
         var now = Now;
-        _outage = null;
         _passUntil = now + _kind.LocalPassBudget;
         var step = GiveToNext_NeedsGate(hold, how, now);
-        var refused = Waiters.RemoveAll(static waiter => waiter.AsksOnce);
+        var refused = TakeOverdue_NeedsGate(failure: null);
 
         // If the holds are short, fetch tokens for the next callers while the first one holds the lock.
         if (Waiters.Count > 0 && _grants.PassedOnInLastTurn && hold.Tokens.Left == 0)
             step = step with { Tokens = ExpectTokens_NeedsGate(hold) };
-        return step with { Ended = refused, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+        return Refuse_NeedsGate(step, refused, failure: null);
     }
 
     private Step GiveToNext_NeedsGate(Hold hold, string? how, TimeSpan now)
@@ -140,8 +159,13 @@ internal sealed partial class LockCoordinator : IHoldOwner
         }
 
         Waiters.Remove(next);
+        return Give_NeedsGate(hold, next, hold.Tokens.Take(), how, now);
+    }
+
+    protected Step Give_NeedsGate(Hold hold, Waiter waiter, FencingToken token, string? how, TimeSpan now)
+    {
         MoveTo_NeedsGate(Stage.Held);
-        return Step.Give(hold, NewLease_NeedsGate(hold, hold.Tokens.Take(), now), next, how);
+        return Step.Give(hold, NewLease_NeedsGate(hold, token, now), waiter, how);
     }
 
     private RedisLease NewLease_NeedsGate(Hold hold, FencingToken token, TimeSpan now)
@@ -158,7 +182,7 @@ internal sealed partial class LockCoordinator : IHoldOwner
         return wanted;
     }
 
-    private Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, int tokens, TimeSpan sent, StoreFailure? failure)
+    protected virtual Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, int tokens, TimeSpan sent, StoreFailure? failure)
     {
         hold.Tokens.Expect(0);
         if (_hold != hold)
@@ -169,6 +193,7 @@ internal sealed partial class LockCoordinator : IHoldOwner
         }
 
         _othersWait = reply.OthersWait;
+        hold.IsContended |= reply.OthersWait;
         var now = Now;
         if (reply.IsHeld)
         {
@@ -187,10 +212,10 @@ internal sealed partial class LockCoordinator : IHoldOwner
         // If the hold is over, the lock may be free. The next attempt then decides the waits that have ended.
         if (!isHeld && failure is null)
             return step;
-        return step with { Ended = Waiters.RemoveAll(static waiter => waiter.AsksOnce), Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(now) };
+        return Refuse_NeedsGate(step, TakeOverdue_NeedsGate(failure), failure);
     }
 
-    private Step BeginRelease_NeedsGate(Hold hold, TaskCompletionSource<bool>? answer)
+    protected Step BeginRelease_NeedsGate(Hold hold, TaskCompletionSource<bool>? answer)
     {
         MoveTo_NeedsGate(Stage.Releasing);
         return Step.Release(hold, answer);

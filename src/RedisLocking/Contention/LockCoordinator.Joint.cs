@@ -6,7 +6,7 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>The part of the coordinator that takes the result of one call for several locks.</summary>
-internal sealed partial class LockCoordinator
+internal partial class LockCoordinator
 {
     /// <summary>The lock was taken together with others, by a call that was sent at <paramref name="sent"/>.</summary>
     public void OnGrantedWithOthers(TimeSpan sent, long token)

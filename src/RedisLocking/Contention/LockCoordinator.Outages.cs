@@ -7,10 +7,13 @@ namespace RedisLocking.Contention;
 /// for its id. Unlike an acquire, an ask can be repeated. Its answer tells whether the id has the lock, a place in the queue, or
 /// neither.
 /// </summary>
-internal sealed partial class LockCoordinator
+internal partial class LockCoordinator
 {
     /// <summary>Set from a failed call until Redis has said who holds the lock.</summary>
     private Outage? _outage;
+
+    /// <summary>What a caller gets whose wait ends now, if Redis is away.</summary>
+    public StoreFailure? Failure => _outage?.Failure;
 
     public void HandleAskFailure(string id, bool joins, StoreFailure failure, TimeSpan deadline)
     {
@@ -63,11 +66,11 @@ internal sealed partial class LockCoordinator
 
         _outage = new Outage(_outage?.Since ?? Now, failure);
         _place!.AskLater(Now);
-        var failed = Waiters.RemoveAll(static waiter => waiter.AsksOnce);
+        var failed = TakeOverdue_NeedsGate(failure);
         return LeaveIfUnused_NeedsGate() with { Ended = failed, Failure = failure };
     }
 
-    private bool WaitsOut_NeedsGate(StoreFailure failure) => _kind.WaitsOut(failure, (Now - _outage?.Since) ?? TimeSpan.Zero);
+    protected bool WaitsOut_NeedsGate(StoreFailure failure) => _kind.WaitsOut(failure, (Now - _outage?.Since) ?? TimeSpan.Zero);
 
     /// <param name="Since">When the first call failed. Not when it was sent, because this process may have been paused since.</param>
     /// <param name="Failure">What a caller gets whose wait ends now. Null while the first call is repeated.</param>

@@ -26,7 +26,7 @@ namespace RedisLocking.Contention;
 /// After a failed attempt, callers with time left go on in the stage Asking.
 /// </para>
 /// </remarks>
-internal sealed partial class LockCoordinator
+internal partial class LockCoordinator
 {
     // The tests set this switch, so they check the build that is shipped. Without it, the JIT removes the checks.
     private static readonly bool Asserts = AppContext.TryGetSwitch("RedisLocking.Asserts", out var isOn) && isOn;
@@ -34,7 +34,7 @@ internal sealed partial class LockCoordinator
     private Stage _stage = Stage.Attempting;
     private WaiterList _waiters;
 
-    private enum Stage : byte
+    protected enum Stage : byte
     {
         Attempting,
         Asking,
@@ -45,7 +45,9 @@ internal sealed partial class LockCoordinator
         Gone,
     }
 
-    private ref WaiterList Waiters
+    protected Stage CurrentStage => _stage;
+
+    protected virtual ref WaiterList Waiters
     {
         get
         {
@@ -65,7 +67,7 @@ internal sealed partial class LockCoordinator
         _ => false,
     };
 
-    private void MoveTo_NeedsGate(Stage next)
+    protected void MoveTo_NeedsGate(Stage next)
     {
         AssertGate();
         if (Asserts && !IsLegal(_stage, next))

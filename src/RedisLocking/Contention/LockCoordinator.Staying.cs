@@ -4,7 +4,7 @@ namespace RedisLocking.Contention;
 /// The part of the coordinator that stays in the queue in Redis. A stay is cheaper than an ask, and is sent seldom, because a message
 /// tells of the next hand-off. <see cref="QueuePlace"/> decides when.
 /// </summary>
-internal sealed partial class LockCoordinator
+internal partial class LockCoordinator
 {
     public void AskWithin(TimeSpan pause)
     {
@@ -52,6 +52,9 @@ internal sealed partial class LockCoordinator
             _kind.Wake.OnSubscribed();
         Do(step);
     }
+
+    /// <summary>Makes sure that an answer will come.</summary>
+    public Step AskUnlessUnanswered_NeedsGate() => IsUnanswered ? Step.Nothing : AskAgain_NeedsGate();
 
     private Step AskAgain_NeedsGate() =>
         _kind.Store.Stays is not null && _place!.MayStay(_kind.Wake.LongestPause) ? Step.Stay(_id) : Step.Ask(_id, joins: false);

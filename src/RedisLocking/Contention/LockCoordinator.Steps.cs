@@ -7,7 +7,7 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>The part of the coordinator that runs the steps, outside the gate. It sends calls, handles their answers and ends waits.</summary>
-internal sealed partial class LockCoordinator
+internal partial class LockCoordinator
 {
     private void FailAttempt(StoreFailure failure)
     {
@@ -72,7 +72,7 @@ internal sealed partial class LockCoordinator
         lock (_stripe.Gate)
         {
             step = hold.IsOver ? FailLateGrant_NeedsGate()
-                : failure is null ? StartTurn_NeedsGate(hold, how)
+                : failure is null ? AcceptGrant_NeedsGate(hold, how)
                 : failure.IsLasting ? FailWaiters_NeedsGate(failure, GiveBack_NeedsGate(hold))
                 : FailAttempt_NeedsGate(failure);
         }
@@ -80,7 +80,7 @@ internal sealed partial class LockCoordinator
         Do(step);
     }
 
-    public void Do(Step step)
+    public virtual void Do(Step step)
     {
         AssertGate(isHeld: false);
         if (step.Tokens > 0)

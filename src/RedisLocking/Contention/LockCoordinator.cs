@@ -8,7 +8,7 @@ namespace RedisLocking.Contention;
 
 /// <summary>
 /// Represents this process for one lock. It has the queue of the local waiters, and calls Redis on their behalf. (If several
-/// callers can hold the lock at once, each caller has its own coordinator.) This file has the attempts and the ends of waits,
+/// callers can hold the lock at once, each hold has its own coordinator: see <see cref="PermitQueue"/>.) This file has the attempts and the ends of waits,
 /// <c>LockCoordinator.Stages.cs</c> the stages, <c>LockCoordinator.Asking.cs</c> and <c>LockCoordinator.Staying.cs</c> the place in the queue in Redis,
 /// <c>LockCoordinator.Holding.cs</c> the held lock, <c>LockCoordinator.Outages.cs</c> failed calls, <c>LockCoordinator.Joint.cs</c>
 /// attempts for several locks, and <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
@@ -19,7 +19,7 @@ namespace RedisLocking.Contention;
 /// late answer, message or timer finds another stage, hold or id, and does nothing. Nothing is logged or measured under the gate,
 /// because the timer needs it too.
 /// </remarks>
-internal sealed partial class LockCoordinator : AcquireCall, ILocalQueue
+internal partial class LockCoordinator : AcquireCall, ILocalQueue
 {
     private readonly LockKind _kind;
     private readonly LockTable.Stripe _stripe;
@@ -70,7 +70,11 @@ internal sealed partial class LockCoordinator : AcquireCall, ILocalQueue
 
     public TimingWheel Wheel => Host.Wheel;
 
-    private TimeSpan Now => Host.Clock.Now;
+    protected LockKind LockKind => _kind;
+
+    protected LockTable.Stripe Stripe => _stripe;
+
+    protected TimeSpan Now => Host.Clock.Now;
 
     /// <summary>Whether a call is in progress whose result will show the state of the lock.</summary>
     private bool IsUnanswered => _stage is Stage.Attempting or Stage.Acknowledging or Stage.ToppingUp or Stage.Releasing || _place is { IsUnanswered: true };
@@ -173,29 +177,34 @@ internal sealed partial class LockCoordinator : AcquireCall, ILocalQueue
             if (!waiter.IsIn_NeedsGate(this))
                 return;
 
-            // While a call is in progress, it is unknown whether the lock is held. The answer will end the wait.
-            var failure = _outage?.Failure;
-            if (IsUnanswered && failure is null)
+            if (Failure is null && NeedsAnswer_NeedsGate(out step))
             {
                 waiter.AsksOnce = true;
-                return;
-            }
-
-            // A conflict must not rest on an old answer, because Redis may have gone away or lost the lock since.
-            if (failure is null && _place is { } place && place.IsOutdatedAt(Now))
-            {
-                waiter.AsksOnce = true;
-                step = AskAgain_NeedsGate();
             }
             else
             {
                 Waiters.Remove(waiter);
-                step = LeaveIfUnused_NeedsGate() with { Ended = [waiter], Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+                step = Refuse_NeedsGate(LeaveIfUnused_NeedsGate(), [waiter], Failure);
             }
         }
 
         Do(step);
     }
+
+    /// <summary>Whether a wait that ends now must be decided by the next answer.</summary>
+    /// <param name="ask">The step that requests this answer, unless a call is in progress.</param>
+    public bool NeedsAnswer_NeedsGate(out Step ask)
+    {
+        // While a call is in progress, it is unknown whether the lock is held. A conflict must not rest on an old answer either,
+        // because Redis may have gone away or lost the lock since.
+        var needsAnswer = IsUnanswered || (_place is { } place && place.IsOutdatedAt(Now));
+        ask = needsAnswer ? AskUnlessUnanswered_NeedsGate() : Step.Nothing;
+        return needsAnswer;
+    }
+
+    /// <summary>Adds waiters to a step that end with the failure, or without one with a conflict.</summary>
+    public Step Refuse_NeedsGate(Step step, List<Waiter>? ended, StoreFailure? failure) =>
+        step with { Ended = ended, Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
 
     public void Cancel(Waiter waiter, CancellationToken cancellation)
     {
@@ -237,9 +246,8 @@ internal sealed partial class LockCoordinator : AcquireCall, ILocalQueue
     {
         _outage = null;
         _holderUntil = holderUntil;
-        var refused = Waiters.RemoveAll(static waiter => waiter.AsksOnce);
-        var step = Waiters.Count > 0 ? JoinQueue_NeedsGate() : Forget_NeedsGate();
-        return step with { Ended = refused, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+        var refused = TakeOverdue_NeedsGate(failure: null);
+        return Refuse_NeedsGate(Waiters.Count > 0 ? JoinQueue_NeedsGate() : Forget_NeedsGate(), refused, failure: null);
     }
 
     private Step ContinueOrForget_NeedsGate()
@@ -258,7 +266,7 @@ internal sealed partial class LockCoordinator : AcquireCall, ILocalQueue
     private Step LeaveIfUnused_NeedsGate() => Waiters.Count == 0 ? LeaveQueue_NeedsGate() : Step.Nothing;
 
     /// <summary>No caller in this process waits any more. A call in progress or a held lock ends on its own.</summary>
-    private Step LeaveQueue_NeedsGate()
+    protected Step LeaveQueue_NeedsGate()
     {
         if (_stage != Stage.Asking)
             return Step.Nothing;
@@ -275,5 +283,11 @@ internal sealed partial class LockCoordinator : AcquireCall, ILocalQueue
         return Step.Nothing;
     }
 
-    private Step FailWaiters_NeedsGate(StoreFailure failure, Step step) => step with { Ended = Waiters.RemoveAll(static _ => true), Failure = failure };
+    private Step FailWaiters_NeedsGate(StoreFailure failure, Step step) => step with { Ended = TakeFailed_NeedsGate(failure), Failure = failure };
+
+    /// <summary>A call was answered, or it has failed. Removes the waiters that do not wait for another one.</summary>
+    protected virtual List<Waiter>? TakeOverdue_NeedsGate(StoreFailure? failure) => Waiters.RemoveAll(static waiter => waiter.AsksOnce);
+
+    /// <summary>The coordinator cannot go on. Removes the waiters that get its failure.</summary>
+    protected virtual List<Waiter>? TakeFailed_NeedsGate(StoreFailure failure) => Waiters.RemoveAll(static _ => true);
 }

@@ -1,5 +1,6 @@
 using RedisLocking.Deadlocks;
 using RedisLocking.DetachedLeases;
+using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Replicas;
 using RedisLocking.Scripting;
@@ -33,15 +34,24 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
 
     /// <summary>
     /// Whether a process has one coordinator for all of its callers. True if only one of them can hold the lock. Otherwise
-    /// each caller has its own coordinator, and several can hold the lock at once.
+    /// each hold has its own coordinator, and several can hold the lock at once.
     /// </summary>
     public virtual bool IsSharedInProcess => true;
+
+    /// <summary>Whether its waiters stand in a <see cref="PermitQueue"/>.</summary>
+    public virtual bool HasPermitQueue => false;
+
+    /// <summary>How many of them have a place in Redis. More places would give this process several turns in a row.</summary>
+    public virtual int MostPlaces => Permits;
 
     /// <summary>Whether two leases of one lock can exclude each other. If so, a holder must not wait for the same lock.</summary>
     public virtual bool ExcludesItself => true;
 
     /// <summary>Whether a holder may have the lock beside others: a reader, or one of a semaphore.</summary>
     public virtual bool HasSeveralHolders => !ExcludesItself;
+
+    /// <summary>Whether any number of callers can hold the lock together.</summary>
+    public bool IsReader => HasSeveralHolders && ExcludesItself;
 
     /// <summary>The number of permits of a semaphore. 1 for other kinds.</summary>
     public virtual int Permits => 1;
@@ -78,6 +88,17 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     public string NextId(string? owner) => services.Ids.Next(idSuffix, owner);
 
     public virtual RedisLease NewLease(Hold hold, FencingToken token, int pass) => new(hold, token, pass);
+
+    /// <inheritdoc cref="ILocalQueue.OnLongWait"/>
+    public void OnLongWait(Waiter waiter, ExecutionContext flow) => Deadlocks?.Add(waiter, FlowLeases.Of(Host.Rules, flow));
+
+    /// <summary>Ends the wait of a deadlock's victim, which has left its queue.</summary>
+    public void EndVictim(Waiter waiter, LockDeadlockException deadlock)
+    {
+        Host.Metrics.VictimEnded(name);
+        Host.Logger.Deadlocked(waiter.Queue.Name, deadlock.Message);
+        waiter.EndAsVictim(deadlock);
+    }
 
     /// <summary>Called when another provider uses a different number of permits.</summary>
     public virtual void OnPermitCountMismatch(LockName lockName)

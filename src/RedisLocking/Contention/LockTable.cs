@@ -9,9 +9,9 @@ namespace RedisLocking.Contention;
 /// <summary>
 /// The locks that callers in this process hold, wait for or request. Other locks have no entry. For a mutex, one
 /// coordinator represents all callers of the process. If a lock has an entry, a new caller is refused or waits without a
-/// call to Redis.
+/// call to Redis. The waiters of semaphores, readers and writers share a <see cref="PermitQueue"/>.
 /// </summary>
-internal sealed class LockTable
+internal sealed partial class LockTable
 {
     private const int Stripes = 64;
 
@@ -100,9 +100,12 @@ internal sealed class LockTable
         lock (stripe.Gate)
         {
             coordinator = TryFind_NeedsGate(stripe, one.Kind, one.Name);
-            if (coordinator is null || !coordinator.IsFor(one.Kind))
+            if (coordinator is not null && coordinator.IsFor(one.Kind))
+                joined = coordinator.Join_NeedsGate(waiter, one.Terms, asksOnce: false);
+            else if (one.Kind.HasPermitQueue && stripe.FindQueue_NeedsGate(one.Kind, one.Name) is { } queue)
+                joined = queue.Join_NeedsGate(waiter, one.Kind, one.Terms, out coordinator);
+            else
                 return false;
-            joined = coordinator.Join_NeedsGate(waiter, one.Terms, asksOnce: false);
         }
 
         coordinator.Do(joined);
@@ -157,9 +160,12 @@ internal sealed class LockTable
         var failure = new StoreFailure(why, mayHaveRun: false, innerException: null) { IsLasting = true };
         foreach (var stripe in _stripes)
         {
+            PermitQueue[] queues;
             LockCoordinator[] coordinators;
             lock (stripe.Gate)
-                coordinators = [.. stripe.Shared.Values, .. stripe.Others];
+                (queues, coordinators) = ([.. stripe.Queues.Values], [.. stripe.Shared.Values, .. stripe.Others]);
+            foreach (var queue in queues)
+                queue.Close(failure);
             foreach (var coordinator in coordinators)
                 coordinator.Close(failure);
         }
@@ -206,6 +212,10 @@ internal sealed class LockTable
     /// <summary>Adds a waiter, and creates the coordinator if needed. Run the returned step after releasing the gate.</summary>
     private static Step Join_NeedsGate(Stripe stripe, LockKind kind, LockKeys keys, LeaseTerms terms, Waiter waiter, bool asksOnce, [NotNull] ref LockCoordinator? coordinator)
     {
+        // A caller without a wait asks Redis itself, because only Redis knows whether there is room.
+        if (kind.HasPermitQueue && !asksOnce)
+            return stripe.QueueOf_NeedsGate(kind, keys).Join_NeedsGate(waiter, kind, terms, out coordinator);
+
         var isNew = coordinator is null;
         coordinator ??= stripe.Add_NeedsGate(new LockCoordinator(kind, stripe, keys, terms));
         var joined = coordinator.Join_NeedsGate(waiter, terms, asksOnce);
@@ -213,43 +223,4 @@ internal sealed class LockTable
     }
 
     private Stripe StripeOf(LockName name) => _stripes[(uint)name.GetHashCode() % Stripes];
-
-    /// <summary>A part of the table. Its gate guards all of its coordinators.</summary>
-    internal sealed class Stripe
-    {
-        private TaskCompletionSource? _emptied;
-
-        public Lock Gate { get; } = new();
-
-        /// <summary>The coordinators that represent all callers of the process.</summary>
-        public Dictionary<LockName, LockCoordinator> Shared { get; } = [];
-
-        /// <summary>The coordinators that represent one caller each.</summary>
-        public HashSet<LockCoordinator> Others { get; } = [];
-
-        private bool IsEmpty => Shared.Count == 0 && Others.Count == 0;
-
-        public LockCoordinator Add_NeedsGate(LockCoordinator coordinator)
-        {
-            if (coordinator.IsShared)
-                Shared.Add(coordinator.Name, coordinator);
-            else
-                Others.Add(coordinator);
-            return coordinator;
-        }
-
-        public void Remove_NeedsGate(LockCoordinator coordinator)
-        {
-            if (coordinator.IsShared)
-                Shared.Remove(coordinator.Name);
-            else
-                Others.Remove(coordinator);
-            if (IsEmpty)
-                _emptied?.TrySetResult();
-        }
-
-        /// <summary>Completes when there is no coordinator left. Called after the last one was added.</summary>
-        public Task EmptiedAsync_NeedsGate() =>
-            IsEmpty ? Task.CompletedTask : (_emptied ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-    }
 }

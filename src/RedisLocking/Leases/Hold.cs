@@ -74,6 +74,9 @@ internal sealed class Hold : BatchedCall, IScheduled
     /// <summary>Whether transactions depend on the value in Redis. The hold then no longer passes to another lease in this process.</summary>
     public bool IsPinned => (Volatile.Read(ref _state) & Pinned) != 0;
 
+    /// <summary>Whether another process probably waits, so that the release needs the script.</summary>
+    public bool IsContended { get; set; }
+
     /// <summary>Whether the hold ended before its holder released it. False if the provider was closed, because Redis then still has the lease.</summary>
     public bool WasLost => (Volatile.Read(ref _state) & Lost) != 0;
 

@@ -14,5 +14,8 @@ internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks lock
 
     public override bool HasSeveralHolders => mode == LockMode.Read;
 
+    /// <summary>Readers share one turn. They get a whole batch, so that those of a free lock seldom wait for the answer to another.</summary>
+    public override int MostPlaces => mode == LockMode.Read ? 64 : 1;
+
     public override RedisLease NewLease(Hold hold, FencingToken token, int pass) => new ReadWriteLease(mode, locks, hold, token, pass);
 }

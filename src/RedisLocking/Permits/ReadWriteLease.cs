@@ -37,6 +37,10 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, Hold h
     private async ValueTask<ILockLease> DowngradeAsync()
     {
         ThrowIfLost();
+
+        // A release must not pass on a hold that Redis replaces. Checked again, because one may just have done so.
+        Hold.MarkPinned();
+        ThrowIfLost();
         if (await locks.DowngradeAsync(Hold).ConfigureAwait(false) is { } reader)
             return await TakeOverAsync(reader, LockMode.Read).ConfigureAwait(false);
 

@@ -8,6 +8,9 @@ namespace RedisLocking.Permits;
 internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockStore store, ContentionServices services)
     : ReadWriteKind(LockMode.Write, SuffixOf(readerId), locks, store, services)
 {
+    /// <summary>An upgrade goes before all waiters, because they wait for its reader.</summary>
+    public override bool HasPermitQueue => false;
+
     public override bool IsLeftUnlessTaken => true;
 
     public override string ReaderId => readerId;

@@ -51,6 +51,9 @@ internal abstract class Waiter : IScheduled
     /// <summary>The waiter only accepts the result of the call that is in progress, and does not wait for another. Guarded by the queue's gate.</summary>
     public bool AsksOnce { get; set; }
 
+    /// <summary>Its number in the order of arrival, if its queue counts. Guarded by the queue's gate.</summary>
+    public long Arrival { get; set; }
+
     /// <summary>An estimate of how many waiters will follow this one and are not in the queue yet.</summary>
     public virtual int Followers => 0;
 

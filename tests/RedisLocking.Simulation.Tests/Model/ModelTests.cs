@@ -10,18 +10,19 @@ namespace RedisLocking.Simulation.Tests.Model;
 public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Theory]
-    [InlineData(null)]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task The_model_does_what_the_scripts_do(int? permits)
+    [InlineData(null, "")]
+    [InlineData(1, "s1")]
+    [InlineData(2, "s2")]
+    [InlineData(1, "r r w")]
+    public async Task The_model_does_what_the_scripts_do(int? permits, string suffixes)
     {
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString + ",asyncTimeout=30000,connectTimeout=30000");
         for (var seed = 1; seed <= 15; seed++)
         {
             await using var subscriber = await redis.Server.ConnectAsync();
-            var real = new RealLock(client.GetDatabase(), subscriber, permits is null ? MutexScripts.All : PermitScripts.All, $"size{permits}seed{seed}");
+            var real = new RealLock(client.GetDatabase(), subscriber, permits is null ? MutexScripts.All : PermitScripts.All, $"kind{suffixes.Replace(' ', '-')}seed{seed}");
             await real.BeginAsync();
-            var pair = new Pair(real, permits, seed);
+            var pair = new Pair(real, permits, suffixes.Split(' '), seed);
             for (var call = 0; call < 150; call++)
                 await pair.CallAndCompareAsync();
         }
@@ -32,16 +33,17 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
         private readonly RealLock _real;
         private readonly LockModel _model;
         private readonly int? _permits;
+        private readonly string[] _suffixes;
         private readonly Dice _dice;
         private readonly HashSet<string> _listening = [];
         private readonly List<(string Id, long Token)> _told = [];
         private readonly List<string> _ids = [];
         private readonly List<string> _trace;
 
-        public Pair(RealLock real, int? permits, int seed)
+        public Pair(RealLock real, int? permits, string[] suffixes, int seed)
         {
-            (_real, _permits, _dice, _trace) = (real, permits, new Dice(seed), [$"seed {seed}"]);
-            _model = permits is { } size ? new SemaphoreModel(this, size) : new MutexModel(this);
+            (_real, _permits, _suffixes, _dice, _trace) = (real, permits, suffixes, new Dice(seed), [$"seed {seed}"]);
+            _model = permits is { } size ? new PermitModel(this, size) : new MutexModel(this);
             _model.LastToken = RealLock.FirstToken;
             NewId();
         }
@@ -142,7 +144,7 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         private string NewId()
         {
-            _ids.Add($"v1/machine/1/{_dice.OneOf("oaa", "obb", "occ", "ddd")}/{_ids.Count}{(_permits is null ? "" : $"s{_permits}")}");
+            _ids.Add($"v1/machine/1/{_dice.OneOf("oaa", "obb", "occ", "ddd")}/{_ids.Count}{_dice.OneOf<string>(_suffixes)}");
             return _ids[^1];
         }
 

@@ -31,6 +31,7 @@ internal sealed class Process
     private readonly Sweeper _sweeper;
     private readonly LockTable _table;
     private readonly Kind _kind;
+    private readonly Kind _reader;
     private TimeSpan _pausedUntil = TimeSpan.FromSeconds(-1);
 
     public Process(Run run, char name)
@@ -47,7 +48,9 @@ internal sealed class Process
             Deadlocks = new DeadlockDetector([], _host, $"{name}"),
         };
         _table = new LockTable(services);
-        _kind = new Kind(scenario.Permits, new SimulatedStore(run, this), services);
+        var store = new SimulatedStore(run, this);
+        _kind = new Kind(scenario, scenario.Permits is null ? "mutex" : scenario.HasReaders ? "write" : "semaphore", store, services);
+        _reader = new Kind(scenario, "read", store, services);
     }
 
     public char Name { get; }
@@ -76,8 +79,8 @@ internal sealed class Process
         : _host.Wheel.Entries().FirstOrDefault(entry => entry.GetType().DeclaringType != typeof(Sweeper)) is { } entry ? $"a timer of {entry.GetType().Name}"
         : null;
 
-    public ValueTask<ILockLease?> AcquireAsync(LeaseTerms terms, TimeSpan wait, CancellationToken cancellationToken) =>
-        _table.AcquireAsync(_kind, _keys, terms, wait, OnConflict.ReturnNull, cancellationToken);
+    public ValueTask<ILockLease?> AcquireAsync(bool reads, LeaseTerms terms, TimeSpan wait, CancellationToken cancellationToken) =>
+        _table.AcquireAsync(reads ? _reader : _kind, _keys, terms, wait, OnConflict.ReturnNull, cancellationToken);
 
     /// <summary>Runs the action in this process: later if it is paused, and never if it has crashed.</summary>
     public void After(TimeSpan delay, Action action) => _run.Timeline.After(delay, () =>
@@ -90,12 +93,12 @@ internal sealed class Process
             action();
     });
 
-    /// <summary>The id that the model knows, such as <c>A3</c>. A real id has a random part, which must not decide anything.</summary>
+    /// <summary>The id that the model knows, such as <c>A3</c>, or <c>A3r</c> for a reader. A real id has a random part, which must not decide anything.</summary>
     public string ShortId(string leaseId)
     {
         if (_shortIds.TryGetValue(leaseId, out var id))
             return id;
-        id = _shortIds[leaseId] = $"{Name}{_shortIds.Count + 1}";
+        id = _shortIds[leaseId] = $"{Name}{_shortIds.Count + 1}{(leaseId.EndsWith('r') ? "r" : "")}";
         _leaseIds[id] = leaseId;
         return id;
     }
@@ -126,11 +129,18 @@ internal sealed class Process
         _ = _host.CloseAsync();
     }
 
-    private sealed class Kind(int? permits, ILockStore store, ContentionServices services) : LockKind(permits is null ? "mutex" : "semaphore", idSuffix: "", store, services)
+    private sealed class Kind(Scenario scenario, string name, ILockStore store, ContentionServices services) : LockKind(name, name == "read" ? "r" : "", store, services)
     {
-        public override bool IsSharedInProcess => permits is null;
+        public override bool IsSharedInProcess => Name == "mutex";
 
-        public override bool ExcludesItself => permits is null;
+        public override bool HasPermitQueue => !IsSharedInProcess && LocalPassBudget > TimeSpan.Zero;
+
+        public override bool ExcludesItself => Name != "semaphore";
+
+        public override bool HasSeveralHolders => Name is "semaphore" or "read";
+
+        // Also for readers, so that a few of them are enough to need followers.
+        public override int Permits => scenario.Permits ?? 1;
 
         public override Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl) => throw new NotSupportedException("No worker detaches its lease.");
     }

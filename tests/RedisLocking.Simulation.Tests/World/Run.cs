@@ -41,7 +41,7 @@ internal sealed class Run
         Referee = new Referee(this);
         _idleWatch = new IdleWatch(this);
         Processes = [.. "ABC".Take(Dice.Between(2, 3)).Select(name => new Process(this, name))];
-        Workers = [.. Processes.SelectMany(process => "xyz".Take(Dice.Between(1, 3)).Select(name => new Worker(this, process, $"{process.Name}.{name}")))];
+        Workers = [.. Processes.SelectMany(process => "uvwxyz".Take(Dice.Between(1, Scenario.IsCrowded ? 6 : 3)).Select(name => new Worker(this, process, $"{process.Name}.{name}")))];
     }
 
     public Dice Dice { get; }

@@ -11,7 +11,9 @@ internal sealed class Scenario
     public Scenario(Dice dice)
     {
         _dice = dice;
-        Permits = dice.OneOf<int?>(null, null, null, null, 1, 2);
+        Permits = dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
+        HasReaders = Permits == 1 && dice.Chance(0.7);
+        IsCrowded = Permits is not null && dice.Chance(0.5);
         var ttl = TimeSpan.FromMilliseconds(dice.OneOf(300, 3000, 30_000));
         Terms = LeaseTerms.Of(ttl, maxHold: dice.Chance(0.4) ? ttl + dice.UpTo(ttl) : null);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
@@ -24,8 +26,13 @@ internal sealed class Scenario
         _rates = [.. Enum.GetValues<Fault>().Select(fault => !HasFaults ? 0 : !hasWorkingNetwork ? dice.OneOf(0, 0, 0.03, 0.25) : IsOfProcess(fault) ? 0.25 : 0)];
     }
 
-    /// <summary>The size of the semaphore. Null for a mutex.</summary>
+    /// <summary>The size of the semaphore. 1 for readers and writers, and null for a mutex.</summary>
     public int? Permits { get; }
+
+    public bool HasReaders { get; }
+
+    /// <summary>Whether there are more workers, with short holds, so that waiters lack a place in Redis and permits pass.</summary>
+    public bool IsCrowded { get; }
 
     public LeaseTerms Terms { get; }
 
@@ -52,7 +59,7 @@ internal sealed class Scenario
     public bool Happens(Fault fault) => !IsHealed && _dice.Chance(_rates[(int)fault]);
 
     public override string ToString() =>
-        $"{(Permits is null ? "mutex" : $"semaphore of {Permits}")}, TTL {Terms.Ttl:g}, MaxHold {Terms.MaxHold?.ToString("g") ?? "none"}, "
+        $"{(Permits is null ? "mutex" : HasReaders ? "readers and writers" : $"semaphore of {Permits}")}, TTL {Terms.Ttl:g}, MaxHold {Terms.MaxHold?.ToString("g") ?? "none"}, "
         + $"OperationDeadline {OperationDeadline:g}, LocalPassBudget {LocalPassBudget:g}, MaxOutage {MaxOutage:g}";
 
     private static bool IsOfProcess(Fault fault) => fault is Fault.Pause or Fault.Crash or Fault.Close;

@@ -12,7 +12,7 @@ internal sealed class Server : IServer
     public Server(Run run)
     {
         _run = run;
-        Lock = run.Scenario.Permits is { } permits ? new SemaphoreModel(this, permits) : new MutexModel(this);
+        Lock = run.Scenario.Permits is { } permits ? new PermitModel(this, permits) : new MutexModel(this);
 
         // In half of the runs, the counter is far ahead of the clock. Its tokens then have no gaps, so an unreserved token collides.
         Lock.LastToken = run.Dice.OneOf(0, 1L << 50);

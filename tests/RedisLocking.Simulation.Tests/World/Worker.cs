@@ -24,6 +24,14 @@ internal sealed class Worker(Run run, Process process, string name)
     /// <summary>The lease from its grant until the worker releases it.</summary>
     public RedisLease? Lease { get; private set; }
 
+    /// <summary>Whether its last request was that of a reader.</summary>
+    public bool Reads { get; private set; }
+
+    public bool IsWaiting => _acquire is { Call.IsCompleted: false };
+
+    /// <summary>Its position among the waiters of its process. Null if its last request had no wait.</summary>
+    public Arrival? Arrival { get; private set; }
+
     private Scenario Scenario => run.Scenario;
 
     private Dice Dice => run.Dice;
@@ -36,7 +44,7 @@ internal sealed class Worker(Run run, Process process, string name)
         if (_turns-- == 0)
             IsDone = true;
         else
-            process.After(Dice.Chance(0.5) ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2)), BeginAcquire);
+            process.After(Dice.Chance(Scenario.IsCrowded ? 0.8 : 0.5) ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2)), BeginAcquire);
     }
 
     /// <summary>Called after each step, in place of a continuation on the thread pool.</summary>
@@ -62,8 +70,10 @@ internal sealed class Worker(Run run, Process process, string name)
         var terms = Dice.Chance(0.1) ? Scenario.Terms with { Owner = name } : Scenario.Terms;
         var cancellation = Dice.Chance(0.2) ? new CancellationTokenSource() : null;
         var token = cancellation?.Token ?? CancellationToken.None;
-        run.Trace?.Invoke($"{name} requests the lock, and waits {(wait < TimeSpan.Zero ? "without end" : $"{wait.TotalMilliseconds:0.###} ms")}");
-        _acquire = new Acquire(wait, run.Now, RunningTime, run.Referee.LastToken, process.AcquireAsync(terms, wait, token), token);
+        Reads = Scenario.HasReaders && Dice.Chance(0.6);
+        Arrival = wait == TimeSpan.Zero ? null : run.Referee.OnWaiting(this, terms);
+        run.Trace?.Invoke($"{name} requests the lock{(Reads ? " to read" : "")}, and waits {(wait < TimeSpan.Zero ? "without end" : $"{wait.TotalMilliseconds:0.###} ms")}");
+        _acquire = new Acquire(wait, run.Now, RunningTime, run.Referee.LastToken, process.AcquireAsync(Reads, terms, wait, token), token);
         if (cancellation is not null)
             process.After(Dice.Scale(Moment, TimeSpan.FromSeconds(3)), cancellation.Cancel);
     }
@@ -99,6 +109,8 @@ internal sealed class Worker(Run run, Process process, string name)
     // Often near the longest hold, where renewals get shorter. A long TTL is there to show leftovers, and would only cost steps here.
     private TimeSpan HoldingTime()
     {
+        if (Scenario.IsCrowded && Dice.Chance(0.8))
+            return Dice.UpTo(Scenario.Latency);
         var (ttl, maxHold) = (Scenario.Terms.Ttl, Scenario.Terms.MaxHold);
         var longest = ttl.TotalSeconds > 10 ? TimeSpan.FromSeconds(1) : 1.1 * (maxHold ?? (1.5 * ttl));
         return Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, longest), longest - Dice.UpTo(longest / 2));

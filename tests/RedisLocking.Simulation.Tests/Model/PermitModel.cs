@@ -2,15 +2,17 @@ using RedisLocking.Contention;
 
 namespace RedisLocking.Simulation.Tests.Model;
 
-/// <summary>The scripts of <c>Permits/</c>, for a semaphore whose providers agree on its size.</summary>
-internal sealed class SemaphoreModel(IServer server, int permits) : LockModel(server)
+/// <summary>
+/// The scripts of <c>Permits/</c>, for a semaphore whose providers agree on its size. Readers, whose ids end with <c>r</c>, share one permit.
+/// </summary>
+internal sealed class PermitModel(IServer server, int permits) : LockModel(server)
 {
     private readonly Dictionary<string, long> _members = [];
     private long _keyEnds;
 
     public override IEnumerable<(string Id, long Ends)> Holders => Members.Where(member => member.Value > Now).Select(member => (member.Key, member.Value));
 
-    public override bool HasRoomForHead => Holders.Count() < permits;
+    public override bool HasRoomForHead => Admits(Waiters.FirstOrDefault(), [.. Holders.Select(holder => holder.Id)]);
 
     /// <summary>An expired lease stays in the set, and can be renewed, until a script looks for room.</summary>
     private Dictionary<string, long> Members
@@ -30,7 +32,7 @@ internal sealed class SemaphoreModel(IServer server, int permits) : LockModel(se
     public override long Acquire(string id, long ttl, int tokens, bool joins)
     {
         HandOff();
-        if (HasRoom() && !HasWaiters)
+        if (HasRoom(id) && !HasWaiters)
             return Grant(id, ttl, tokens).Number;
 
         var left = Math.Max(FirstLeft, 1);
@@ -43,7 +45,7 @@ internal sealed class SemaphoreModel(IServer server, int permits) : LockModel(se
 
     public override AskReply Ask(string id, long ttl, int tokens, bool joins, bool inFront)
     {
-        if ((HasRoom() && joins && !HasWaiters) || Members.ContainsKey(id))
+        if ((HasRoom(id) && joins && !HasWaiters) || Members.ContainsKey(id))
             return Grant(id, ttl, tokens);
         if (!Enqueue(id, joins, inFront, front: 1))
             return default;
@@ -75,9 +77,13 @@ internal sealed class SemaphoreModel(IServer server, int permits) : LockModel(se
     public override void Evict() => _members.Clear();
 
     protected override (long Left, bool Alerts)? Obstacle(Place? head) =>
-        (head is not null && IsGone(head)) || HasRoom() ? null : (FirstLeft, head is not null && SendsAlerts(head.Id) && _members.Keys.All(SendsAlerts));
+        (head is not null && IsGone(head)) || HasRoom(Waiters.First()) ? null : (FirstLeft, head is not null && SendsAlerts(head.Id) && _members.Keys.All(SendsAlerts));
 
-    private bool HasRoom()
+    private static bool IsReader(string? id) => id is [.., 'r'];
+
+    private bool Admits(string? id, ICollection<string> holders) => holders.Count < permits || (IsReader(id) && holders.All(IsReader));
+
+    private bool HasRoom(string asking)
     {
         foreach (var (id, ends) in Members)
         {
@@ -85,7 +91,7 @@ internal sealed class SemaphoreModel(IServer server, int permits) : LockModel(se
                 _members.Remove(id);
         }
 
-        return _members.Count < permits;
+        return Admits(asking, _members.Keys);
     }
 
     private AskReply Grant(string id, long ttl, int tokens)
@@ -103,7 +109,7 @@ internal sealed class SemaphoreModel(IServer server, int permits) : LockModel(se
     private bool HandOff()
     {
         var before = LastToken;
-        while (Head() is { } head && HasRoom())
+        while (Head() is { } head && HasRoom(head))
         {
             HandTo(head);
             Hold(head, Now + Claim);

@@ -1,0 +1,105 @@
+using RedisLocking.Leases;
+using RedisLocking.Scripting;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Contention;
+
+/// <summary>
+/// The part of the queue that gives holds to waiters: those that Redis has granted, and those that a local holder has released.
+/// A hold for whose waiter there is no token yet is idle, until one call has fetched tokens for all waiters.
+/// </summary>
+internal sealed partial class PermitQueue
+{
+    /// <summary>The coordinators that have been idle in their turn. The oldest of them fetches the tokens, so that all can use them.</summary>
+    private HashSet<PermitCoordinator>? _passing;
+    private PermitTokens _tokens;
+    private int _idle;
+
+    /// <summary>Redis has granted the lock to a place.</summary>
+    public Step OnGranted_NeedsGate(PermitCoordinator coordinator, bool hasWaited, TimeSpan now)
+    {
+        var group = coordinator.Group!;
+        Detach_NeedsGate(coordinator);
+        var step = group.NextArrival <= coordinator.Arrivals && _tokens.TryUse(coordinator.FirstToken)
+            ? Give_NeedsGate(coordinator, group, coordinator.FirstToken, now)
+            : GiveOrKeep_NeedsGate(coordinator, group, now);
+
+        // Followers bring no followers, because a stream of readers would then starve the writer of another process.
+        if (group.Kind.IsReader && !coordinator.IsFollower)
+            AddFollowers_NeedsGate(inFront: hasWaited);
+        return step with { Ended = TakeOverdue_NeedsGate(answered: null, failure: null) };
+    }
+
+    /// <summary>Takes a released hold for the first waiters. Returns false if it must go back to Redis.</summary>
+    public bool TryPass_NeedsGate(PermitCoordinator coordinator, LockKind kind, LeaseTerms terms, TimeSpan now, out Step step)
+    {
+        step = Step.Nothing;
+        if (_groups.First?.Value is not { NeedsHold: true } group || !group.IsFor(kind, terms))
+            return false;
+        coordinator.PassIn_NeedsGate(this);
+        step = GiveOrKeep_NeedsGate(coordinator, group, now);
+        Settle_NeedsGate();
+        return true;
+    }
+
+    /// <summary>An idle hold was lost.</summary>
+    public void OnLost_NeedsGate(PermitCoordinator coordinator)
+    {
+        Drop_NeedsGate(coordinator);
+        Settle_NeedsGate();
+    }
+
+    /// <summary>The call for tokens has ended. Returns the waiters that end without a lease.</summary>
+    public List<Waiter>? OnFetched_NeedsGate(PermitCoordinator source, ExtendReply reply, StoreFailure? failure, TimeSpan now)
+    {
+        _tokens.OnFetched(reply.Token);
+        foreach (var coordinator in _passing!)
+        {
+            if (coordinator is not { IsIdle: true, Group: { } group })
+                continue;
+
+            // The answer may be old, for example after a pause of this process.
+            if (failure is not null || !coordinator.HasTimeLeftAt(now) || (coordinator == source && !reply.IsHeld))
+            {
+                Drop_NeedsGate(coordinator);
+            }
+            else if (_tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
+            {
+                Detach_NeedsGate(coordinator);
+                Add_NeedsGate(coordinator, Give_NeedsGate(coordinator, group, token, now));
+            }
+        }
+
+        return TakeOverdue_NeedsGate(answered: null, failure);
+    }
+
+    private Step GiveOrKeep_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, TimeSpan now)
+    {
+        if (_tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
+            return Give_NeedsGate(coordinator, group, token, now);
+
+        coordinator.BecomeIdle_NeedsGate(group);
+        group.Coordinators.AddFirst(coordinator.Node);
+        (_passing ??= []).Add(coordinator);
+        _idle++;
+        Trim_NeedsGate(group);
+        return Step.Nothing;
+    }
+
+    private Step Give_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, long token, TimeSpan now)
+    {
+        var waiter = group.Waiters.First!;
+        Remove_NeedsGate(group, waiter);
+        return coordinator.Give_NeedsGate(waiter, new FencingToken(token), now);
+    }
+
+    private void FetchIfNeeded_NeedsGate()
+    {
+        if (_idle == 0 || _tokens.AreExpected)
+            return;
+        _passing!.RemoveWhere(static coordinator => !coordinator.MayFetch);
+        var source = _passing.MinBy(static coordinator => coordinator.FirstToken)!;
+        var wanted = _tokens.Expect(source.FirstToken, _arrivals, _waiters, source.IsExclusive);
+        Add_NeedsGate(source, Step.FetchTokens(source.Hold_NeedsGate()!, wanted));
+    }
+}

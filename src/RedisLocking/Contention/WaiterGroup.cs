@@ -1,0 +1,72 @@
+using RedisLocking.Flows;
+using RedisLocking.Leases;
+using RedisLocking.Timing;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Contention;
+
+/// <summary>
+/// Neighbors in a <see cref="PermitQueue"/> that ask for the same mode and lease settings, so that each can take the hold that was
+/// requested for another. Guarded by the gate of the queue.
+/// </summary>
+internal sealed class WaiterGroup : ILocalQueue
+{
+    private readonly PermitQueue _queue;
+    private WaiterList _waiters;
+
+    public WaiterGroup(PermitQueue queue, LockKind kind, LeaseTerms terms)
+    {
+        _queue = queue;
+        Kind = kind;
+        Terms = terms;
+        Node = new LinkedListNode<WaiterGroup>(this);
+    }
+
+    public LockKind Kind { get; }
+
+    public LeaseTerms Terms { get; }
+
+    public LinkedListNode<WaiterGroup> Node { get; }
+
+    public ref WaiterList Waiters => ref _waiters;
+
+    /// <summary>Those with an idle hold, and then those with a place in Redis, the oldest place first.</summary>
+    public LinkedList<PermitCoordinator> Coordinators { get; } = [];
+
+    /// <summary>Whether there is a coordinator for each waiter.</summary>
+    public bool IsCovered => Coordinators.Count == _waiters.Count;
+
+    /// <summary>Whether a waiter is known to lack a hold. Otherwise Redis may be granting one to each, and a pass would take one too many.</summary>
+    public bool NeedsHold => !IsCovered || Coordinators.Last!.Value.IsQueued;
+
+    /// <summary>The number of the first waiter, for <see cref="PermitTokens"/>. 0 for writers, because no other grant is made while one holds the lock.</summary>
+    public long NextArrival => Kind.HasSeveralHolders ? _waiters.First!.Arrival : 0;
+
+    public LockName Name => _queue.Name;
+
+    public TimingWheel Wheel => Kind.Host.Wheel;
+
+    public FlowRules Rules => Kind.Host.Rules;
+
+    public bool IsFor(LockKind kind, LeaseTerms terms) => kind.IsReader == Kind.IsReader && terms == Terms;
+
+    public void TimeOut(Waiter waiter) => _queue.TimeOut(this, waiter);
+
+    public void Cancel(Waiter waiter, CancellationToken cancellation)
+    {
+        if (_queue.TryRemove(this, waiter))
+            waiter.Fail(new OperationCanceledException(cancellation));
+    }
+
+    public void OnLongWait(Waiter waiter, ExecutionContext flow) => Kind.OnLongWait(waiter, flow);
+
+    public BlockedWait? Describe(Waiter waiter) => _queue.Describe(this, waiter);
+
+    public void CountCycle() => Kind.Host.Metrics.Deadlocked(Kind.Name);
+
+    public void Abort(Waiter waiter, LockDeadlockException deadlock)
+    {
+        if (_queue.TryRemove(this, waiter))
+            Kind.EndVictim(waiter, deadlock);
+    }
+}
