@@ -13,7 +13,7 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, Hold hold, TaskCo
 
     public override string Id => hold.Id;
 
-    public override bool IsProbablyUnmarked => !hold.IsPinned && hold.Lease is { } lease && hold.Host.Clock.Now - lease.GrantedAt < ShortHold;
+    public override bool IsProbablyUnmarked => !hold.IsPinned && !hold.IsContended && hold.Lease is { } lease && hold.Host.Clock.Now - lease.GrantedAt < ShortHold;
 
     public override void OnReply(long reply)
     {

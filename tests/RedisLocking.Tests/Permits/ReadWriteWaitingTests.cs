@@ -129,7 +129,9 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLife
         var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         Peer[] peers = [_a, _c];
         var waiters = Task.WhenAll(Enumerable.Range(0, 48).Select(index => index % 4 == 0 ? WriteAsync(peers[index % 2]) : ReadOnceAsync(peers[index % 2])));
-        await _server.UntilQueuedAsync(Key, places: 48);
+
+        // The readers of C, and the first writer and reader of A.
+        await _server.UntilQueuedAsync(Key, places: 26);
 
         await holder.DisposeAsync();
         while (!waiters.IsCompleted)

@@ -11,7 +11,6 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
     private const int Processes = 8;
     private const int TasksEach = 4;
 
-    // The benchmark rw runs the same for half a minute.
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(30);

@@ -9,7 +9,6 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
     private const int Processes = 8;
     private const int Permits = 3;
 
-    // The benchmark semaphore runs for longer, and kills nobody.
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);

@@ -1,0 +1,146 @@
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Permits;
+
+/// <summary>What can cross a pass inside the process.</summary>
+public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(redis)
+{
+    [Theory]
+    [InlineData("semaphore")]
+    [InlineData("write")]
+    public async Task A_hold_that_waits_for_tokens_is_given_back_when_its_waiter_is_cancelled(string kind)
+    {
+        using var cancellation = new CancellationTokenSource();
+        var holder = await WaitAsync(Here, kind);
+        var leaving = LockOf(Here, kind).AcquireAsync(Long, cancellation.Token).AsTask();
+        await Here.UntilJoinedAsync(kind: kind);
+        Here.Network.HoldReplies();
+        (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+
+        await cancellation.CancelAsync();
+
+        await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
+        await UseAsync(WaitAsync(Elsewhere, kind));
+    }
+
+    [Theory]
+    [InlineData("semaphore")]
+    [InlineData("write")]
+    public async Task A_hold_that_Redis_has_lost_is_not_passed_on(string kind)
+    {
+        var holder = await WaitAsync(Here, kind);
+        var waiting = WaitAsync(Here, kind);
+        await Here.UntilJoinedAsync(kind: kind);
+        await Server.CliAsync("DEL", Key, Key + ":queue");
+        var thief = await WaitAsync(Elsewhere, kind);
+
+        await holder.DisposeAsync();
+
+        await Here.UntilJoinedAsync(times: 2, kind);
+        waiting.IsCompleted.ShouldBeFalse();
+        (await UseAsync(Task.FromResult(thief))).ShouldBeLessThan(await UseAsync(waiting));
+    }
+
+    [Theory]
+    [InlineData("semaphore")]
+    [InlineData("write")]
+    public async Task A_forced_release_ends_a_lease_that_was_passed_on_and_serves_the_next_waiter(string kind)
+    {
+        var holder = await WaitAsync(Here, kind);
+        var (passing, waiting) = (WaitAsync(Here, kind), WaitAsync(Here, kind));
+        await Here.UntilJoinedAsync(kind: kind);
+        await holder.DisposeAsync();
+        await using var passed = await passing;
+
+        var forced = await Elsewhere.Locks.Administration.ForceReleaseAsync("smtp").WithPatience();
+
+        await passed.UntilLostAsync(TimeSpan.FromSeconds(30));
+        passed.FencingToken.ShouldBeLessThan(forced!.FencingToken);
+        (await UseAsync(waiting)).ShouldBeGreaterThan(forced.FencingToken);
+    }
+
+    [Theory]
+    [InlineData("downgrade")]
+    [InlineData("detach")]
+    public async Task A_writer_that_is_released_while_Redis_replaces_it_is_not_passed_on(string change)
+    {
+        // After the first pass there are tokens, so the second one would need no answer.
+        var first = await WaitAsync(Here, "write");
+        var (passing, waiting) = (WaitAsync(Here, "write"), WaitAsync(Here, "write"));
+        await first.DisposeAsync();
+        var writer = await passing;
+        await Here.UntilJoinedAsync(kind: "write");
+        Here.Network.HoldReplies();
+        Task changing = change == "detach" ? writer.DetachAsync().AsTask() : writer.DowngradeAsync().AsTask();
+
+        var releasing = writer.ReleaseAsync().AsTask();
+
+        releasing.IsCompleted.ShouldBeFalse();
+        Here.Network.PassReplies();
+        await Should.ThrowAsync<LockLostException>(() => changing.WithPatience());
+        await using var next = await waiting;
+        (await Server.HoldersAsync(Key)).ShouldBe([next.LeaseId]);
+    }
+
+    [Fact]
+    public async Task A_pass_keeps_no_second_permit_for_its_waiter()
+    {
+        var holders = await Task.WhenAll(WaitAsync(Here, "semaphore", permits: 2), WaitAsync(Here, "semaphore", permits: 2));
+        var waiting = WaitAsync(Here, "semaphore", permits: 2);
+        await Here.UntilJoinedAsync(kind: "semaphore");
+
+        await Task.WhenAll(holders.Select(holder => holder.DisposeAsync().AsTask())).WithPatience();
+
+        await using var beside = await LockOf(Here, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await UseAsync(waiting);
+    }
+
+    [Fact]
+    public async Task A_provider_that_closes_gives_back_a_hold_that_waits_for_tokens()
+    {
+        var holder = await WaitAsync(Here, "semaphore");
+        var waiters = Enumerable.Range(0, 4).Select(_ => WaitAsync(Here, "semaphore")).ToArray();
+        await Here.UntilJoinedAsync(kind: "semaphore");
+        Here.Network.HoldReplies();
+        await holder.DisposeAsync();
+
+        var closing = Here.Locks.DisposeAsync().AsTask();
+
+        foreach (var waiter in waiters)
+            await Should.ThrowAsync<LockUnavailableException>(waiter);
+        Here.Network.PassReplies();
+        await closing.WithPatience();
+        (await Server.KeysAsync(Prefix)).ShouldBe([$"{Prefix}:token"]);
+    }
+
+    [Fact]
+    public async Task Workers_that_pass_permits_and_give_up_at_random_never_exceed_them_and_get_rising_tokens()
+    {
+        const int permits = 3;
+        await using var third = await Peer.OpenAsync(Server, Prefix);
+        var (holders, greatest) = (0, 0L);
+
+        await Task.WhenAll(Enumerable.Range(0, 24).Select(worker => Task.Run(() => WorkAsync(worker)))).WithPatience();
+
+        await UntilFreeAsync();
+
+        async Task WorkAsync(int worker)
+        {
+            var random = new Random(worker);
+            for (var round = 0; round < 100; round++)
+            {
+                var semaphore = LockOf(worker % 2 == 0 ? Elsewhere : third, "semaphore", permits, random.Next(20) == 0 ? new LeaseOptions { Owner = "ann" } : null);
+                var before = Volatile.Read(ref greatest);
+                await using var lease = await semaphore.TryAcquireAsync(random.Next(4) == 0 ? TimeSpan.FromMilliseconds(random.Next(3)) : Long);
+                if (lease is null)
+                    continue;
+                Interlocked.Increment(ref holders).ShouldBeLessThanOrEqualTo(permits);
+                lease.FencingToken.Value.ShouldBeGreaterThan(before);
+                Volatile.Write(ref greatest, lease.FencingToken.Value);
+                await Task.Yield();
+                Interlocked.Decrement(ref holders);
+            }
+        }
+    }
+}

@@ -1,0 +1,172 @@
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Permits;
+
+/// <summary>During the budget after its grant, a permit or a writer's lock goes to the next local waiter that asked for the same.</summary>
+public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
+{
+    [Theory]
+    [InlineData("semaphore", 5)]
+    [InlineData("write", 1)]
+    public async Task Ten_thousand_waiters_have_a_place_for_each_permit_and_are_served_in_order_with_few_commands(string kind, int permits)
+    {
+        var holders = await Task.WhenAll(Enumerable.Range(0, permits).Select(_ => WaitAsync(Here, kind, permits)));
+        var before = Here.Network.ScriptCalls;
+        var waiters = Enumerable.Range(0, 10_000).Select(_ => UseAsync(LockOf(Here, kind, permits).AcquireAsync(Long).AsTask())).ToArray();
+        await Server.UntilQueuedAsync(Key, places: permits);
+
+        foreach (var holder in holders)
+            (await holder.ReleaseAsync().WithPatience()).ShouldBeTrue();
+
+        FencingToken[] tokens = [.. holders.Select(holder => holder.FencingToken), .. await Task.WhenAll(waiters).WithPatience()];
+        tokens.ShouldBe(tokens.Distinct().Order());
+        (Here.Network.ScriptCalls - before).ShouldBeLessThan(60);
+        Here.HandOffs("local", kind).ShouldBeGreaterThan(9_990);
+        await UntilFreeAsync();
+        (await UseAsync(WaitAsync(Elsewhere, kind, permits))).ShouldBeGreaterThan(tokens[^1]);
+    }
+
+    [Fact]
+    public async Task A_caller_that_asks_after_a_grant_elsewhere_gets_a_greater_token_although_older_ones_are_reserved()
+    {
+        var other = await WaitAsync(Elsewhere, "semaphore", permits: 2);
+        var holder = await WaitAsync(Here, "semaphore", permits: 2);
+        using var cancellation = new CancellationTokenSource();
+        var first = WaitAsync(Here, "semaphore", permits: 2);
+        var leaving = Enumerable.Range(0, 8).Select(_ => LockOf(Here, "semaphore", permits: 2).AcquireAsync(Long, cancellation.Token).AsTask()).ToArray();
+        await holder.DisposeAsync();
+        holder = await first;
+
+        // Detaching is a grant. Tokens for the eight are left, and so are their places, which the next waiters inherit.
+        var detached = Elsewhere.Locks.Attach(await other.DetachAsync());
+        var later = Enumerable.Range(0, 4).Select(_ => UseAsync(WaitAsync(Here, "semaphore", permits: 2))).ToArray();
+        await cancellation.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(() => Task.WhenAll(leaving).WithPatience());
+        await holder.DisposeAsync();
+
+        (await Task.WhenAll(later)).ShouldAllBe(token => token > detached.FencingToken);
+        await detached.ReleaseAsync();
+    }
+
+    [Theory]
+    [InlineData("semaphore")]
+    [InlineData("write")]
+    public async Task A_lease_that_was_passed_on_is_dead_and_the_next_one_is_renewed(string kind)
+    {
+        var passed = await WaitAsync(Here, kind);
+        var waiting = WaitAsync(Here, kind);
+        await Here.UntilJoinedAsync(kind: kind);
+
+        (await passed.ReleaseAsync().WithPatience()).ShouldBeTrue();
+
+        var lease = await waiting;
+        Here.HandOffs("local", kind).ShouldBe(1);
+        lease.LeaseId.ShouldNotBe(passed.LeaseId);
+        Should.Throw<LockLostException>(passed.ThrowIfLost).Message.ShouldContain("was released");
+        await passed.DisposeAsync();
+        Time.Advance(lease.Ttl!.Value / 2);
+        await Eventually.BecomesTrueAsync(() => Here.Measured.Sum("redislocking.renewals", $"redislocking.lock.kind={kind} redislocking.result=renewed") == 1, "it was renewed");
+        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        await UntilFreeAsync();
+    }
+
+    [Theory]
+    [InlineData("semaphore")]
+    [InlineData("write")]
+    public async Task Another_process_waits_for_the_budget_and_no_longer(string kind)
+    {
+        var holder = await WaitAsync(Here, kind);
+        var other = WaitAsync(Elsewhere, kind);
+        await Server.UntilQueuedAsync(Key);
+        var (within, after) = (WaitAsync(Here, kind), WaitAsync(Here, kind));
+
+        await holder.DisposeAsync();
+        holder = await within;
+        EndTurn();
+        await holder.DisposeAsync();
+
+        holder = await other;
+        after.IsCompleted.ShouldBeFalse();
+        (await UseAsync(Task.FromResult(holder))).ShouldBeLessThan(await UseAsync(after));
+    }
+
+    [Fact]
+    public async Task Without_a_budget_the_callers_of_all_processes_are_served_in_their_order()
+    {
+        await using var strict = await Peer.OpenAsync(Server, Prefix, options => options.LocalPassBudget = TimeSpan.Zero);
+        var holder = await WaitAsync(strict, "semaphore");
+        List<Task<FencingToken>> waiters = [];
+        foreach (var peer in (Peer[])[strict, strict, Elsewhere, strict])
+        {
+            waiters.Add(UseAsync(WaitAsync(peer, "semaphore")));
+            await Server.UntilQueuedAsync(Key, places: waiters.Count);
+        }
+
+        await holder.DisposeAsync();
+
+        (await Task.WhenAll(waiters)).ShouldBeInOrder();
+        strict.HandOffs("local", "semaphore").ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData("semaphore")]
+    [InlineData("write")]
+    public async Task Waiters_with_other_settings_keep_their_order_and_get_their_own_hold(string kind)
+    {
+        var holder = await WaitAsync(Here, kind);
+        var longer = WaitAsync(Here, kind, options: new LeaseOptions { Ttl = TimeSpan.FromMinutes(10) });
+        var owned = WaitAsync(Here, kind, options: new LeaseOptions { Owner = "ann" });
+        var alike = WaitAsync(Here, kind);
+        await Here.UntilJoinedAsync(kind: kind);
+
+        await holder.DisposeAsync();
+
+        await using (await longer)
+            (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(500_000, 600_000);
+        await using (await owned)
+        {
+            (await Server.HoldersAsync(Key)).ShouldHaveSingleItem().ShouldContain("ann/");
+            alike.IsCompleted.ShouldBeFalse();
+        }
+
+        await UseAsync(alike);
+        Here.HandOffs("local", kind).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_longest_hold_begins_anew_with_each_holder()
+    {
+        var limited = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(20) };
+        await using var patient = await Peer.OpenAsync(Server, Prefix, options => options.LocalPassBudget = TimeSpan.FromSeconds(10), Time);
+        var holder = await WaitAsync(patient, "semaphore", options: limited);
+        Time.Advance(TimeSpan.FromSeconds(5));
+        var waiting = WaitAsync(patient, "semaphore", options: limited);
+        await patient.UntilJoinedAsync(kind: "semaphore");
+
+        await holder.DisposeAsync();
+
+        await using var lease = await waiting;
+        patient.HandOffs("local", "semaphore").ShouldBe(1);
+        Time.Advance(TimeSpan.FromSeconds(18));
+        lease.ThrowIfLost();
+        Time.Advance(TimeSpan.FromSeconds(2));
+        Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("longest allowed time");
+    }
+
+    [Fact]
+    public async Task A_smaller_size_applies_to_passes_after_the_budget()
+    {
+        var holders = await Task.WhenAll(WaitAsync(Here, "semaphore", permits: 2), WaitAsync(Here, "semaphore", permits: 2));
+        var waiting = WaitAsync(Here, "semaphore", permits: 2);
+        await Here.UntilJoinedAsync(kind: "semaphore");
+        (await LockOf(Here, "semaphore", permits: 1).TryAcquireAsync().WithPatience()).ShouldBeNull();
+        EndTurn();
+
+        await holders[0].DisposeAsync();
+
+        (await Server.HoldersAsync(Key)).ShouldBe([holders[1].LeaseId]);
+        await holders[1].DisposeAsync();
+        await UseAsync(waiting);
+    }
+}

@@ -1,0 +1,150 @@
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Permits;
+
+/// <summary>Waiters that have no place of their own in Redis.</summary>
+public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
+{
+    private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(100);
+
+    [Fact]
+    public async Task More_readers_than_places_enter_together_before_the_writer_of_another_process()
+    {
+        // A hold that was taken without a wait is not passed on.
+        var holder = await LockOf(Elsewhere, "write").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var reading = Enumerable.Range(0, 300).Select(index => WaitAsync(Here, "read", options: new LeaseOptions { Owner = $"{index / 7}" })).ToArray();
+        await Server.UntilQueuedAsync(Key, places: 64);
+        var writing = WaitAsync(Elsewhere, "write");
+        await Server.UntilQueuedAsync(Key, places: 65);
+
+        await holder.DisposeAsync();
+
+        var readers = await Task.WhenAll(reading);
+        (await Server.HoldersAsync(Key)).ShouldBe(readers.Select(reader => reader.LeaseId), ignoreOrder: true);
+        var late = WaitAsync(Here, "read");
+        await Server.UntilQueuedAsync(Key, places: 2);
+        var tokens = await Task.WhenAll(reading.Select(UseAsync));
+        (await UseAsync(writing)).ShouldBeInRange(tokens.Max(), await UseAsync(late));
+    }
+
+    [Fact]
+    public async Task Any_number_of_readers_get_a_free_lock_without_waiting_for_each_other()
+    {
+        Here.Network.HoldReplies();
+        var reading = Enumerable.Range(0, 1000).Select(_ => WaitAsync(Here, "read")).ToArray();
+
+        Here.Network.PassReplies();
+
+        await Task.WhenAll(reading);
+        (await Task.WhenAll(reading.Select(UseAsync))).ShouldBeUnique();
+        await UntilFreeAsync();
+    }
+
+    [Fact]
+    public async Task Readers_and_writers_of_a_process_are_served_in_their_order()
+    {
+        var holder = await WaitAsync(Here, "write");
+        string[] kinds = ["write", "read", "write", "write", .. Enumerable.Repeat("read", 70), "write", "read", "write"];
+        var waiters = Array.ConvertAll(kinds, kind => UseAsync(WaitAsync(Here, kind)));
+        await Server.UntilQueuedAsync(Key, places: 2);
+
+        await holder.DisposeAsync();
+
+        (await Task.WhenAll(waiters)).ShouldBeInOrder();
+    }
+
+    [Fact]
+    public async Task Every_permit_that_becomes_free_goes_to_a_waiter()
+    {
+        var holders = await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => WaitAsync(Elsewhere, "semaphore", permits: 100)));
+        var waiters = Enumerable.Range(0, 250).Select(_ => WaitAsync(Here, "semaphore", permits: 100)).ToArray();
+        await Server.UntilQueuedAsync(Key, places: 100);
+
+        await Task.WhenAll(holders.Select(holder => holder.DisposeAsync().AsTask())).WithPatience();
+
+        await Task.WhenAll(waiters[..100]);
+        waiters[100..].ShouldAllBe(waiter => !waiter.IsCompleted);
+        await Task.WhenAll(waiters.Select(UseAsync));
+    }
+
+    [Fact]
+    public async Task A_larger_size_lets_in_waiters_although_their_process_holds_every_permit()
+    {
+        await using var holder = await WaitAsync(Here, "semaphore");
+        var waiters = Enumerable.Range(0, 3).Select(_ => WaitAsync(Here, "semaphore")).ToArray();
+        await Here.UntilJoinedAsync(kind: "semaphore");
+
+        await using var larger = await WaitAsync(Elsewhere, "semaphore", permits: 5);
+
+        await Task.WhenAll(waiters);
+        await Task.WhenAll(waiters.Select(UseAsync));
+    }
+
+    [Theory]
+    [InlineData("semaphore")]
+    [InlineData("write")]
+    public async Task The_next_waiter_inherits_the_place_of_one_whose_time_is_over(string kind)
+    {
+        var holder = await LockOf(Elsewhere, kind).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var first = LockOf(Here, kind).TryAcquireAsync(Short).AsTask();
+        var (second, third) = (WaitAsync(Here, kind), LockOf(Here, kind).TryAcquireAsync(Short).AsTask());
+        await Here.UntilJoinedAsync(kind: kind);
+        var other = WaitAsync(Elsewhere, kind);
+        var places = await Server.UntilQueuedAsync(Key, places: 2);
+
+        Time.Advance(2 * Short);
+
+        (await Task.WhenAll(first, third).WithPatience()).ShouldAllBe(lease => lease == null);
+        (await Server.PlacesAsync(Key)).ShouldBe(places);
+        await holder.DisposeAsync();
+        (await UseAsync(second)).ShouldBeLessThan(await UseAsync(other));
+    }
+
+    [Fact]
+    public async Task Waits_that_end_before_the_first_answer_get_as_many_leases_as_there_are_permits()
+    {
+        Here.Network.HoldReplies();
+        var waiters = Enumerable.Range(0, 10).Select(_ => LockOf(Here, "semaphore", permits: 3).TryAcquireAsync(Short).AsTask()).ToArray();
+        Time.Advance(2 * Short);
+        waiters.ShouldAllBe(waiter => !waiter.IsCompleted);
+
+        Here.Network.PassReplies();
+
+        var leases = await Task.WhenAll(waiters).WithPatience();
+        leases[3..].ShouldAllBe(lease => lease == null);
+        foreach (var lease in leases[..3])
+            await lease.ShouldNotBeNull().DisposeAsync();
+        await UntilFreeAsync();
+    }
+
+    [Fact]
+    public async Task While_Redis_is_away_no_waiter_gets_a_conflict()
+    {
+        Here.Network.HoldRequests();
+        var waiters = Enumerable.Range(0, 10).Select(index => LockOf(Here, "semaphore", permits: 2, new LeaseOptions { Owner = $"{index / 3}" }).TryAcquireAsync(Short).AsTask()).ToArray();
+
+        Time.Advance(TimeSpan.FromSeconds(21));
+
+        foreach (var waiter in waiters)
+            await Should.ThrowAsync<LockUnavailableException>(() => waiter.WithPatience());
+        Here.Network.PassRequests();
+    }
+
+    [Fact]
+    public async Task Callers_of_several_locks_are_served_among_the_other_waiters()
+    {
+        var holder = await WaitAsync(Here, "semaphore");
+        var both = Here.Locks.AllOf(LockOf(Here, "semaphore"), Here.Locks.WriteLock("template"));
+        var waiters = Enumerable.Range(0, 20).Select(async index =>
+        {
+            await using var lease = await (index % 2 == 0 ? LockOf(Here, "semaphore") : both).AcquireAsync(Long);
+            return index % 2 == 0 ? lease.FencingToken : lease.Parts[0].FencingToken;
+        }).ToArray();
+
+        await holder.DisposeAsync();
+
+        (await Task.WhenAll(waiters).WithPatience()).ShouldBeUnique();
+        await UntilFreeAsync();
+    }
+}
