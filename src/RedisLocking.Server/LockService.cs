@@ -86,7 +86,6 @@ internal static class LockService
         services.AddSingleton<RepeatableRelease>();
         services.AddSingleton<ForcedReleases>();
         services.AddSingleton<LeaderStream>();
-        services.AddSingleton<ChangeFeed>();
         services.AddSingleton<ChangeStream>();
         services.AddSingleton<IdempotentAcquires>();
         services.AddLockObserver<EventFeed>();

@@ -2,23 +2,14 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>
-/// The history of an <see cref="InMemoryVersionedStore"/>. Like the one in Redis (see <c>History/keep.lua</c>), it keeps the
-/// state of an entry before each change. The store's gate guards it.
-/// </summary>
-internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lifetimes, Lock gate, TimeProvider clock, Func<long> now) : IStoreHistory
+/// <summary>The history of an <see cref="InMemoryVersionedStore"/>. The store's gate guards it.</summary>
+internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lifetimes, Lock gate, TimeProvider clock, Func<long> now) : IRangeHistory
 {
     private const int PageSize = 100;
 
-    // As in History/keep.lua: until then, a limit by number keeps what watches may not have read yet.
-    private const long MicrosecondsForWatches = 60_000_000;
-
     private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
 
-    private readonly List<KeptState> _states = [];
-    private HistoryLimits? _limits;
-    private long _floor;
-    private ChangePosition _dropped;
+    private KeptStates? _states;
     private TaskCompletionSource _changed = NewSignal();
 
     public ValueTask EnableAsync(HistoryLimits limits, CancellationToken cancellationToken = default)
@@ -28,13 +19,13 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         var time = now();
         lock (gate)
         {
-            if (_limits is null)
+            if (_states is null)
             {
-                committed.Revision = _floor = Math.Max(committed.Revision + 1, time);
-                _dropped = ChangePosition.EndOf(_floor);
+                committed.Revision = Math.Max(committed.Revision + 1, time);
+                _states = new KeptStates(committed, lifetimes, committed.Revision);
             }
 
-            _limits = limits;
+            _states.Limits = limits;
         }
 
         return ValueTask.CompletedTask;
@@ -45,8 +36,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         cancellationToken.ThrowIfCancellationRequested();
         lock (gate)
         {
-            _limits = null;
-            _states.Clear();
+            _states = null;
             TellWatchers();
         }
 
@@ -59,11 +49,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         cancellationToken.ThrowIfCancellationRequested();
         var time = now();
         lock (gate)
-        {
-            ThrowIfOff_NeedsGate(time);
-            DropUntil(Math.Min(revision, committed.Revision));
-        }
-
+            States_NeedsGate(time).DropUntil(Math.Min(revision, committed.Revision));
         return ValueTask.CompletedTask;
     }
 
@@ -73,72 +59,56 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
     public ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
         ReadStatesAsync(keys, unixMicroseconds, isTime: true, cancellationToken);
 
-    public ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
+    public ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default) =>
+        ReadRangeChangesAsync(KeyRange.All, after, last, limit, cancellationToken);
+
+    public ValueTask<ChangePage> ReadRangeChangesAsync(KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, StoreLimits.MaxOperations);
-        HistoryRules.ThrowIfNoPosition(after, nameof(after));
-        HistoryRules.ThrowIfNoRevision(last, nameof(last));
-        cancellationToken.ThrowIfCancellationRequested();
-        var time = now();
-        lock (gate)
-        {
-            ThrowIfOff_NeedsGate(time);
-            if (IsAfter(_dropped, after))
-                throw new HistoryCompactedException(Math.Max(_floor, _dropped.Revision));
-            var page = _states.Where(state => IsAfter(state.Position, after) && state.Position.Revision <= last).Take(limit + 1).ToList();
-            return new(new ChangePage(
-                [.. page.Take(limit).Select(state => new StoredChange(state.Key, state.Position, StateAfter(state.Key, state.Position).Entry))],
-                page.Count > limit));
-        }
+        var (changes, reached, hasMore) = Scan(range, after, last, limit, cancellationToken);
+        return new(ChangePages.OfRead(changes, reached, hasMore));
     }
 
-    public async IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default) =>
+        WatchRangeAsync(KeyRange.All, after, cancellationToken).Where(page => page.Changes.Count > 0);
+
+    public async IAsyncEnumerable<ChangePage> WatchRangeAsync(KeyRange range, ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ChangePosition position;
         var time = now();
         lock (gate)
         {
-            ThrowIfOff_NeedsGate(time);
+            States_NeedsGate(time);
             position = after ?? ChangePosition.EndOf(committed.Revision);
         }
 
+        var reported = position;
         while (true)
         {
             Task changed;
             lock (gate)
                 changed = _changed.Task;
-            var page = await ReadChangesAsync(position, StoreLimits.MaxNumber, PageSize, cancellationToken).ConfigureAwait(false);
-            if (page.Changes is [.., var last])
-            {
-                position = last.Position;
+            (var changes, position, var hasMore) = Scan(range, position, StoreLimits.MaxNumber, PageSize, cancellationToken);
+            if (ChangePages.OfWatch(changes, position, hasMore, ref reported) is { } page)
                 yield return page;
-            }
-            else
-            {
+            else if (!hasMore)
                 await WaitAsync(changed, cancellationToken).ConfigureAwait(false);
-            }
         }
     }
 
     /// <summary>Keeps the states that a transaction is about to change. Call with the gate held.</summary>
     public void Keep(IEnumerable<string> changed, long revision)
     {
-        if (_limits is null)
-            return;
-        var number = 0;
-        foreach (var key in changed)
-        {
-            var before = committed.Entries.GetValueOrDefault(key);
-            _states.Add(new KeptState(key, new ChangePosition(revision, ++number), before?.ModifyRevision ?? LastChangeOf(key), before, lifetimes.EndTime_NeedsGate(key)));
-            DropVersions(key, revision - MicrosecondsForWatches);
-        }
+        if (_states?.Keep(changed, revision) == true)
+            TellWatchers();
+    }
 
-        if (number == 0)
-            return;
-        TellWatchers();
-        if (_limits.MaxAge is { } age)
-            DropUntil(revision - (age.Ticks / TimeSpan.TicksPerMicrosecond));
+    private (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken)
+    {
+        HistoryRules.ThrowIfNoPage(range, after, last, limit);
+        cancellationToken.ThrowIfCancellationRequested();
+        var time = now();
+        lock (gate)
+            return States_NeedsGate(time).Scan(range, after, last, limit);
     }
 
     private ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
@@ -147,12 +117,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         cancellationToken.ThrowIfCancellationRequested();
         var time = now();
         lock (gate)
-        {
-            ThrowIfOff_NeedsGate(time);
-            var states = keys.Select(key => StateAfter(key, ChangePosition.EndOf(revision))).ToList();
-            var oldest = states.Select(state => state.Since).Append(_floor).Max();
-            return revision < oldest ? throw new HistoryCompactedException(oldest) : new([.. states.Select(state => isTime && state.End <= revision ? null : state.Entry)]);
-        }
+            return new(States_NeedsGate(time).Read(keys, revision, isTime));
     }
 
     // Waits for the next change, or until an entry ends at a time.
@@ -174,46 +139,6 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private static bool IsAfter(ChangePosition one, ChangePosition other) => (one.Revision, one.Number).CompareTo((other.Revision, other.Number)) > 0;
-
-    private (long Since, StoredEntry? Entry, long? End) StateAfter(string key, ChangePosition position)
-    {
-        if (_states.Find(state => state.Key == key && IsAfter(state.Position, position)) is { } kept)
-            return (kept.Since, kept.Before, kept.End);
-        var entry = committed.Entries.GetValueOrDefault(key);
-        return (entry?.ModifyRevision ?? LastChangeOf(key), entry, lifetimes.EndTime_NeedsGate(key));
-    }
-
-    private long LastChangeOf(string key) => _states.FindLast(state => state.Key == key)?.Position.Revision ?? 0;
-
-    private void DropVersions(string key, long until)
-    {
-        if (_limits!.MaxVersions is not { } most)
-            return;
-        for (var extra = _states.Count(state => state.Key == key) - most; extra > 0; extra--)
-        {
-            var oldest = _states.FindIndex(state => state.Key == key);
-            if (_states[oldest].Position.Revision > until)
-                return;
-            Drop(oldest, 1);
-        }
-    }
-
-    private void DropUntil(long revision)
-    {
-        _floor = Math.Max(_floor, revision);
-        Drop(0, _states.TakeWhile(state => state.Position.Revision <= revision).Count());
-    }
-
-    private void Drop(int first, int count)
-    {
-        if (count == 0)
-            return;
-        var last = _states[first + count - 1].Position;
-        _dropped = IsAfter(last, _dropped) ? last : _dropped;
-        _states.RemoveRange(first, count);
-    }
-
     private void TellWatchers()
     {
         _changed.SetResult();
@@ -221,18 +146,10 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
     }
 
     // Also removes the entries that have ended until then, as each call does.
-    private void ThrowIfOff_NeedsGate(long time)
+    private KeptStates States_NeedsGate(long time)
     {
-        if (_limits is null)
-            throw HistoryRules.NoHistory();
+        var states = _states ?? throw HistoryRules.NoHistory();
         lifetimes.RemoveEnded_NeedsGate(this, time);
+        return states;
     }
-
-    /// <summary>The state of an entry before a change.</summary>
-    /// <param name="Key">The key of the entry.</param>
-    /// <param name="Position">The position of the change.</param>
-    /// <param name="Since">The revision of the change before.</param>
-    /// <param name="Before">The entry before the change, or null.</param>
-    /// <param name="End">The time at which that entry was to end, or null.</param>
-    private sealed record KeptState(string Key, ChangePosition Position, long Since, StoredEntry? Before, long? End);
 }

@@ -20,7 +20,7 @@ internal sealed class StoreMetrics : IDisposable
         var meter = factory?.Create(MeterName) ?? (_ownMeter = new Meter(MeterName));
         _calls = meter.CreateHistogram("redislocking.store.call.duration", "s", "From a call to its answer, by operation and result.", advice: LockMetrics.Durations);
         _watches = meter.CreateUpDownCounter<long>("redislocking.store.watches", "{watch}", "Watches that are open now.");
-        _changes = meter.CreateCounter<long>("redislocking.store.watch.changes", "{change}", "Changes that watches have read.");
+        _changes = meter.CreateCounter<long>("redislocking.store.watch.changes", "{change}", "Changes that watches have returned.");
         _compacted = meter.CreateCounter<long>("redislocking.store.history.misses", "{read}", "Reads and watches that needed history which is no longer kept.");
     }
 

@@ -8,20 +8,21 @@ namespace RedisLocking.Optimistic.History;
 /// <summary>A call of one of the scripts of the history.</summary>
 internal sealed class HistoryCall(CallKind kind, IReadOnlyList<StoreKey> keys, PartWriter part) : StoreCall(kind, keys[0].Name)
 {
-    public static readonly CallKind Manages = KindOf(writes: true, "History/manage.lua");
+    public static readonly CallKind Manages = new(Load("History/manage.lua"), hasRevision: true, writes: true, maxCalls: 1);
 
-    public static readonly CallKind ReadsRevision = KindOf(writes: false, "History/manage.lua");
+    public static readonly CallKind ReadsStates = new(Load("History/read.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
-    public static readonly CallKind ReadsStates = KindOf(writes: false, "History/read.lua");
+    public static readonly CallKind ReadsChanges = new(Load("History/changes.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
-    public static readonly CallKind FindsChanges = KindOf(writes: false, "History/known.lua");
+    /// <summary>The answers are short, so watches that begin together share a script call.</summary>
+    public static readonly CallKind ReadsRevision = new(Manages.Script, hasRevision: true, writes: false);
 
-    public static readonly CallKind ReadsChanges = KindOf(writes: false, "History/changes.lua");
+    /// <summary>Reads of changes that end where they begin. They only check the position, and share a script call for the same reason.</summary>
+    public static readonly CallKind ChecksPosition = new(ReadsChanges.Script, hasRevision: true, writes: false);
 
     public override IReadOnlyList<StoreKey> Keys => keys;
 
     public override byte[] Arguments { get; } = part.ToArray();
 
-    private static CallKind KindOf(bool writes, string file) =>
-        new(RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), file), hasRevision: true, writes, maxCalls: 1);
+    private static RedisScript Load(string file) => RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), file);
 }

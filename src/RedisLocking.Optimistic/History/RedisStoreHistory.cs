@@ -1,39 +1,51 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using RedisLocking.Connections;
 using RedisLocking.Elections;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Optimistic.Diagnostics;
 using RedisLocking.Optimistic.Keys;
-using RedisLocking.Scripting;
 using RedisLocking.Timing;
 
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>The history of a <see cref="RedisVersionedStore"/>.</summary>
-internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, RedisConnection connection, MonotonicClock clock, StoreMetrics metrics) : IStoreHistory, IDisposable
+internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
 {
-    private const int IdsPerCall = 500;
-    private const int NoHistory = 0, Compacted = 1, Unknown = 3;
+    private const int NoHistory = 0, Compacted = 1;
     private const int MoreToRemove = 2;
 
+    private readonly StoreCalls _calls;
+    private readonly StoreKeys _keys;
+    private readonly StoreMetrics _metrics;
+    private readonly WatchReader _reader;
+
     // Only watches need it.
-    private readonly Lazy<TimingWheel> _wheel = new(() => new TimingWheel(clock));
-    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lazy<TimingWheel> _wheel;
+
+    public RedisStoreHistory(StoreCalls calls, StoreKeys keys, RedisConnection connection, MonotonicClock clock, StoreMetrics metrics)
+    {
+        (_calls, _keys, _metrics, _wheel) = (calls, keys, metrics, new(() => new TimingWheel(clock)));
+        _reader = new WatchReader(
+            query => ScanAsync(query, CancellationToken.None),
+            () => new LeaderChangeSignal(connection, _wheel.Value, clock, keys.ChangedChannel(connection.Cluster.IsKnownToBeCluster ? keys.Range(KeyRange.All) : null)));
+    }
 
     public async ValueTask EnableAsync(HistoryLimits limits, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(limits);
-        await ManageAllAsync("on", limits.MaxVersions ?? 0, (limits.MaxAge?.Ticks ?? 0) / TimeSpan.TicksPerMicrosecond, cancellationToken).ConfigureAwait(false);
+        var part = PartOf("on", limits.MaxVersions ?? 0, HistoryRules.Microseconds(limits.MaxAge) ?? 0, HistoryRules.Microseconds(limits.MaxAgeOfDeleted) ?? 0);
+        part.Add(_keys.Partition ?? "");
+        await ManageAllAsync(part, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask DisableAsync(CancellationToken cancellationToken = default) =>
-        await ManageAllAsync("off", 0, 0, cancellationToken).ConfigureAwait(false);
+        await ManageAllAsync(PartOf("off"), cancellationToken).ConfigureAwait(false);
 
     public async ValueTask CompactAsync(long revision, CancellationToken cancellationToken = default)
     {
         HistoryRules.ThrowIfNoRevision(revision, nameof(revision));
-        if (await ManageAllAsync("compact", revision, 0, cancellationToken).ConfigureAwait(false) == NoHistory)
+        if (await ManageAllAsync(PartOf("compact", revision), cancellationToken).ConfigureAwait(false) == NoHistory)
             throw HistoryRules.NoHistory();
     }
 
@@ -43,120 +55,72 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
     public ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
         ReadStatesAsync(keys, unixMicroseconds, isTime: true, cancellationToken);
 
-    public async ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
+    public ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default) =>
+        ReadRangeChangesAsync(KeyRange.All, after, last, limit, cancellationToken);
+
+    public async ValueTask<ChangePage> ReadRangeChangesAsync(KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
     {
-        var read = await ReadPageAsync(after, last, limit, isWatch: false, cancellationToken).ConfigureAwait(false);
-        return read.Page ?? throw Missed(read.OldestRevision);
+        HistoryRules.ThrowIfNoPage(range, after, last, limit);
+        var place = ReadPlace.At(after);
+        var scan = await ScanAsync(new ChangeQuery([range], after, place.Witness is { } witness ? [witness] : [], limit) { Last = last }, cancellationToken).ConfigureAwait(false);
+        return scan.Refusal(range, place) is { } refusal ? throw Counted(refusal) : ChangePages.OfRead(scan.Changes, scan.Reached ?? after, scan.HasMore);
     }
+
+    public IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default) =>
+        WatchRangeAsync(KeyRange.All, after, cancellationToken).Where(page => page.Changes.Count > 0);
+
+    public async IAsyncEnumerable<ChangePage> WatchRangeAsync(KeyRange range, ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(range);
+        var first = after ?? ChangePosition.EndOf(await ReadLastRevisionAsync(cancellationToken).ConfigureAwait(false));
+        HistoryRules.ThrowIfNoPosition(first, nameof(after));
+        var watch = _reader.Add(range, first);
+        try
+        {
+            _metrics.WatchOpened();
+            while (await TakeAsync(watch, cancellationToken).ConfigureAwait(false) is { } page)
+            {
+                _metrics.Watched(page.Changes.Count);
+                yield return page;
+            }
+
+            ExceptionDispatchInfo.Throw(watch.Failure is HistoryCompactedException missed ? Counted(missed) : watch.Failure!);
+        }
+        finally
+        {
+            _reader.Remove(watch);
+            _metrics.WatchEnded();
+        }
+    }
+
+    public async Task<ChangeScan> ScanAsync(ChangeQuery query, CancellationToken cancellationToken) =>
+        new(await _calls.RunAsync(query.ToCall(_keys), cancellationToken).ConfigureAwait(false), query.WantsNewest);
 
     /// <summary>Removes entries that have ended, as each call does.</summary>
     /// <param name="place">A key in their hash slot.</param>
-    public Task RemoveEndedAsync(StoreKey place) => ManageAsync(HistoryCall.ReadsRevision, "last", 0, 0, CancellationToken.None, place);
-
-    /// <summary>Finds the first of these changes that the history has. Returns null if it has none.</summary>
-    public async Task<ChangePosition?> FindFirstAsync(IEnumerable<ChangePosition> changes, CancellationToken cancellationToken)
-    {
-        foreach (var some in changes.Chunk(IdsPerCall))
-        {
-            var part = new PartWriter();
-            part.Add(1);
-            part.Add(some.Length);
-            foreach (var position in some)
-                part.Add(TextOf(position));
-            var answer = await calls.RunAsync(new HistoryCall(HistoryCall.FindsChanges, [storeKeys.Range(KeyRange.All)], part), cancellationToken).ConfigureAwait(false);
-            if (answer.NextNumber() is var place and > 0)
-                return some[place - 1];
-        }
-
-        return null;
-    }
-
-    /// <summary>Reads a page of changes, or finds that the history does not have the change at the position.</summary>
-    public async Task<ChangeRead> ReadPageAsync(ChangePosition after, long last, int limit, bool isWatch, CancellationToken cancellationToken)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, StoreLimits.MaxOperations);
-        HistoryRules.ThrowIfNoPosition(after, nameof(after));
-        HistoryRules.ThrowIfNoRevision(last, nameof(last));
-        var part = new PartWriter();
-        part.Add(1);
-        part.Add(TextOf(after));
-        part.Add(last);
-        part.Add(limit);
-        part.Add(StoreLimits.MaxValueBytes);
-        part.Add(storeKeys.Prefix);
-        part.Add(storeKeys.Partition ?? "");
-        part.Add(IsChange(after) ? 1 : 0);
-        part.Add(isWatch ? 1 : 0);
-        var answer = await calls.RunAsync(new HistoryCall(HistoryCall.ReadsChanges, [storeKeys.Range(KeyRange.All)], part), cancellationToken).ConfigureAwait(false);
-        var outcome = answer.NextNumber();
-        if (outcome == Unknown)
-            return new ChangeRead(Page: null, NextEnd: null, answer.NextNumber());
-        ThrowIfNotKept(outcome, answer);
-        var hasMore = answer.NextNumber() == 1;
-        TimeSpan? nextEnd = answer.NextNumber() is var milliseconds and > 0 ? TimeSpan.FromMilliseconds(milliseconds) : null;
-        var changes = new StoredChange[answer.NextNumber()];
-        for (var index = 0; index < changes.Length; index++)
-        {
-            var (position, key) = (PositionOf(answer.NextText()), answer.NextText());
-            changes[index] = new StoredChange(key, position, answer.NextEntry(key));
-        }
-
-        return new ChangeRead(new ChangePage(changes, hasMore), nextEnd, OldestRevision: 0);
-    }
-
-    public async IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        using var cursor = new ChangeCursor(this, metrics, after ?? ChangePosition.EndOf(await ReadLastRevisionAsync(cancellationToken).ConfigureAwait(false)));
-        ChangePage? page = await cursor.ReadAsync(cancellationToken).ConfigureAwait(false);
-        StoreKey? place = connection.Cluster.IsKnownToBeCluster ? storeKeys.Range(KeyRange.All) : null;
-        var signal = new LeaderChangeSignal(connection, _wheel.Value, clock, storeKeys.ChangedChannel(place));
-        await using var listening = signal.ConfigureAwait(false);
-        while (true)
-        {
-            // Changes that are made after this call complete the task, so none is missed between the read and the wait.
-            var next = await signal.NextAsync().ConfigureAwait(false);
-            do
-            {
-                if (page is { Changes.Count: > 0 })
-                    yield return page;
-                page = await TryReadAsync(cursor, cancellationToken).ConfigureAwait(false);
-            }
-            while (page is { Changes.Count: > 0 });
-
-            if (cursor.NextEnd is { } end)
-                signal.WakeIn(end);
-            await Task.WhenAny(next, _closed.Task).WaitAsync(cancellationToken).ConfigureAwait(false);
-            page = null;
-        }
-    }
-
-    /// <summary>Counts a read of history that is no longer kept, and returns its exception.</summary>
-    public HistoryCompactedException Missed(long oldestRevision)
-    {
-        metrics.HistoryMissed();
-        return new HistoryCompactedException(oldestRevision);
-    }
+    public Task RemoveEndedAsync(StoreKey place) => ManageAsync(HistoryCall.ReadsRevision, PartOf("last"), CancellationToken.None, place);
 
     public void Dispose()
     {
-        _closed.TrySetResult();
+        _reader.Dispose();
         if (_wheel.IsValueCreated)
             _wheel.Value.Dispose();
     }
 
-    // A transaction has fewer changes than four digits can count.
-    private static bool IsChange(ChangePosition position) => position.Number is > 0 and <= 9999;
-
-    // The ids of History/keep.lua.
-    private static string TextOf(ChangePosition position) => position.Number > 9999
-        ? string.Create(CultureInfo.InvariantCulture, $"{position.Revision}.")
-        : string.Create(CultureInfo.InvariantCulture, $"{position.Revision}-{position.Number}");
-
-    private static ChangePosition PositionOf(string id)
+    private static PartWriter PartOf(string what, params ReadOnlySpan<long> numbers)
     {
-        var dash = id.IndexOf('-', StringComparison.Ordinal);
-        return new(long.Parse(id.AsSpan(0, dash), CultureInfo.InvariantCulture), int.Parse(id.AsSpan(dash + 1), CultureInfo.InvariantCulture));
+        var part = new PartWriter();
+        part.Add(1);
+        part.Add(what);
+        foreach (var number in numbers)
+            part.Add(number);
+        return part;
+    }
+
+    private Task<ChangePage?> TakeAsync(Watch watch, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        return _reader.TakeAsync(watch).WaitAsync(cancellationToken);
     }
 
     private async ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
@@ -169,60 +133,34 @@ internal sealed class RedisStoreHistory(StoreCalls calls, StoreKeys storeKeys, R
         part.Add(keys.Count);
         foreach (var key in keys)
             part.Add(key);
-        var answer = await calls.RunAsync(new HistoryCall(HistoryCall.ReadsStates, [.. keys.Select(storeKeys.Entry)], part), cancellationToken).ConfigureAwait(false);
-        ThrowIfNotKept(answer.NextNumber(), answer);
-        return [.. keys.Select(key => answer.NextEntry(key))];
+        var answer = await _calls.RunAsync(new HistoryCall(HistoryCall.ReadsStates, [.. keys.Select(_keys.Entry)], part), cancellationToken).ConfigureAwait(false);
+        return answer.NextNumber() switch
+        {
+            NoHistory => throw HistoryRules.NoHistory(),
+            Compacted => throw Counted(new HistoryCompactedException(answer.NextNumber())),
+            _ => [.. keys.Select(key => answer.NextEntry(key))],
+        };
     }
 
     // Each call removes only some of many states, so that Redis serves others in between.
-    private async Task<long> ManageAllAsync(string what, long first, long second, CancellationToken cancellationToken)
+    private async Task<long> ManageAllAsync(PartWriter part, CancellationToken cancellationToken)
     {
         long outcome;
         do
-            outcome = await ManageAsync(HistoryCall.Manages, what, first, second, cancellationToken).ConfigureAwait(false);
+            outcome = await ManageAsync(HistoryCall.Manages, part, cancellationToken).ConfigureAwait(false);
         while (outcome == MoreToRemove);
         return outcome;
     }
 
     private async Task<long> ReadLastRevisionAsync(CancellationToken cancellationToken) =>
-        await ManageAsync(HistoryCall.ReadsRevision, "last", 0, 0, cancellationToken).ConfigureAwait(false) is var revision and > 0 ? revision : throw HistoryRules.NoHistory();
+        await ManageAsync(HistoryCall.ReadsRevision, PartOf("last"), cancellationToken).ConfigureAwait(false) is var revision and > 0 ? revision : throw HistoryRules.NoHistory();
 
-    // Returns null if the store does not answer for now, or was closed during the read. The next read then tries again, or throws.
-    private async Task<ChangePage?> TryReadAsync(ChangeCursor cursor, CancellationToken cancellationToken)
-    {
-        ObjectDisposedException.ThrowIf(_closed.Task.IsCompleted, this);
-        try
-        {
-            return await cursor.ReadAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (StoreUnavailableException error) when (_closed.Task.IsCompleted || error.InnerException is not StoreFailure { IsLasting: true })
-        {
-            return null;
-        }
-    }
+    private async Task<long> ManageAsync(CallKind kind, PartWriter part, CancellationToken cancellationToken, StoreKey? place = null) =>
+        (await _calls.RunAsync(new HistoryCall(kind, [place ?? _keys.Range(KeyRange.All)], part), cancellationToken).ConfigureAwait(false)).NextNumber();
 
-    private async Task<long> ManageAsync(CallKind kind, string what, long first, long second, CancellationToken cancellationToken, StoreKey? place = null)
+    private HistoryCompactedException Counted(HistoryCompactedException missed)
     {
-        var part = new PartWriter();
-        part.Add(1);
-        part.Add(what);
-        part.Add(first);
-        part.Add(second);
-        var answer = await calls.RunAsync(new HistoryCall(kind, [place ?? storeKeys.Range(KeyRange.All)], part), cancellationToken).ConfigureAwait(false);
-        return answer.NextNumber();
-    }
-
-    private void ThrowIfNotKept(long outcome, PartAnswer answer)
-    {
-        if (outcome == NoHistory)
-            throw HistoryRules.NoHistory();
-        if (outcome == Compacted)
-            throw Missed(answer.NextNumber());
+        _metrics.HistoryMissed();
+        return missed;
     }
 }
-
-/// <summary>The answer of <c>changes.lua</c>.</summary>
-/// <param name="Page">The changes. Null if the history does not have the change at the position.</param>
-/// <param name="NextEnd">How long it takes until the next entry ends, if one ends at a time.</param>
-/// <param name="OldestRevision">Without a page, the revision after which all changes are kept.</param>
-internal sealed record ChangeRead(ChangePage? Page, TimeSpan? NextEnd, long OldestRevision);

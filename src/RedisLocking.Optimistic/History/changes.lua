@@ -1,60 +1,139 @@
--- Lists changes in the order of their revisions. The changes of one transaction have one revision.
+-- Lists the changes of some ranges in the order of their revisions. The changes of one transaction have one revision. One call serves
+-- several readers, which may be at different places. So it reports what is missing, and the client finds out whom that concerns.
 --
 -- A repeated or late copy is harmless: it removes only entries that have ended when it runs, as every call does.
 --
 -- KEYS[1]  any key of the hash slot
 -- KEYS[2]  the revision
 -- ARGV     the call and its parts (see Calls/parts.lua). The arguments of a part are
---          the id of the last change that the caller has, or a revision and a dot if it has all changes of that revision
+--          the id of the last change that all readers have, or a revision and a dot if they have all changes of that revision
 --          the last revision to list
---          how many changes to read, and the number of bytes after which the page ends early
+--          how many changes to look at, and the number of bytes after which the page ends early
 --          the prefix of all keys in Redis, and the partition, or '' without one
---          1 if the id is that of a change, which the history must have
---          1 if a watch reads, which need not see the end of a lease at once
--- Returns  for each part
---          0            the store has no history
---          1, revision  changes after the given one are no longer kept. Those after this revision are.
---          2, 1 if there are more, the milliseconds until the next entry ends at a time, or 0, the number of changes, and for
---          each of them its id, its key, and 0 if it deleted the entry, or else version, value, create revision and modify
---          revision
---          3, revision  the history does not have the change with the id. Those after this revision are kept.
+--          1 if watches read, which need not see the end of a lease at once
+--          1 to ask for the newest change
+--          the number of ids that the history should have, and these ids
+--          the ranges, as a part of their own: the numbers of keys, prefixes and groups, each followed by its texts
+-- Returns  for each part 0 if the store has no history, or else the number of remarks plus 1, and
+--          if there are remarks: the field dropped of the history, the revision after which all changes are kept, and the remarks.
+--            Each is 0 and an id that the history does not have, or 1 and the key and the id of a gap (see History/gaps.lua)
+--          if it was asked for: an id of the newest transaction in the history, or ''
+--          1 if there are more changes
+--          the milliseconds until the next entry ends at a time, or 0
+--          where the page ends, in the form of the first argument, or '' if there was no change to look at
+--          the number of changes, and for each its id, its key, and 0 if it deleted the entry, or else version, value, create
+--            revision and modify revision
 -- Errors   LAYOUT, as the answer of a part: a key contains data that this version did not write.
 -- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, Transactions/index.lua, History/keep.lua, Lifetimes/find.lua,
---          Lifetimes/remove.lua, History/states.lua
+--          Lifetimes/remove.lua, History/states.lua, History/gaps.lua
+
+-- Returns a function that tells whether a key is in one of the ranges. A read that finds no change does not unpack them.
+local function filter_of(packed)
+  local sets, lengths
+  local function load()
+    local texts, place = cmsgpack.unpack(packed), 1
+    sets, lengths = { {}, {}, {} }, {}
+    for _, set in ipairs(sets) do
+      for i = place + 1, place + texts[place] do
+        set[texts[i]] = true
+      end
+      place = place + texts[place] + 1
+    end
+    for prefix in pairs(sets[2]) do
+      lengths[#prefix] = true
+    end
+  end
+
+  return function(name)
+    if not sets then
+      load()
+    end
+    for length in pairs(lengths) do
+      if sets[2][string.sub(name, 1, length)] then
+        return true
+      end
+    end
+    return sets[1][name] or sets[3][group_of(name) or '']
+  end
+end
+
+-- The last revision is nearly always that of a change. Otherwise this searches, because the permissions do not include XREVRANGE.
+local function newest_change(last)
+  local low, high, middle, newest = 0, last, last, ''
+  while low <= high do
+    local change = redis.call('XRANGE', changes_of(KEYS[2]), string.format('%.0f', middle), '+', 'COUNT', 1)[1]
+    if change then
+      newest, low = change[1], revision_of(change[1]) + 1
+    else
+      high = middle - 1
+    end
+    middle = low + math.floor((high - low) / 2)
+  end
+  return newest
+end
+
+local function tell_remarks(missing, after, is_wanted)
+  local dropped = redis.call('HGET', history_of(KEYS[2]), 'dropped')
+  local gaps = find_gaps(KEYS[2], after, dropped, is_wanted)
+  tell(#missing + #gaps + 1)
+  if #missing + #gaps > 0 then
+    tell(dropped)
+    tell(math.max(floor_of(KEYS[2]), revision_of(dropped)))
+  end
+  for _, id in ipairs(missing) do
+    tell(0)
+    tell(id)
+  end
+  for _, gap in ipairs(gaps) do
+    tell(1)
+    tell(gap[1])
+    tell(gap[2])
+  end
+end
+
 local function run()
   local after, to, limit, bytes, prefix, partition = take(), take(), take(), take(), take(), take()
-  local is_change, is_watch = take() == 1, take() == 1
+  local is_watch, wants_newest = take() == 1, take() == 1
   local last, nothing_left = last_revision(KEYS[2]), true
   if has_lifetimes then
     last, nothing_left = remove_ended(KEYS[2], last, 3, not is_watch or is_check_due(KEYS[2]), false)
   end
-  local floor = has_history and floor_of(KEYS[2])
-  if not floor then
+  if not (has_history and floor_of(KEYS[2])) then
     tell(0)
     return false
   end
-  local dropped = redis.call('HGET', history_of(KEYS[2]), 'dropped')
-  local is_lost = is_change and is_before(dropped, after) and not has_change(KEYS[2], after)
-  if is_lost or is_before(after, dropped) then
-    tell(is_lost and 3 or 1)
-    tell(math.max(floor, tonumber(string.match(dropped, '^%d+'))))
-    return false
+
+  local missing = {}
+  for _ = 1, take() do
+    local id = take()
+    if not has_change(KEYS[2], id) then
+      missing[#missing + 1] = id
+    end
+  end
+  local is_wanted = filter_of(take())
+  tell_remarks(missing, after, is_wanted)
+  if wants_newest then
+    tell(newest_change(last))
   end
 
-  local changes, found = redis.call('XRANGE', changes_of(KEYS[2]), start_after(after), string.format('%.0f', to), 'COUNT', limit + 1), {}
-  for i = 1, math.min(#changes, limit) do
-    local id, name = changes[i][1], changes[i][2][1]
-    local _, entry = state_at(KEYS[2], key_of(name, prefix, partition), name, id)
-    found[i] = { id = id, name = name, entry = entry }
-    bytes = bytes - (entry and #entry[2] or 0)
-    if bytes <= 0 then
-      break
+  local changes, found, seen = redis.call('XRANGE', changes_of(KEYS[2]), start_after(after), string.format('%.0f', to), 'COUNT', limit + 1), {}, 0
+  while seen < math.min(#changes, limit) and bytes > 0 do
+    seen = seen + 1
+    local id, name = changes[seen][1], changes[seen][2][1]
+    if is_wanted(name) then
+      local _, entry = state_at(KEYS[2], key_of(name, prefix, partition), name, id)
+      found[#found + 1] = { id = id, name = name, entry = entry }
+      bytes = bytes - (entry and #entry[2] or 0)
     end
   end
 
-  tell(2)
-  tell((#changes > #found or not nothing_left and last < to) and 1 or 0)
+  local reached, following = changes[seen] and changes[seen][1], changes[seen + 1] and changes[seen + 1][1]
+  if reached and not (following and revision_of(following) == revision_of(reached)) then
+    reached = id_after(revision_of(reached))
+  end
+  tell((following or not nothing_left and last < to) and 1 or 0)
   tell(has_lifetimes and next_end(KEYS[2]) or 0)
+  tell(reached or '')
   tell(#found)
   for _, change in ipairs(found) do
     tell(change.id)

@@ -10,34 +10,33 @@
 --   history  a hash with these fields:
 --            versions  how many earlier states of each entry are kept, or 0
 --            age       how long they are kept, in microseconds, or 0
---            floor     the oldest revision that can be read
+--            deleted   how long the states of an entry are kept after its deletion, in microseconds, or 0. With it, partition is
+--                      that of the store, and swept the last change that was looked at for this.
+--            floor     the oldest revision at which all entries can be read
+--            forgotten the last deletion of an entry whose states were all removed, if there was one
 --            dropped   the greatest id that was removed, or the end of the revision at which the history began
--- Writes remove old states, several at once because that costs less. So some states stay longer than these limits say.
+--   trimmed  see History/trim.lua
 --
 -- KEYS     of the calling script: the entries and the revision, whose names the functions get
 -- ARGV     none
 -- Returns  load_history()                                        makes the other functions, and those of the index
---          changes_of(revision_key), history_of(revision_key), ids_of(revision_key, name)   the keys
+--          changes_of(revision_key), history_of(revision_key), ids_of(revision_key, name), trimmed_of(revision_key)   the keys
 --          floor_of(revision_key)                                the field floor, or nil if the history was deleted
+--          limits_of(revision_key)                               a table of the fields versions, age, deleted and partition
+--          revision_of(id)                                       the revision of an id
 --          id_after(revision)                                    what is after all ids of a revision: the revision and a dot
 --          start_after(id)                                       the first id after this one, for XRANGE
 --          is_before(id, other)                                  compares two ids
 --          has_change(revision_key, id)                          whether a change is in the history
---          drop_oldest(revision_key, revision, count, least)     removes the oldest changes up to a revision, if there are at
---                                                                least so many. Returns how many, and the last revision.
 --          last_change(revision_key, name)                       the revision of the last change that is kept, or '0'
 --          keep_states(revision_key, changes, revision)          keeps the states before a transaction. A change is a table of
 --                                                                the entry's key, is_new, and if they are known, its field v1,
 --                                                                its value and when it ended. If this fails, nothing was changed.
---          drop_old_states(revision_key, changes, revision)      removes states beyond the limits, after these changes
 --          tell_watchers(revision_key)                           publishes that there are changes
 -- Undeclared  the keys of the history
 -- Needs    Transactions/index.lua
-local MAX_DROPPED = 16
--- A watch reads each change soon after it was made, or after an outage. Until then, a limit by number must not remove it.
-local MICROSECONDS_FOR_WATCHES = 60000000
-local limits
-local changes_of, history_of, ids_of, floor_of, id_after, start_after, is_before, has_change, drop_oldest, last_change, keep_states, drop_old_states, tell_watchers
+local changes_of, history_of, ids_of, trimmed_of, floor_of, limits_of, revision_of, id_after, start_after, is_before, has_change
+local last_change, keep_states, tell_watchers
 
 -- Most transactions need none of these functions, so they are made on demand.
 local function load_history()
@@ -57,8 +56,25 @@ local function load_history()
     return revision_key .. ':of:' .. name
   end
 
+  function trimmed_of(revision_key)
+    return revision_key .. ':trimmed'
+  end
+
   function floor_of(revision_key)
     return tonumber(redis.call('HGET', history_of(revision_key), 'floor'))
+  end
+
+  local limits
+  function limits_of(revision_key)
+    if not limits then
+      local found = redis.call('HMGET', history_of(revision_key), 'versions', 'age', 'deleted', 'partition')
+      limits = { versions = tonumber(found[1] or 0), age = tonumber(found[2] or 0), deleted = tonumber(found[3] or 0), partition = found[4] }
+    end
+    return limits
+  end
+
+  function revision_of(id)
+    return tonumber(string.match(id, '^%d+'))
   end
 
   function id_after(revision)
@@ -85,45 +101,6 @@ local function load_history()
     return #redis.call('XRANGE', changes_of(revision_key), id, id) > 0
   end
 
-  local function remember_dropped(revision_key, id)
-    if is_before(redis.call('HGET', history_of(revision_key), 'dropped') or id_after(0), id) then
-      redis.call('HSET', history_of(revision_key), 'dropped', id)
-    end
-  end
-
-  local function drop_versions(revision_key, name, revision)
-    local ids_key = ids_of(revision_key, name)
-    local extra = redis.call('LLEN', ids_key) - limits.versions
-    if extra <= math.floor(limits.versions / 8) then
-      return
-    end
-    local ids, last = redis.call('LRANGE', ids_key, 0, math.min(extra, MAX_DROPPED) - 1), revision - MICROSECONDS_FOR_WATCHES
-    if tonumber(string.match(ids[1], '^%d+')) > last then
-      return
-    end
-    while tonumber(string.match(ids[#ids], '^%d+')) > last do
-      ids[#ids] = nil
-    end
-    redis.call('XDEL', changes_of(revision_key), unpack(ids))
-    redis.call('LTRIM', ids_key, #ids, -1)
-    remember_dropped(revision_key, ids[#ids])
-  end
-
-  -- The oldest change of all is also the oldest of its entry.
-  function drop_oldest(revision_key, revision, count, least)
-    local oldest, ids = redis.call('XRANGE', changes_of(revision_key), '-', string.format('%.0f', math.max(revision, 0)), 'COUNT', count), {}
-    if #oldest < least then
-      return 0
-    end
-    for i, change in ipairs(oldest) do
-      ids[i] = change[1]
-      redis.call('LPOP', ids_of(revision_key, change[2][1]))
-    end
-    redis.call('XDEL', changes_of(revision_key), unpack(ids))
-    remember_dropped(revision_key, ids[#ids])
-    return #ids, string.match(ids[#ids], '^%d+')
-  end
-
   function last_change(revision_key, name)
     local last = redis.call('LINDEX', ids_of(revision_key, name), -1)
     return last and string.match(last, '^%d+') or '0'
@@ -133,10 +110,7 @@ local function load_history()
   -- Values that are not known are read later, one at a time, because together they may be large. The transaction has already read
   -- those keys.
   function keep_states(revision_key, changes, revision)
-    if not limits then
-      local found = redis.call('HMGET', history_of(revision_key), 'versions', 'age')
-      limits = { versions = tonumber(found[1] or 0), age = tonumber(found[2] or 0) }
-    end
+    limits_of(revision_key)
     for _, change in ipairs(changes) do
       change.name = name_of(change.key)
       change.state = change.is_new and last_change(revision_key, change.name)
@@ -159,24 +133,6 @@ local function load_history()
         redis.call('XADD', changes_of(revision_key), id, change.name, state)
       end
       redis.call('RPUSH', ids_of(revision_key, change.name), id)
-    end
-  end
-
-  function drop_old_states(revision_key, changes, revision)
-    -- With many versions, an occasional look is enough, and costs less.
-    if limits.versions > 0 and (limits.versions < 16 or revision % 8 == 0) then
-      for _, change in ipairs(changes) do
-        drop_versions(revision_key, change.name, revision)
-      end
-    end
-    if limits.age > 0 then
-      -- At least as many as the transaction has added.
-      for _ = 1, #changes, MAX_DROPPED do
-        local dropped, last = drop_oldest(revision_key, revision - limits.age, MAX_DROPPED, MAX_DROPPED)
-        if dropped > 0 then
-          redis.call('HSET', history_of(revision_key), 'floor', last)
-        end
-      end
     end
   end
 

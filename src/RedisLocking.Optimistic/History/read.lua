@@ -20,16 +20,19 @@ local function run()
     remove_ended(KEYS[2], last, 3, false, false)
   end
   local revision, is_time, count = take(), take() == 1, take()
-  local oldest, states = has_history and floor_of(KEYS[2]), {}
-  if not oldest then
+  local floor = has_history and floor_of(KEYS[2])
+  if not floor then
     tell(0)
     return false
   end
 
+  -- Forgetting a deleted entry raises the floor (see History/trim.lua). That concerns only reads that find no trace of their entry.
+  local forgotten = tonumber(redis.call('HGET', history_of(KEYS[2]), 'forgotten'))
+  local oldest, states = forgotten and 0 or floor, {}
   for i = 1, count do
     local since, entry, ends = state_at(KEYS[2], KEYS[own_place(i)], take(), id_after(revision))
     local has_ended = is_time and ends and ends <= revision
-    oldest, states[i] = math.max(oldest, since), not has_ended and entry
+    oldest, states[i] = math.max(oldest, since > 0 and since or math.max(floor, forgotten or 0)), not has_ended and entry
   end
   if revision < oldest then
     tell(1)

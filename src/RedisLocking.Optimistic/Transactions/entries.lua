@@ -20,7 +20,7 @@
 --          changed_member(place)                the key of the member that was changed last, or '' if it is unknown
 --          write_back(revision)                 writes all changes, and returns whether there were any
 --          An entry ends with its fields ends_at or ends_with (see set_end in Lifetimes/ends.lua), which a put clears.
--- Needs    Transactions/revision.lua, Transactions/index.lua, History/keep.lua, Lifetimes/ends.lua
+-- Needs    Transactions/revision.lua, Transactions/index.lua, History/keep.lua, History/trim.lua, Lifetimes/ends.lua
 local NUMBERS = '^(%d+) (%d+) (%d+)$'
 -- The history needs the former values. These few are read together with the version, which saves a call for each.
 local MAX_FORMER_VALUES = 32
@@ -178,7 +178,7 @@ local function keep_history(revision)
   if #changes == 0 then
     return nil
   end
-  load_history()
+  load_trimming()
   if marks ~= '' then
     -- If the index cannot be used, this fails before the first write.
     redis.call('ZSCORE', index_of(KEYS[2]), 'complete')

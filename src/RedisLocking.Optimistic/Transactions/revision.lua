@@ -11,16 +11,19 @@
 -- revision. So no process can write without adding to the history. In the same way, an 'x' says that some entries have a
 -- lifetime (see Lifetimes/ends.lua).
 --
+-- A space after the digits says that the history names the entries whose changes it has removed (see History/trim.lua). The second
+-- release reads past it, and writes the revision without it.
+--
 -- KEYS     of the calling script: the key of the last revision, a string of decimal digits
 -- ARGV     none
 -- Returns  last_revision(key)                  the last revision, or 0 if there is none
 --          next_revision(last)                 the next revision, which the calling script must store
 --          store_revision(key, new)            stores a revision with the marks
---          marks, has_history, has_lifetimes   the marks that last_revision found
+--          marks, has_history, has_lifetimes, names_trimmed   the marks that last_revision found
 --          time_now()                          the server's clock in microseconds
 -- Errors   LAYOUT: the key contains other data.
 -- Needs    Scripting/clock.lua
-local marks, has_history, has_lifetimes = '', false, false
+local marks, has_history, has_lifetimes, names_trimmed = '', false, false, false
 
 local function last_revision(key)
   local last = redis.pcall('GET', key)
@@ -34,6 +37,7 @@ local function last_revision(key)
   if type(last) == 'string' and (string.byte(last) or 0) > 57 then
     local letters = string.match(last, '^h?x?')
     has_history, has_lifetimes = string.byte(letters) == 104, string.byte(letters, -1) == 120
+    names_trimmed = string.byte(last, -1) == 32
     last = string.sub(last, #letters + 1)
   end
   local number = type(last) == 'string' and tonumber(last)
@@ -45,7 +49,8 @@ local function last_revision(key)
 end
 
 local function store_revision(key, new)
-  redis.call('SET', key, (has_history and 'h' or '') .. (has_lifetimes and 'x' or '') .. marks .. string.format('%.0f', new))
+  local digits = string.format(has_history and names_trimmed and '%.0f ' or '%.0f', new)
+  redis.call('SET', key, (has_history and 'h' or '') .. (has_lifetimes and 'x' or '') .. marks .. digits)
 end
 
 local now

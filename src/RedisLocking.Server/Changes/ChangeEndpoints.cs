@@ -12,12 +12,12 @@ namespace RedisLocking.Server.Changes;
 /// <summary><c>/v1/changes</c>: the history of the values.</summary>
 internal static class ChangeEndpoints
 {
+    /// <summary>A page ends after about 1 MB, and its last value may have as much.</summary>
+    public const int MostBytes = 2 * StoreLimits.MaxValueBytes;
+
     private const string LastEventId = "Last-Event-ID";
 
-    private const string Allowed = "a JSON object, optionally with maxAge as a text such as \"24h\" and maxVersions as a whole number";
-
-    // A page ends after about 1 MB, and its last value may have as much.
-    private const int MostBytes = 2 * StoreLimits.MaxValueBytes;
+    private const string Allowed = "a JSON object, optionally with maxAge and maxAgeOfDeleted as texts such as \"24h\" and maxVersions as a whole number";
 
     public static void MapChanges(this IEndpointRouteBuilder api)
     {
@@ -51,10 +51,10 @@ internal static class ChangeEndpoints
             throw ProblemException.BadRequest("after is missing: the id of the last change that you have, or a revision.");
 
         await memory.EnterAnswerAsync(context, MostBytes);
-        var page = await HistoryProblems.ReadAsync(() => store.History.ReadChangesAsync(position.Value, last ?? StoreLimits.MaxNumber, size, context.RequestAborted));
-        var reached = ChangeId.Of(page.Changes is [.., var end] ? end.Position : position.Value);
+        var page = await HistoryProblems.ReadAsync(() => ((IRangeHistory)store.History).ReadRangeChangesAsync(range, position.Value, last ?? StoreLimits.MaxNumber, size, context.RequestAborted));
+        var reached = ChangeId.Of(page.Position!.Value);
         return TypedResults.Ok(new ChangePageAnswer(
-            [.. page.Changes.Where(change => range.Contains(change.Key) && context.User.MayUseValue(change.Key)).Select(ChangeAnswer.Of)],
+            [.. page.Changes.Where(change => context.User.MayUseValue(change.Key)).Select(ChangeAnswer.Of)],
             page.HasMore ? reached : null,
             reached));
     }

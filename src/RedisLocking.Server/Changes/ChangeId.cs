@@ -11,9 +11,6 @@ internal static class ChangeId
         ? string.Create(CultureInfo.InvariantCulture, $"{position.Revision}")
         : string.Create(CultureInfo.InvariantCulture, $"{position.Revision}-{position.Number}");
 
-    /// <summary>Whether a position comes after another one.</summary>
-    public static bool IsAfter(this ChangePosition position, ChangePosition other) => (position.Revision, position.Number).CompareTo((other.Revision, other.Number)) > 0;
-
     /// <exception cref="ProblemException">The text is no position.</exception>
     public static ChangePosition Read(string text, string what)
     {

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Security.Claims;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Diagnostics;
@@ -12,31 +11,24 @@ namespace RedisLocking.Server.Changes;
 
 /// <summary>
 /// Sends a listener each change of some values, once and in order. Each event has the position of its change as its id, which a
-/// client sends when it connects again. Usually the changes come from the <see cref="ChangeFeed"/>. A listener that begins earlier,
-/// or falls behind, reads pages for itself until it has reached the feed.
+/// client sends when it connects again.
 /// </summary>
-internal sealed class ChangeStream(IVersionedStore store, ChangeFeed feed, BodyMemory memory, WaiterLimit waiting, TimeProvider time, ILogger<ChangeStream> logger)
+internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, WaiterLimit waiting, TimeProvider time, ILogger<ChangeStream> logger)
 {
-    private const int PageSize = 100;
-
-    // A listener to values that rarely change would otherwise connect again with a position that is no longer kept.
-    private static readonly TimeSpan BetweenPositions = TimeSpan.FromSeconds(1);
-
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(1);
-
     public async Task<IResult> ServeAsync(HttpContext context, KeyRange range, ChangePosition? after)
     {
         if (!waiting.TryEnter())
             return ServiceProblems.TooManyWait(context, waiting.Most);
-        feed.Enter();
         try
         {
             using var leaving = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
-            var first = after ?? await feed.NowAsync(leaving.Token);
+            var history = (IRangeHistory)store.History;
+            var first = after ?? await NowAsync(leaving.Token);
 
             // Refusals can still be ordinary responses here. This reads no values of later revisions.
-            await HistoryProblems.ReadAsync(() => store.History.ReadChangesAsync(first, first.Revision, limit: 1, leaving.Token));
-            await ServerSentEvents.SendAsync(context.Response, MessagesAsync(context.User, range, first, leaving.Token), time, leaving.Token);
+            await HistoryProblems.ReadAsync(() => history.ReadRangeChangesAsync(range, first, first.Revision, limit: 1, leaving.Token));
+            var pages = new MeteredWatch(history, range, memory, time).WatchAsync(first, leaving.Token);
+            await ServerSentEvents.SendAsync(context.Response, MessagesAsync(pages, first, context.User.MayUseValue, leaving.Token), time, leaving.Token);
         }
         catch (Exception ended) when (context.Response.HasStarted && ended is StoreUnavailableException or InvalidOperationException)
         {
@@ -49,98 +41,47 @@ internal sealed class ChangeStream(IVersionedStore store, ChangeFeed feed, BodyM
         }
         finally
         {
-            feed.Leave();
             waiting.Leave();
         }
 
         return TypedResults.Empty;
     }
 
-    private async IAsyncEnumerable<byte[]> MessagesAsync(ClaimsPrincipal caller, KeyRange range, ChangePosition after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<byte[]> MessagesAsync(
+        IAsyncEnumerable<ChangePage> pages, ChangePosition first, Func<string, bool> isAllowed, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         // So a client that is disconnected before the first event also continues from here.
-        yield return ServerSentEvents.Position(ChangeId.Of(after));
-        var (position, sent) = (after, time.GetTimestamp());
-        while (true)
+        yield return ServerSentEvents.Position(ChangeId.Of(first));
+        await using var watch = pages.GetAsyncEnumerator(cancellationToken);
+        HistoryCompactedException? compacted = null;
+        while (await HasNextAsync())
         {
-            var recent = await feed.FollowAsync(cancellationToken);
-            var (next, reached) = recent.End;
-            for (var hasMore = true; hasMore;)
-            {
-                // The memory is released when the whole page has been sent.
-                using var taken = await memory.EnterMessageAsync(StoreLimits.MaxValueBytes * 2, cancellationToken);
-                var (page, oldest) = await ReadAsync(position, recent, cancellationToken);
-                if (page is null)
-                {
-                    yield return ServerSentEvents.Message("compacted", new CompactedAnswer(oldest), ChangesJson.Default.CompactedAnswer);
-                    yield break;
-                }
+            var page = watch.Current;
+            foreach (var change in page.Changes.Where(change => isAllowed(change.Key)))
+                yield return ServerSentEvents.Message(change.Entry is null ? "delete" : "put", ChangeAnswer.Of(change), ChangesJson.Default.ChangeAnswer, ChangeId.Of(change.Position));
 
-                // What comes after the end of the feed comes from the feed.
-                foreach (var change in page.Changes.TakeWhile(change => !change.Position.IsAfter(reached)))
-                {
-                    position = change.Position;
-                    if (IsWanted(change.Key))
-                        yield return RecentChanges.MessageOf(change);
-                }
-
-                hasMore = page.HasMore && !(page.Changes is [.., var last] && last.Position.IsAfter(reached));
-                if (time.GetElapsedTime(sent) < BetweenPositions)
-                    continue;
-                yield return ServerSentEvents.Position(ChangeId.Of(position));
-                sent = time.GetTimestamp();
-            }
-
-            var (joined, before) = (position.IsAfter(reached) ? position : reached, reached);
-            for (; await recent.NextAsync(next, cancellationToken) is { } change; next++)
-            {
-                // After a failover that lost changes, the feed has gone back. If it went further than to the place where this listener
-                // joined it, only the store can tell which changes the client has. It does when the client connects again.
-                var hasGoneBack = !change.Position.IsAfter(before);
-                if (hasGoneBack && !change.Position.IsAfter(joined))
-                    yield break;
-                before = change.Position;
-                if (!hasGoneBack && !change.Position.IsAfter(position))
-                    continue;
-
-                if (IsWanted(change.Key))
-                {
-                    using var taken = change.Length > BodyMemory.Small ? await memory.EnterMessageAsync(change.Length, cancellationToken) : null;
-                    if (recent.Find(next) is not { } message)
-                        break;
-                    yield return message;
-                    sent = time.GetTimestamp();
-                }
-                else if (time.GetElapsedTime(sent) >= BetweenPositions)
-                {
-                    yield return ServerSentEvents.Position(ChangeId.Of(change.Position));
-                    sent = time.GetTimestamp();
-                }
-
-                position = change.Position;
-            }
+            // A listener to values that rarely change would otherwise connect again with a position that is no longer kept.
+            if (page.Changes is not [.., var last] || !isAllowed(last.Key))
+                yield return ServerSentEvents.Position(ChangeId.Of(page.Position!.Value));
         }
 
-        bool IsWanted(string key) => range.Contains(key) && caller.MayUseValue(key);
-    }
+        if (compacted is not null)
+            yield return ServerSentEvents.Message("compacted", new CompactedAnswer(compacted.OldestRevision), ChangesJson.Default.CompactedAnswer);
 
-    // Waits while the store does not answer, as the watch of the feed does. That watch ends with an error that remains.
-    private async Task<(ChangePage? Page, long Oldest)> ReadAsync(ChangePosition after, RecentChanges recent, CancellationToken cancellationToken)
-    {
-        while (true)
+        async ValueTask<bool> HasNextAsync()
         {
             try
             {
-                return (await store.History.ReadChangesAsync(after, StoreLimits.MaxNumber, PageSize, cancellationToken), 0);
+                return await watch.MoveNextAsync();
             }
-            catch (HistoryCompactedException compacted)
+            catch (HistoryCompactedException missed)
             {
-                return (null, compacted.OldestRevision);
-            }
-            catch (StoreUnavailableException) when (!recent.HasEnded)
-            {
-                await Task.Delay(BetweenAttempts, time, cancellationToken);
+                compacted = missed;
+                return false;
             }
         }
     }
+
+    private async Task<ChangePosition> NowAsync(CancellationToken cancellationToken) =>
+        ChangePosition.EndOf((await store.ExecuteAsync(new TransactionRequest([], [Operation.Get("now")], []), cancellationToken)).Revision);
 }

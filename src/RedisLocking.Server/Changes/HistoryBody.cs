@@ -12,20 +12,25 @@ internal sealed record HistoryBody
     /// <summary>How long earlier states are kept: a number and a unit, from 1s to 24000h.</summary>
     public string? MaxAge { get; init; }
 
+    /// <summary>How long the states of a value are kept after it was deleted or has ended: a number and a unit, from 1min to 24000h.</summary>
+    public string? MaxAgeOfDeleted { get; init; }
+
     /// <summary>How many earlier states of each value are kept: 1 to 1,000,000.</summary>
     public int? MaxVersions { get; init; }
 
     /// <exception cref="ProblemException">A limit is out of range.</exception>
     public HistoryLimits ToLimits()
     {
-        TimeSpan? age = MaxAge is null ? null : TypedDuration.TryParse(MaxAge, out var duration) ? duration : throw ProblemException.BadRequest($"maxAge must be {TypedDuration.Form}.");
         try
         {
-            return new HistoryLimits { MaxAge = age, MaxVersions = MaxVersions };
+            return new HistoryLimits { MaxAge = AgeOf(MaxAge, "maxAge"), MaxAgeOfDeleted = AgeOf(MaxAgeOfDeleted, "maxAgeOfDeleted"), MaxVersions = MaxVersions };
         }
         catch (ArgumentOutOfRangeException)
         {
-            throw ProblemException.BadRequest("maxAge must be from 1s to 24000h, and maxVersions from 1 to 1000000.");
+            throw ProblemException.BadRequest("maxAge must be from 1s to 24000h, maxAgeOfDeleted from 1min to 24000h, and maxVersions from 1 to 1000000.");
         }
     }
+
+    private static TimeSpan? AgeOf(string? text, string name) =>
+        text is null ? null : TypedDuration.TryParse(text, out var age) ? age : throw ProblemException.BadRequest($"{name} must be {TypedDuration.Form}.");
 }

@@ -6,8 +6,8 @@ namespace RedisLocking.Optimistic.Tests.History;
 
 /// <summary>
 /// Eight processes write a hundred keys while they are killed and the primary fails, for some seconds or as long as
-/// <c>OPTIMISTIC_SECONDS</c> says. Eight watches see each change that was kept once and in order, and any revision shows what a
-/// replay of the changes gives.
+/// <c>OPTIMISTIC_SECONDS</c> says. Eight watches see each change that was kept once and in order, and are told of each that they
+/// have seen and that was lost. Any revision shows what a replay of the changes gives.
 /// </summary>
 public sealed class EveryChangeTests(ITestOutputHelper output)
 {
@@ -27,20 +27,20 @@ public sealed class EveryChangeTests(ITestOutputHelper output)
         await store.History.EnableAsync(new HistoryLimits());
         var began = (await store.PutAsync("begin", 0)).ModifyRevision;
         var watchers = Enumerable.Range(0, Count).Select(_ => Open(redis)).ToList();
-        var watches = watchers.Select(watcher => Task.Run(() => ReadAsync(watcher.WatchAsync<int>(KeyRange.All, began)))).ToList();
+        var watches = watchers.Select(watcher => Task.Run(() => FollowAsync(watcher, began))).ToList();
 
         var (kills, failovers) = await WriteAsync(redis, store);
         await store.PutAsync(End, 0);
 
-        var kept = await ReadAsync(store.ListChangesAsync<int>(KeyRange.All, began));
+        var kept = await store.ListChangesAsync<int>(KeyRange.All, began).TakeWhile(change => change.Key != End).ToListAsync();
         var positions = kept.Select(change => change.Position).ToHashSet();
         var seen = await Task.WhenAll(watches).WaitAsync(Patience);
-        output.WriteLine($"{kept.Count} changes, {kept.Count(change => change.Entry is null)} of them deletions, {kills} kills, {failovers} failovers; seen and lost: {string.Join(' ', seen.Select(changes => changes.Count - kept.Count))}");
+        output.WriteLine($"{kept.Count} changes, {kept.Count(change => change.Entry is null)} of them deletions, {kills} kills, {failovers} failovers; seen and lost: {string.Join(' ', seen.Select(watch => watch.Lost.Count))}");
         kept.Count.ShouldBeGreaterThan(100);
-        foreach (var changes in seen)
+        foreach (var (changes, lost) in seen)
         {
-            // A failover may lose a change that a watch has already seen.
-            changes.Where(change => positions.Contains(change.Position)).ShouldBe(kept);
+            changes.ShouldBe(kept);
+            lost.Where(positions.Contains).ShouldBeEmpty();
         }
 
         await CompareWithReplayAsync(store, kept);
@@ -114,8 +114,25 @@ public sealed class EveryChangeTests(ITestOutputHelper output)
         writer.Dispose();
     }
 
-    private static async Task<List<Change<int>>> ReadAsync(IAsyncEnumerable<Change<int>> changes) =>
-        await changes.TakeWhile(change => change.Key != End).ToListAsync();
+    // When it is told of a loss, it takes back its last change and goes on before that.
+    private static async Task<(List<Change<int>> Changes, List<ChangePosition> Lost)> FollowAsync(RedisVersionedStore store, long began)
+    {
+        var (changes, lost) = (new List<Change<int>>(), new List<ChangePosition>());
+        while (true)
+        {
+            try
+            {
+                await foreach (var change in store.WatchAsync<int>(KeyRange.All, changes is [.., var last] ? last.Position : ChangePosition.EndOf(began)).TakeWhile(change => change.Key != End))
+                    changes.Add(change);
+                return (changes, lost);
+            }
+            catch (HistoryCompactedException)
+            {
+                lost.Add(changes[^1].Position);
+                changes.RemoveAt(changes.Count - 1);
+            }
+        }
+    }
 
     private static RedisVersionedStore Open(RedisWithSentinels redis) =>
         new(new RedisStoreOptions { ConnectionString = redis.SentinelConnectionString, OperationDeadline = TimeSpan.FromSeconds(50) });

@@ -106,8 +106,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         for (var number = 0; number < 10; number++)
             versions.Add(await _store.PutAsync("busy", number));
 
-        // Revisions follow the clock, so for the store this is two minutes later.
-        await _redis.SendAsync("SET", "store:revision", $"h{versions[^1].ModifyRevision + 120_000_000}");
+        await _redis.SkipRevisionsAsync(TimeSpan.FromMinutes(2));
         versions.Add(await _store.PutAsync("busy", 10));
 
         foreach (var version in versions[^4..])

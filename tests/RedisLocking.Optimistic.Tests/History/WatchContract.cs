@@ -1,3 +1,4 @@
+using System.Text.Json;
 using RedisLocking.Optimistic.Tests.Stores;
 using RedisLocking.TestSupport;
 
@@ -99,6 +100,117 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await cancel.CancelAsync();
 
         await Should.ThrowAsync<OperationCanceledException>(() => watch.WithPatience());
+    }
+
+    [Fact]
+    public async Task Watches_that_come_and_go_at_different_places_each_return_their_changes_once_and_in_order()
+    {
+        string[] keys = ["a", "ab", "b", "{g}:a", "ä{g}"];
+        KeyRange[] ranges = [KeyRange.All, KeyRange.Key("a"), KeyRange.Prefix("a"), KeyRange.Prefix("ä"), KeyRange.Group("g")];
+        await Store.History.EnableAsync(new HistoryLimits());
+        List<long> revisions = [(await Store.PutAsync("other", 0)).ModifyRevision];
+        var random = new Random(44);
+        var watches = new List<(KeyRange Range, long After, int Most, Task<List<Change<int>>> Changes)>();
+        for (var round = 0; round < 150; round++)
+        {
+            var (range, after, most) = (ranges[random.Next(ranges.Length)], revisions[random.Next(revisions.Count)], random.Next(1, 500));
+            watches.Add((range, after, most, Store.WatchAsync<int>(range, after).TakeWhile(change => change.Entry!.Value >= 0).Take(most).ToListAsync().AsTask()));
+            revisions.Add((await OtherStore.Txn().Then([.. keys.Where(_ => random.Next(2) == 0).Append("other").Select(key => Op.Put(key, round))]).CommitAsync()).Revision);
+        }
+
+        var all = await Store.ListChangesAsync<int>(KeyRange.All, revisions[0]).ToListAsync();
+        await OtherStore.ChangeAllAsync([.. keys.Select(key => EntryChange.Put(key, -1))]);
+
+        foreach (var (range, after, most, changes) in watches)
+            (await changes.WithPatience()).ShouldBe(all.Where(change => change.Revision > after && range.Contains(change.Key)).Take(most));
+    }
+
+    [Fact]
+    public async Task A_slow_consumer_holds_up_no_other_and_misses_nothing()
+    {
+        const int changes = 12;
+        await Store.History.EnableAsync(new HistoryLimits());
+        var began = (await Store.PutAsync("a", "")).ModifyRevision;
+        await using var slow = Store.WatchAsync<string>(KeyRange.All, began).GetAsyncEnumerator();
+        await using var quick = Store.WatchAsync<string>(KeyRange.All, began).GetAsyncEnumerator();
+        await OtherStore.PutAsync("a", "first");
+        await Task.WhenAll(slow.NextAsync(), quick.NextAsync());
+
+        // More than is kept for a consumer.
+        for (var length = 500_000; length < 500_000 + changes; length++)
+        {
+            await OtherStore.PutAsync("a", new string('a', length));
+            (await quick.NextAsync()).Entry!.Value.Length.ShouldBe(length);
+        }
+
+        for (var length = 500_000; length < 500_000 + changes; length++)
+            (await slow.NextAsync()).Entry!.Value.Length.ShouldBe(length);
+        await OtherStore.PutAsync("a", "last");
+        (await slow.NextAsync()).Entry!.Value.ShouldBe("last");
+    }
+
+    [Fact]
+    public async Task A_cancelled_watch_does_not_end_the_others()
+    {
+        await Store.History.EnableAsync(new HistoryLimits());
+        var began = (await Store.PutAsync("a", 0)).ModifyRevision;
+        using var cancel = new CancellationTokenSource();
+        var cancelled = Store.WatchAsync<int>(KeyRange.All, began, cancel.Token).FirstAsync().AsTask();
+        var other = TakeAsync(KeyRange.All, began, 1);
+
+        await cancel.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(() => cancelled.WithPatience());
+        await OtherStore.PutAsync("a", 1);
+
+        (await other.WithPatience()).Single().Entry!.Value.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_watch_that_is_refused_does_not_end_the_others()
+    {
+        await Store.History.EnableAsync(new HistoryLimits());
+        var old = (await Store.PutAsync("a", 0)).ModifyRevision;
+        var kept = (await Store.PutAsync("a", 1)).ModifyRevision;
+        await Store.History.CompactAsync(kept);
+
+        var (refused, other) = (TakeAsync(KeyRange.All, old, 1), TakeAsync(KeyRange.All, kept, 1));
+        await OtherStore.PutAsync("a", 2);
+
+        (await Should.ThrowAsync<HistoryCompactedException>(() => refused.WithPatience())).OldestRevision.ShouldBe(kept);
+        (await other.WithPatience()).Single().Entry!.Value.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task A_watch_of_a_quiet_range_moves_on_and_tells_its_position()
+    {
+        await Store.History.EnableAsync(new HistoryLimits());
+        var began = ChangePosition.EndOf((await Store.PutAsync("quiet", 0)).ModifyRevision);
+        await using var pages = ((IRangeHistory)Store.History).WatchRangeAsync(KeyRange.Key("quiet"), began).GetAsyncEnumerator();
+        await Tested.SkipRevisionsAsync(TimeSpan.FromSeconds(2));
+        var busy = await OtherStore.PutAsync("busy", 0);
+
+        var empty = await pages.NextAsync();
+        await Store.History.CompactAsync(StoreLimits.MaxNumber);
+        await OtherStore.PutAsync("quiet", 1);
+
+        (empty.Changes.Count, empty.Position!.Value.Revision).ShouldBe((0, busy.ModifyRevision));
+        (await pages.NextAsync()).Changes.Single().Key.ShouldBe("quiet");
+        (await Store.ListChangesAsync<int>(KeyRange.Key("quiet"), empty.Position.Value).SingleAsync()).Entry!.Value.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_value_of_another_type_tells_the_position_to_go_on_from()
+    {
+        await Store.History.EnableAsync(new HistoryLimits());
+        var began = (await Store.PutAsync("a", 0)).ModifyRevision;
+        await Store.PutAsync("a", "ten");
+        await Store.PutAsync("a", 10);
+
+        var unreadable = (await Should.ThrowAsync<JsonException>(() => TakeAsync(KeyRange.All, began, 1).WithPatience())).ShouldBeOfType<UnreadableChangeException>();
+
+        unreadable.Key.ShouldBe("a");
+        unreadable.Message.ShouldContain("The value of 'a' cannot be read as Int32");
+        (await Store.WatchAsync<int>(KeyRange.All, unreadable.Position).FirstAsync().AsTask().WithPatience()).Entry!.Value.ShouldBe(10);
     }
 
     private Task<List<Change<int>>> TakeAsync(KeyRange range, long? after, int count) =>

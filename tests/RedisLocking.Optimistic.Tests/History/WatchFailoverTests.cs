@@ -14,20 +14,26 @@ public sealed class WatchFailoverTests
         await writer.History.EnableAsync(new HistoryLimits());
         var began = (await writer.PutAsync("a", 0)).ModifyRevision;
         (await writer.CountAsync(KeyRange.All)).ShouldBe(1);
-        var watch = watcher.WatchAsync<int>(KeyRange.All, began).TakeWhile(change => change.Key != "end").ToListAsync().AsTask();
-        for (var number = 1; number <= 20; number++)
-            await writer.PutAsync("a", number);
+        await using var watch = watcher.WatchAsync<int>(KeyRange.Key("a"), began).GetAsyncEnumerator();
+        await WriteAndWatchAsync(1, 20);
         await redis.Primary.CliAsync("WAIT", "2", "30000");
+        var waiting = watch.MoveNextAsync().AsTask();
 
         await redis.FailoverAsync(async () => await writer.PutAsync("forgotten", 0));
-        for (var number = 21; number <= 40; number++)
-            await writer.PutAsync("a", number);
-        await writer.PutAsync("end", 0);
+        await writer.PutAsync("a", 21);
 
-        var changes = await watch.WithPatience();
-        changes.Where(change => change.Key == "a").Select(change => change.Entry!.Value).ShouldBe(Enumerable.Range(1, 40));
-        changes.Count(change => change.Key == "forgotten").ShouldBeLessThanOrEqualTo(1);
-        (await writer.ListAsync<int>(KeyRange.All)).Entries.Select(entry => entry.Key).ShouldBe(["a", "end"]);
+        (await waiting.WithPatience()).ShouldBeTrue();
+        watch.Current.Entry!.Value.ShouldBe(21);
+        await WriteAndWatchAsync(22, 40);
+        (await writer.ListAsync<int>(KeyRange.All)).Entries.Select(entry => entry.Key).ShouldBe(["a"]);
+
+        async Task WriteAndWatchAsync(int first, int last)
+        {
+            for (var number = first; number <= last; number++)
+                await writer.PutAsync("a", number);
+            for (var number = first; number <= last; number++)
+                (await watch.NextAsync()).Entry!.Value.ShouldBe(number);
+        }
     }
 
     private static RedisVersionedStore Open(RedisWithSentinels redis) =>

@@ -9,8 +9,11 @@ public sealed class InMemoryStoreFixture : StoreFixture
 
     private sealed class Tested : TestedStore
     {
-        private readonly InMemoryVersionedStore _store = new();
+        private readonly AdvancedClock _clock = new();
+        private readonly InMemoryVersionedStore _store;
         private readonly InMemoryLockProvider _locks = new();
+
+        public Tested() => _store = new InMemoryVersionedStore(timeProvider: _clock);
 
         public override IVersionedStore Store => _store;
 
@@ -20,6 +23,19 @@ public sealed class InMemoryStoreFixture : StoreFixture
 
         public override ILockAdministration Administration => _locks.Administration;
 
+        public override Task SkipRevisionsAsync(TimeSpan time)
+        {
+            _clock.Ahead += time;
+            return Task.CompletedTask;
+        }
+
         public override ValueTask DisposeAsync() => _locks.DisposeAsync();
+    }
+
+    private sealed class AdvancedClock : TimeProvider
+    {
+        public TimeSpan Ahead { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Ahead;
     }
 }

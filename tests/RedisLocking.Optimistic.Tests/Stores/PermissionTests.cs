@@ -1,3 +1,4 @@
+using RedisLocking.Optimistic.Tests.History;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stores;
@@ -62,13 +63,18 @@ public sealed class PermissionTests : IAsyncLifetime
     {
         await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("history of versioned values")]);
         await using var store = Open();
-        await store.History.EnableAsync(new HistoryLimits { MaxVersions = 1, MaxAge = TimeSpan.FromHours(1) });
-        var began = await store.PutAsync("settings", 0);
+        await store.History.EnableAsync(new HistoryLimits { MaxVersions = 2, MaxAge = TimeSpan.FromHours(1), MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
+        var began = await store.PutAsync("quiet", 0);
         for (var value = 1; value < 5; value++)
             await store.PutAsync("settings", value);
         await store.DeleteAsync("settings");
+        await store.PutAsync("code", 0);
+        await store.DeleteAsync("code");
+        await _redis.Administrator.SkipRevisionsAsync(TimeSpan.FromMinutes(2));
         await store.PutAsync("settings", 5);
+        await store.PutAsync("quiet", 1);
 
+        (await store.WatchAsync<int>(KeyRange.Key("quiet"), began.ModifyRevision).FirstAsync().AsTask().WithPatience()).Entry!.Value.ShouldBe(1);
         (await store.GetAsOfAsync<int>("settings", DateTimeOffset.MaxValue.AddDays(-1))).ShouldNotBeNull();
         await store.History.CompactAsync(began.ModifyRevision);
         await store.History.DisableAsync();

@@ -1,5 +1,7 @@
 using System.Globalization;
+using RedisLocking.Optimistic.Tests.History;
 using RedisLocking.TestSupport;
+using StackExchange.Redis;
 
 namespace RedisLocking.Optimistic.Tests.Stores;
 
@@ -46,6 +48,14 @@ internal sealed class TestedRedisStore(string connectionString, string test, str
     public override ILockAdministration Administration => _locks.Administration;
 
     public override LockName LockName => partition ?? "guard";
+
+    public override async Task SkipRevisionsAsync(TimeSpan time)
+    {
+        await using var redis = await ConnectionMultiplexer.ConnectAsync(connectionString + ",connectTimeout=30000,asyncTimeout=30000");
+        var pattern = partition is null ? $"{test}-store:revision" : $"{test}-store:revision:{{*}}";
+        var key = await redis.GetServers().Where(server => !server.IsReplica).ToAsyncEnumerable().SelectMany(server => server.KeysAsync(pattern: pattern)).FirstAsync();
+        await redis.GetDatabase().ScriptEvaluateAsync(StoreScripts.Skip, [key], [(long)time.TotalMicroseconds]);
+    }
 
     // Without waiting for leases that a test has left held.
     public override async ValueTask DisposeAsync()

@@ -34,5 +34,8 @@ public abstract class TestedStore : IAsyncDisposable
     /// <summary>A name whose lock is where the entries are.</summary>
     public virtual LockName LockName => "guard";
 
+    /// <summary>Makes the next revision so much later. The store must have a history.</summary>
+    public abstract Task SkipRevisionsAsync(TimeSpan time);
+
     public abstract ValueTask DisposeAsync();
 }

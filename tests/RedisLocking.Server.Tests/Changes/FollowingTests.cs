@@ -179,6 +179,7 @@ public sealed class FollowingTests(RedisServerFixture redis)
 
         (await service.Http.DeleteAsync("/v1/changes"))["detail"].ShouldContain("before must be");
         (await service.Http.PutAsync("/v1/changes", new { maxAge = "7" }))["detail"].ShouldContain("maxAge must be");
+        (await service.Http.PutAsync("/v1/changes", new { maxAgeOfDeleted = "5s" }))["detail"].ShouldContain("maxAgeOfDeleted from 1min");
         (await service.Http.PutAsync("/v1/kv/a?ttl=soon", 1, IsNew))["detail"].ShouldContain("ttl must be");
         (await service.Http.GetAsync("/v1/changes?last=7", ("Accept", "text/event-stream")))["detail"].ShouldContain("last is only for pages");
     }

@@ -1,12 +1,11 @@
 using System.Globalization;
 using System.Net;
-using RedisLocking.Server.Changes;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Changes;
 
-/// <summary>Event streams share one watch, and those that are too slow for it read for themselves.</summary>
+/// <summary>Event streams share the reader of the store, and behave like its watches.</summary>
 public sealed class SharedWatchTests
 {
     private static readonly (string, string) Any = ("If-Match", "*");
@@ -51,7 +50,7 @@ public sealed class SharedWatchTests
         await using var quick = await service.Http.FollowAsync("?key=a");
 
         // More than the streams share, and more than fits into the buffers of the connection.
-        var value = new string('a', RecentChanges.MostBytes / 5);
+        var value = new string('a', 800_000);
         for (var change = 0; change < changes; change++)
         {
             await WriteAsync(service, $"{change} {value}");
@@ -66,7 +65,7 @@ public sealed class SharedWatchTests
 
     // As after a failover that lost the second change, to a server whose clock is behind.
     [Fact]
-    public async Task A_stream_that_has_sent_a_lost_change_misses_none_that_replaced_it()
+    public async Task A_stream_that_has_sent_a_lost_change_says_so_and_ends()
     {
         const string backup = "for _, key in ipairs({ 'store:{a}', 'store:revision', 'store:revision:history', 'store:revision:changes', 'store:revision:of:a' }) do ";
         await using var redis = await RedisServer.StartAsync();
@@ -80,11 +79,33 @@ public sealed class SharedWatchTests
         (await NextAsync(events)).ShouldBe("2");
 
         await redis.CliAsync("EVAL", backup + "redis.call('RESTORE', key, 0, redis.call('GET', 'backup:' .. key), 'REPLACE') end", "0");
-        for (var change = 3; change < 6; change++)
-            await WriteAsync(service, change);
+        await WriteAsync(service, 3);
 
-        for (var change = 3; change < 6; change++)
-            (await NextAsync(events)).ShouldBe($"{change}");
+        (await events.NextAsync()).ShouldNotBeNull().Type.ShouldBe("compacted");
+        (await events.NextAsync()).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task A_busy_value_is_not_read_for_a_stream_of_another_and_does_not_end_its_history()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var network = TcpProxy.Start(redis.Port);
+        await using var service = await BeginAsync(await TestService.StartAsync("Development", [$"Redis:ConnectionString={network.Endpoint}", "Store:KeyPrefix=store", "Store:OperationDeadline=00:00:30"]));
+        await service.Http.PutAsync("/v1/changes", new { maxVersions = 1 });
+        var id = (await service.Http.GetAsync("/v1/kv"))["revision"];
+        var value = new string('a', 100_000);
+        for (var change = 0; change < 5; change++)
+            await WriteAsync(service, value);
+        await redis.CliAsync("SET", "store:revision", "h9000000000000000");
+        await WriteAsync(service, value);
+        await service.Http.PutAsync("/v1/kv/quiet", "changed", ("If-None-Match", "*"));
+        var before = network.BytesToClient;
+
+        await using var events = await service.Http.FollowAsync("?key=quiet", id);
+
+        (await NextAsync(events)).ShouldBe("changed");
+        (network.BytesToClient - before).ShouldBeLessThan(value.Length);
+        (await service.Http.GetAsync($"/v1/changes?key=a&after={id}")).Problem.ShouldBe("compacted");
     }
 
     private static async Task<TestService> StartAsync(RedisServer redis) => await BeginAsync(await TestService.StartAsync(redis, "Store:OperationDeadline=00:00:30"));

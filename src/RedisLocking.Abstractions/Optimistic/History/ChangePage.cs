@@ -3,7 +3,14 @@ namespace RedisLocking.Optimistic;
 /// <summary>A page of changes as the store keeps them.</summary>
 /// <param name="Changes">The changes, in the order in which they were made.</param>
 /// <param name="HasMore">Whether there are more changes after this page.</param>
-public sealed record ChangePage(IReadOnlyList<StoredChange> Changes, bool HasMore);
+public sealed record ChangePage(IReadOnlyList<StoredChange> Changes, bool HasMore)
+{
+    /// <summary>
+    /// Where the page ends, which can be after changes of other entries. To continue after the page, pass it as <c>after</c>. Each page of
+    /// an <see cref="IRangeHistory"/> has it.
+    /// </summary>
+    public ChangePosition? Position { get; init; }
+}
 
 /// <summary>A change as the store keeps it.</summary>
 /// <param name="Key">The key of the entry.</param>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 
 namespace RedisLocking.Optimistic;
 
@@ -42,6 +43,7 @@ public static class HistoryExtensions
     /// <param name="last">The last revision whose changes are returned. Null ends with the present state.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <exception cref="HistoryCompactedException">Some of the changes are no longer kept.</exception>
+    /// <exception cref="UnreadableChangeException">A value is not a <typeparamref name="T"/>.</exception>
     /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
     /// <exception cref="InvalidOperationException">The store has no history.</exception>
     public static IAsyncEnumerable<Change<T>> ListChangesAsync<T>(this IVersionedStore store, KeyRange range, long after, long? last = null, CancellationToken cancellationToken = default) =>
@@ -54,6 +56,7 @@ public static class HistoryExtensions
     /// <param name="last">The last revision whose changes are returned. Null ends with the present state.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <exception cref="HistoryCompactedException">Some of the changes are no longer kept.</exception>
+    /// <exception cref="UnreadableChangeException">A value is not a <typeparamref name="T"/>.</exception>
     /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
     /// <exception cref="InvalidOperationException">The store has no history.</exception>
     public static async IAsyncEnumerable<Change<T>> ListChangesAsync<T>(
@@ -65,13 +68,13 @@ public static class HistoryExtensions
         ChangePage page;
         do
         {
-            page = await store.History.ReadChangesAsync(position, last ?? StoreLimits.MaxNumber, PageSize, cancellationToken).ConfigureAwait(false);
-            foreach (var change in page.Changes)
-            {
-                position = change.Position;
-                if (range.Contains(change.Key))
-                    yield return ToChange<T>(store, change);
-            }
+            var reading = store.History is IRangeHistory ranges
+                ? ranges.ReadRangeChangesAsync(range, position, last ?? StoreLimits.MaxNumber, PageSize, cancellationToken)
+                : store.History.ReadChangesAsync(position, last ?? StoreLimits.MaxNumber, PageSize, cancellationToken);
+            page = await reading.ConfigureAwait(false);
+            position = page.Position ?? (page.Changes is [.., var end] ? end.Position : position);
+            foreach (var change in page.Changes.Where(change => range.Contains(change.Key)))
+                yield return ToChange<T>(store, change);
         }
         while (page.HasMore);
     }
@@ -87,7 +90,8 @@ public static class HistoryExtensions
     /// position instead, because a transaction can make several changes with one revision.
     /// </param>
     /// <param name="cancellationToken">Ends the watch.</param>
-    /// <exception cref="HistoryCompactedException">The watch fell behind, and some of the next changes are no longer kept.</exception>
+    /// <exception cref="HistoryCompactedException">Some of the next changes are no longer kept, or the store has lost one that the watch has returned. List the entries again.</exception>
+    /// <exception cref="UnreadableChangeException">A value is not a <typeparamref name="T"/>.</exception>
     /// <exception cref="StoreUnavailableException">The store did not answer at the beginning, or refuses the watch. Later, the watch waits for an answer.</exception>
     /// <exception cref="InvalidOperationException">The store has no history.</exception>
     public static IAsyncEnumerable<Change<T>> WatchAsync<T>(this IVersionedStore store, KeyRange range, long? after = null, CancellationToken cancellationToken = default) =>
@@ -107,15 +111,25 @@ public static class HistoryExtensions
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(range);
-        await foreach (var page in store.History.WatchAsync(after, cancellationToken).ConfigureAwait(false))
+        var pages = store.History is IRangeHistory ranges ? ranges.WatchRangeAsync(range, after, cancellationToken) : store.History.WatchAsync(after, cancellationToken);
+        await foreach (var page in pages.ConfigureAwait(false))
         {
             foreach (var change in page.Changes.Where(change => range.Contains(change.Key)))
                 yield return ToChange<T>(store, change);
         }
     }
 
-    private static Change<T> ToChange<T>(IVersionedStore store, StoredChange change) =>
-        new(change.Key, change.Position, change.Entry is null ? null : JsonValues.Read<T>(change.Entry, store.SerializerOptions));
+    private static Change<T> ToChange<T>(IVersionedStore store, StoredChange change)
+    {
+        try
+        {
+            return new(change.Key, change.Position, change.Entry is null ? null : JsonValues.Read<T>(change.Entry, store.SerializerOptions));
+        }
+        catch (JsonException unreadable)
+        {
+            throw new UnreadableChangeException(change, unreadable);
+        }
+    }
 
     private static long RevisionAt(DateTimeOffset time) =>
         Math.Clamp((time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond, 0, StoreLimits.MaxNumber);

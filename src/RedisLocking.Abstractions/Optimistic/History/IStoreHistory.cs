@@ -59,7 +59,7 @@ public interface IStoreHistory
     /// </summary>
     /// <param name="after">The last change that the caller has. Null begins with the next change.</param>
     /// <param name="cancellationToken">Ends the watch.</param>
-    /// <exception cref="HistoryCompactedException">Some of the next changes are no longer kept.</exception>
+    /// <exception cref="HistoryCompactedException">Some of the next changes are no longer kept, or the store has lost one that the watch has returned.</exception>
     /// <exception cref="StoreUnavailableException">The store did not answer at the beginning, or refuses the watch. Later, the watch waits for an answer.</exception>
     /// <exception cref="InvalidOperationException">The store has no history.</exception>
     IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default);

@@ -1,0 +1,125 @@
+namespace RedisLocking.Optimistic;
+
+/// <summary>
+/// The state of each entry before each change, as Redis keeps and removes them (see <c>History/keep.lua</c> and <c>trim.lua</c>). The
+/// store's gate guards it.
+/// </summary>
+internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifetimes, long first)
+{
+    // Until then, a limit by number keeps what watches may not have read yet.
+    private const long MicrosecondsForWatches = 60_000_000;
+
+    private const int MostNamed = 1000;
+
+    private readonly List<KeptState> _states = [];
+
+    // The last change that was removed of each of these entries.
+    private readonly Dictionary<string, ChangePosition> _trimmed = new(StringComparer.Ordinal);
+
+    // The last change that was removed of any other entry.
+    private ChangePosition _dropped = ChangePosition.EndOf(first);
+    private long _floor = first;
+    private long _forgotten;
+    private long _swept;
+
+    public HistoryLimits Limits { get; set; } = new();
+
+    /// <summary>Keeps the states that a transaction is about to change. Returns false if there are none.</summary>
+    public bool Keep(IEnumerable<string> changed, long revision)
+    {
+        var number = 0;
+        foreach (var key in changed)
+        {
+            var before = committed.Entries.GetValueOrDefault(key);
+            _states.Add(new KeptState(key, new ChangePosition(revision, ++number), before?.ModifyRevision ?? LastChangeOf(key), before, lifetimes.EndTime_NeedsGate(key)));
+            if (Limits.MaxVersions is { } most)
+                DropOfEntry(key, most, revision - MicrosecondsForWatches);
+        }
+
+        if (number == 0)
+            return false;
+        if (HistoryRules.Microseconds(Limits.MaxAge) is { } age)
+            DropUntil(revision - age);
+        if (HistoryRules.Microseconds(Limits.MaxAgeOfDeleted) is { } ageOfDeleted)
+            DropDeleted(revision - ageOfDeleted);
+        return true;
+    }
+
+    /// <exception cref="HistoryCompactedException">A state is no longer kept.</exception>
+    public IReadOnlyList<StoredEntry?> Read(IReadOnlyList<string> keys, long revision, bool isTime)
+    {
+        var states = keys.Select(key => StateAfter(key, ChangePosition.EndOf(revision))).ToList();
+
+        // An entry without a trace may have been forgotten.
+        var oldest = states.Select(state => state.Since > 0 ? state.Since : _forgotten).Append(_floor).Max();
+        return revision < oldest ? throw new HistoryCompactedException(oldest) : [.. states.Select(state => isTime && state.End <= revision ? null : state.Entry)];
+    }
+
+    /// <summary>Looks at the next changes, and returns those of the range.</summary>
+    /// <exception cref="HistoryCompactedException">A change of the range may no longer be kept.</exception>
+    public (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(KeyRange range, ChangePosition after, long last, int limit)
+    {
+        if (_dropped.IsAfter(after) || _trimmed.Any(trimmed => trimmed.Value.IsAfter(after) && range.Contains(trimmed.Key)))
+            throw new HistoryCompactedException(_trimmed.Values.Append(_dropped).Select(position => position.Revision).Append(_floor).Max());
+        var next = _states.Where(state => state.Position.IsAfter(after) && state.Position.Revision <= last).Take(limit + 1).ToList();
+        var (page, following) = (next.Take(limit).ToList(), next.ElementAtOrDefault(limit));
+        var reached = page is not [.., { Position: var end }] ? after : following?.Position.Revision == end.Revision ? end : ChangePositions.AfterTransaction(end.Revision);
+        return (
+            [.. page.Where(state => range.Contains(state.Key)).Select(state => new StoredChange(state.Key, state.Position, StateAfter(state.Key, state.Position).Entry))],
+            reached,
+            following is not null);
+    }
+
+    /// <summary>Removes the changes of all entries up to a revision.</summary>
+    public void DropUntil(long revision)
+    {
+        _floor = Math.Max(_floor, revision);
+        var count = _states.TakeWhile(state => state.Position.Revision <= revision).Count();
+        if (count > 0)
+            CountForAll(_states[count - 1].Position);
+        _states.RemoveRange(0, count);
+    }
+
+    private (long Since, StoredEntry? Entry, long? End) StateAfter(string key, ChangePosition position)
+    {
+        if (_states.Find(state => state.Key == key && state.Position.IsAfter(position)) is { } kept)
+            return (kept.Since, kept.Before, kept.End);
+        var entry = committed.Entries.GetValueOrDefault(key);
+        return (entry?.ModifyRevision ?? LastChangeOf(key), entry, lifetimes.EndTime_NeedsGate(key));
+    }
+
+    private long LastChangeOf(string key) => _states.FindLast(state => state.Key == key)?.Position.Revision ?? 0;
+
+    private void DropDeleted(long until)
+    {
+        var absent = _states.SkipWhile(state => state.Position.Revision <= _swept).TakeWhile(state => state.Position.Revision <= until)
+            .Where(state => !committed.Entries.ContainsKey(state.Key)).ToList();
+        foreach (var deletion in absent.Where(state => LastChangeOf(state.Key) == state.Position.Revision))
+        {
+            _forgotten = deletion.Position.Revision;
+            DropOfEntry(deletion.Key, kept: 0, until);
+        }
+
+        _swept = Math.Max(_swept, until);
+    }
+
+    private void DropOfEntry(string key, int kept, long until)
+    {
+        if (_states.Where(state => state.Key == key).SkipLast(kept).LastOrDefault(state => state.Position.Revision <= until) is not { Position: var last })
+            return;
+        _states.RemoveAll(state => state.Key == key && !state.Position.IsAfter(last));
+        _trimmed[key] = last;
+        if (_trimmed.Count > MostNamed && _trimmed.Remove(_trimmed.MinBy(trimmed => trimmed.Value, ChangePositions.Order).Key, out var oldest))
+            CountForAll(oldest);
+    }
+
+    private void CountForAll(ChangePosition removed) => _dropped = removed.IsAfter(_dropped) ? removed : _dropped;
+
+    /// <summary>The state of an entry before a change.</summary>
+    /// <param name="Key">The key of the entry.</param>
+    /// <param name="Position">The position of the change.</param>
+    /// <param name="Since">The revision of the change before.</param>
+    /// <param name="Before">The entry before the change, or null.</param>
+    /// <param name="End">The time at which that entry was to end, or null.</param>
+    private sealed record KeptState(string Key, ChangePosition Position, long Since, StoredEntry? Before, long? End);
+}

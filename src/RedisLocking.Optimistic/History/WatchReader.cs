@@ -1,0 +1,191 @@
+using RedisLocking.Elections;
+using RedisLocking.Scripting;
+
+namespace RedisLocking.Optimistic.History;
+
+/// <summary>
+/// Reads for all watches of a store, with one call at a time and one subscription. It runs while there are watches, and never waits
+/// for a consumer.
+/// </summary>
+/// <param name="scan">Reads a page of changes.</param>
+/// <param name="listen">Creates the signal for new changes. Its channel is known after the first answer of Redis.</param>
+internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func<LeaderChangeSignal> listen) : IDisposable
+{
+    private const int PageSize = 100;
+
+    // What a change needs in memory beside its value, roughly.
+    private const int BytesPerChange = 256;
+
+    private readonly Lock _gate = new();
+    private readonly HashSet<Watch> _watches = [];
+    private readonly WatchTurns _turns = new();
+    private readonly TaskCompletionSource _closed = NewSignal();
+    private TaskCompletionSource? _idle;
+    private bool _isRunning;
+    private long _bytesRead;
+
+    /// <summary>Adds a watch, which the caller must <see cref="Remove"/>.</summary>
+    public Watch Add(KeyRange range, ChangePosition after)
+    {
+        var watch = new Watch(range, after);
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_closed.Task.IsCompleted, this);
+            _watches.Add(watch);
+        }
+
+        return watch;
+    }
+
+    /// <inheritdoc cref="Watch.TakeAsync"/>
+    public Task<ChangePage?> TakeAsync(Watch watch)
+    {
+        lock (_gate)
+        {
+            var page = watch.TakeAsync();
+            if (watch is { IsWaiting: true, Stage: not WatchStage.Current })
+                Rouse_NeedsGate();
+            return page;
+        }
+    }
+
+    public void Remove(Watch watch)
+    {
+        lock (_gate)
+        {
+            if (_watches.Remove(watch) && _watches.Count == 0)
+                _idle?.TrySetResult();
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _closed.TrySetResult();
+            Fail_NeedsGate([.. _watches], new ObjectDisposedException(GetType().FullName));
+        }
+    }
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private void Rouse_NeedsGate()
+    {
+        _idle?.TrySetResult();
+        if (_isRunning)
+            return;
+
+        // The reader does not belong to the flow of the watch that starts it.
+        _isRunning = true;
+        ThreadPool.UnsafeQueueUserWorkItem(static reader => _ = reader.RunAsync(), this, preferLocal: false);
+    }
+
+    private async Task RunAsync()
+    {
+        LeaderChangeSignal? signal = null;
+        try
+        {
+            // Until there is a signal, only the end of the store wakes the reader.
+            var (woken, isListening) = (_closed.Task, false);
+            while (true)
+            {
+                var isWoken = signal is not null && (!isListening || woken.IsCompleted) && !_closed.Task.IsCompleted;
+
+                // Changes that are made after this call complete the task, so none is missed between a read and the wait.
+                if (isWoken)
+                    (woken, isListening) = (await signal!.NextAsync().ConfigureAwait(false), true);
+                if (Choose(isWoken, out var idle) is not { } chosen)
+                    return;
+                if (idle is not null)
+                {
+                    await Task.WhenAny(idle, woken, _closed.Task).ConfigureAwait(false);
+                }
+                else if (await TryReadAsync(chosen).ConfigureAwait(false) is { } read)
+                {
+                    signal ??= listen();
+                    if (read.NextEnd is { } end)
+                        signal.WakeIn(end);
+                }
+                else if (isListening)
+                {
+                    await Task.WhenAny(woken, _closed.Task).ConfigureAwait(false);
+                }
+            }
+        }
+        catch (Exception failure)
+        {
+            lock (_gate)
+            {
+                Fail_NeedsGate([.. _watches], failure);
+                _isRunning = false;
+            }
+        }
+        finally
+        {
+            if (signal is not null)
+                await signal.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    // Returns null if the reader has stopped. If there is nothing to read, idle completes when that may have changed.
+    private List<Watch>? Choose(bool isWoken, out Task? idle)
+    {
+        lock (_gate)
+        {
+            foreach (var watch in _watches.Where(watch => isWoken && watch.Stage == WatchStage.Current))
+                watch.Stage = WatchStage.Due;
+            var chosen = _turns.Next(_watches);
+            _idle = chosen.Count == 0 ? NewSignal() : null;
+            idle = _idle?.Task;
+            _isRunning = _watches.Count > 0;
+            return _isRunning ? chosen : null;
+        }
+    }
+
+    // Only this loop moves a watch, so its place is the same when the answer arrives. Returns null if the read failed.
+    private async Task<ChangeScan?> TryReadAsync(List<Watch> chosen)
+    {
+        List<Watch> beginning;
+        lock (_gate)
+            beginning = [.. _watches.Where(watch => !watch.HasBegun)];
+        try
+        {
+            var after = chosen.Select(watch => watch.Place.After).Min(ChangePositions.Order);
+            var query = new ChangeQuery([.. chosen.Select(watch => watch.Range)], after, [.. chosen.Select(watch => watch.Place.Witness).OfType<ChangePosition>().Distinct()], PageSize)
+            {
+                IsForWatches = true,
+                WantsNewest = chosen.Exists(watch => !watch.HasBegun && watch.Place.Witness is null),
+            };
+            var read = await scan(query).ConfigureAwait(false);
+            Deliver(read, chosen);
+            return read;
+        }
+        catch (Exception failure)
+        {
+            // A watch that has begun waits until Redis answers again.
+            var isOutage = failure is StoreUnavailableException { InnerException: not StoreFailure { IsLasting: true } };
+            lock (_gate)
+                Fail_NeedsGate(isOutage ? beginning : chosen, failure);
+            return null;
+        }
+    }
+
+    private void Deliver(ChangeScan read, List<Watch> chosen)
+    {
+        lock (_gate)
+        {
+            _bytesRead += read.Changes.Sum(change => BytesPerChange + change.Key.Length + (change.Entry?.Value.Length ?? 0));
+            foreach (var watch in chosen.Where(_watches.Contains))
+                watch.Advance(read, _bytesRead);
+            _watches.RemoveWhere(watch => watch.Failure is not null);
+            foreach (var watch in _watches)
+                watch.PauseIfSlow(_bytesRead);
+        }
+    }
+
+    private void Fail_NeedsGate(List<Watch> watches, Exception failure)
+    {
+        foreach (var watch in watches.Where(_watches.Remove))
+            watch.Fail(failure);
+    }
+}

@@ -1,0 +1,47 @@
+-- Finds out which readers lack changes that the history has removed (see History/trim.lua).
+--
+-- KEYS     of the calling script: the revision, whose name the function gets
+-- ARGV     none
+-- Returns  find_gaps(revision_key, after, dropped, is_wanted)
+--              the gaps after an id, each a table of an application's key and an id. A reader of that entry lacks a change if it
+--              is before the id. The empty key stands for all entries. dropped is the field of the history, and is_wanted tells
+--              which keys matter.
+-- Undeclared  the keys of the history
+-- Needs    Transactions/revision.lua, History/keep.lua
+local function find_gaps(revision_key, after, dropped, is_wanted)
+  local gaps = {}
+  if not is_before(after, dropped) then
+    return gaps
+  end
+
+  -- Returns whether the gap is after the id.
+  local function add(name, id)
+    local is_after = is_before(after, id)
+    if is_after and (name == '' or is_wanted(name)) then
+      gaps[#gaps + 1] = { name, is_before(id, dropped) and id or dropped }
+    end
+    return is_after
+  end
+
+  -- What removes the oldest changes of all has passed neither the floor nor the oldest one that is left.
+  local floor = id_after(floor_of(revision_key))
+  local oldest = is_before(after, floor) and redis.call('XRANGE', changes_of(revision_key), '-', '+', 'COUNT', 1)[1]
+  add('', oldest and is_before(oldest[1], floor) and oldest[1] or floor)
+
+  local trimmed = trimmed_of(revision_key)
+  if not (names_trimmed and redis.call('ZSCORE', trimmed, '')) then
+    add('', dropped)
+    return gaps
+  end
+  local NAMES_PER_READ, from = 100, 0
+  repeat
+    local named = redis.call('ZREVRANGE', trimmed, from, from + NAMES_PER_READ - 1, 'WITHSCORES')
+    for i = 1, #named, 2 do
+      if not add(named[i], id_after(tonumber(named[i + 1]))) then
+        return gaps
+      end
+    end
+    from = from + NAMES_PER_READ
+  until #named == 0
+  return gaps
+end

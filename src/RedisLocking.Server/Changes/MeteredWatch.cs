@@ -1,0 +1,54 @@
+using System.Runtime.CompilerServices;
+using RedisLocking.Optimistic;
+using RedisLocking.Server.Bodies;
+
+namespace RedisLocking.Server.Changes;
+
+/// <summary>The watch of one listener. Each large page counts in <see cref="BodyMemory"/> until the listener asks for the next.</summary>
+internal sealed class MeteredWatch(IRangeHistory history, KeyRange range, BodyMemory memory, TimeProvider time)
+{
+    // A page that waits for memory is in memory already. Listeners that get the same page share it, so a short wait costs little.
+    private static readonly TimeSpan LongestWaitWithPage = TimeSpan.FromSeconds(1);
+
+    public async IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        IDisposable? taken = null;
+        try
+        {
+            while (true)
+            {
+                await foreach (var page in history.WatchRangeAsync(range, after, cancellationToken))
+                {
+                    var bytes = page.Changes.Sum(change => change.Key.Length + (change.Entry?.Value.Length ?? 0));
+                    if (bytes > BodyMemory.Small && (taken ??= await TryEnterAsync(bytes, cancellationToken)) is null)
+                        break;
+                    after = page.Position!.Value;
+                    yield return page;
+                    taken?.Dispose();
+                    taken = null;
+                }
+
+                // The listener waits without its page, and then reads it again.
+                taken = await memory.EnterMessageAsync(ChangeEndpoints.MostBytes, cancellationToken);
+            }
+        }
+        finally
+        {
+            taken?.Dispose();
+        }
+    }
+
+    private async Task<IDisposable?> TryEnterAsync(int bytes, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(LongestWaitWithPage, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            return await memory.EnterMessageAsync(bytes, either.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,30 @@
+using System.Globalization;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Optimistic.Tests.History;
+
+/// <summary>Changes the history in Redis behind the back of the store.</summary>
+internal static class StoreScripts
+{
+    /// <summary>Adds microseconds to the revision, and keeps its marks. Revisions follow the clock, so for the history this time has passed.</summary>
+    public const string Skip = """
+        local marks, digits, rest = string.match(redis.call('GET', KEYS[1]), '^(%a*0*)(%d+)(.*)$')
+        redis.call('SET', KEYS[1], marks .. string.format('%.0f', digits + ARGV[1]) .. rest)
+        """;
+
+    // The commands of the second release for a limit by number, and the way in which it reads and writes the revision.
+    private const string Trim = """
+        local id = redis.call('LPOP', KEYS[1] .. ':of:' .. ARGV[1])
+        redis.call('XDEL', KEYS[1] .. ':changes', id)
+        if redis.call('HGET', KEYS[1] .. ':history', 'dropped') < id then
+          redis.call('HSET', KEYS[1] .. ':history', 'dropped', id)
+        end
+        redis.call('SET', KEYS[1], 'h' .. string.format('%.0f', tonumber(string.sub(redis.call('GET', KEYS[1]), 2)) + 1))
+        """;
+
+    public static Task SkipRevisionsAsync(this RespConnection redis, TimeSpan time) =>
+        redis.SendAsync("EVAL", Skip, "1", "store:revision", ((long)time.TotalMicroseconds).ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Removes the oldest change of an entry as a write of the second release does.</summary>
+    public static Task TrimAsSecondReleaseAsync(this RespConnection redis, string key) => redis.SendAsync("EVAL", Trim, "1", "store:revision", key);
+}

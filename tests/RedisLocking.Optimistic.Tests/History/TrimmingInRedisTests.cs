@@ -1,0 +1,112 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Optimistic.Tests.History;
+
+/// <summary>What the removal of states leaves in Redis, also beside processes of the second release.</summary>
+public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
+{
+    private static readonly TimeSpan Later = TimeSpan.FromMinutes(2);
+
+    private readonly RedisVersionedStore _store = new(new RedisStoreOptions { ConnectionString = fixture.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+    private RespConnection _redis = null!;
+    private long _began;
+
+    public async ValueTask InitializeAsync()
+    {
+        _redis = await fixture.Server.ConnectAsync();
+        await _redis.SendAsync("FLUSHALL");
+        await _store.History.EnableAsync(new HistoryLimits { MaxVersions = 1, MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
+        _began = (await _store.PutAsync("begin", 0)).ModifyRevision;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _redis.DisposeAsync();
+        await _store.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task No_change_is_skipped_that_was_removed_without_a_name(bool bySecondRelease)
+    {
+        await _store.PutAsync("quiet", 1);
+        await _store.PutAsync("quiet", 2);
+        await TrimBusyAsync();
+        (await QuietAsync()).Count.ShouldBe(2);
+
+        // Both leave the field dropped as it is, because it has a later change.
+        if (bySecondRelease)
+        {
+            await _redis.TrimAsSecondReleaseAsync("quiet");
+        }
+        else
+        {
+            await _store.PutAsync("quiet", 3);
+            await _redis.SendAsync("DEL", "store:revision:trimmed");
+        }
+
+        await Should.ThrowAsync<HistoryCompactedException>(QuietAsync);
+        await TrimBusyAsync();
+        await Should.ThrowAsync<HistoryCompactedException>(QuietAsync);
+    }
+
+    [Fact]
+    public async Task Entries_are_named_again_after_the_second_release_has_gone()
+    {
+        await _store.PutAsync("old", 1);
+        await _store.PutAsync("old", 2);
+        await _redis.TrimAsSecondReleaseAsync("old");
+        _began = (await _store.PutAsync("quiet", 1)).ModifyRevision;
+        await _store.PutAsync("quiet", 2);
+
+        await TrimBusyAsync();
+
+        (await QuietAsync()).Single().Entry!.Value.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Ended_entries_leave_nothing_and_the_second_release_finds_that_in_the_fields_that_it_reads()
+    {
+        const int entries = 100;
+        await Task.WhenAll(Enumerable.Range(0, entries).Select(async number => await _store.PutAsync($"code:{number}", 0, Lifetime.Of(TimeSpan.FromMilliseconds(1)))));
+        await Eventually.BecomesTrueAsync(async () => await _store.CountAsync(KeyRange.Prefix("code:")) == 0, "the entries have ended");
+        var last = await _store.ListChangesAsync<int>(KeyRange.All, _began).LastAsync();
+        await _redis.SkipRevisionsAsync(Later);
+
+        const int writes = (2 * entries / 16) + 1;
+        for (var number = 0; number < writes; number++)
+            await _store.PutAsync("busy", number);
+
+        (await _redis.SendAsync("EVAL", "return #redis.call('KEYS', '*code:*')", "0")).Number.ShouldBe(0);
+        (await _redis.SendAsync("XLEN", "store:revision:changes")).Number.ShouldBe(1 + writes);
+        (await _redis.SendAsync("HGET", "store:revision:history", "dropped")).Text.ShouldBe($"{last.Revision}-{last.Position.Number}");
+        (await _redis.SendAsync("HGET", "store:revision:history", "floor")).Text.ShouldBe($"{last.Revision}");
+        await _store.History.DisableAsync();
+        (await _redis.SendAsync("EXISTS", "store:revision:trimmed")).Number.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_running_watch_goes_on_when_the_change_that_it_last_looked_at_is_removed()
+    {
+        await _store.PutAsync("quiet", 1);
+        await _store.PutAsync("busy", 0);
+        await using var watch = _store.WatchAsync<int>(KeyRange.Key("quiet"), _began).GetAsyncEnumerator();
+        await watch.NextAsync();
+
+        await TrimBusyAsync();
+        await _redis.SendAsync("HSET", "store:revision:history", "versions", "2");
+        await _store.PutAsync("quiet", 2);
+
+        (await watch.NextAsync()).Entry!.Value.ShouldBe(2);
+    }
+
+    private async Task TrimBusyAsync()
+    {
+        await _store.PutAsync("busy", 1);
+        await _redis.SkipRevisionsAsync(Later);
+        await _store.PutAsync("busy", 2);
+    }
+
+    private async Task<List<Change<int>>> QuietAsync() => await _store.ListChangesAsync<int>(KeyRange.Key("quiet"), _began).ToListAsync();
+}

@@ -1,0 +1,150 @@
+using RedisLocking.Optimistic.History;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Optimistic.Tests.History;
+
+/// <summary>What many watches of one process cost, counted by a proxy before Redis.</summary>
+public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
+{
+    private const int Many = 1000;
+
+    private static readonly string Kilobyte = new('a', 1000);
+
+    private readonly TcpProxy _network = TcpProxy.Start(fixture.Server.Port);
+    private readonly string _prefix = $"store-{Guid.NewGuid():N}"[..14];
+    private RedisVersionedStore _writer = null!;
+    private long _began;
+
+    public async ValueTask InitializeAsync()
+    {
+        _writer = Open(fixture.Server.ConnectionString);
+        await _writer.History.EnableAsync(new HistoryLimits());
+        _began = (await _writer.PutAsync("begin", "")).ModifyRevision;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _writer.DisposeAsync();
+        await _network.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(Many)]
+    public async Task Redis_sends_a_thousand_watches_at_most_twice_what_it_sends_one(int keys)
+    {
+        const int changes = 200;
+        var one = await BytesAsync([KeyRange.Prefix("key:")]);
+        var many = await BytesAsync([.. Enumerable.Range(0, Many).Select(number => KeyRange.Key(KeyOf(number)))]);
+
+        many.ShouldBeLessThanOrEqualTo(2 * one);
+
+        // As much again is written to a key that is not watched.
+        one.ShouldBeInRange(changes * Kilobyte.Length, 2 * changes * Kilobyte.Length);
+
+        string KeyOf(int number) => $"key:{number % keys}";
+
+        async Task<long> BytesAsync(KeyRange[] ranges)
+        {
+            var began = (await _writer.PutAsync("begin", "")).ModifyRevision;
+            await using var store = Open(_network.Endpoint);
+            await store.GetAsync<string>("begin");
+            var before = _network.BytesToClient;
+            var watches = ranges.Select(range => store.WatchAsync<string>(range, began).TakeWhile(change => change.Entry!.Value.Length > 0).CountAsync().AsTask()).ToList();
+            for (var number = 0; number < changes; number++)
+                await _writer.ChangeAllAsync([EntryChange.Put(KeyOf(number), Kilobyte), EntryChange.Put("other", Kilobyte)]);
+            await _writer.ChangeAllAsync([.. Enumerable.Range(0, keys).Select(number => EntryChange.Put(KeyOf(number), ""))]);
+
+            (await Task.WhenAll(watches).WithPatience()).Sum().ShouldBe(ranges.Length > keys ? Many * changes : changes);
+            return _network.BytesToClient - before;
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_thousand_watches_begin_with_few_calls_over_a_slow_network(bool continues)
+    {
+        await _writer.ChangeAllAsync([.. Enumerable.Range(0, Many).Select(number => EntryChange.Put($"{number}", 0))]);
+        var positions = await _writer.ListChangesAsync<int>(KeyRange.All, _began).ToDictionaryAsync(change => change.Key, change => change.Position);
+        _network.DelayToServer = _network.DelayToClient = TimeSpan.FromMilliseconds(5);
+        await using var store = Open(_network.Endpoint);
+        await store.GetAsync<string>("begin");
+
+        var watches = positions.Select(one => (continues ? store.WatchAsync<int>(KeyRange.Key(one.Key), one.Value) : store.WatchAsync<int>(KeyRange.Key(one.Key))).FirstAsync().AsTask()).ToList();
+
+        // Calls of one kind are sent in their order, so this one returns after all watches know where they begin.
+        await ((RedisStoreHistory)store.History).RemoveEndedAsync(new("", _prefix, ""));
+        await _writer.ChangeAllAsync([.. positions.Keys.Select(key => EntryChange.Put(key, 1))]);
+
+        (await Task.WhenAll(watches).WithPatience()).ShouldAllBe(change => change.Entry!.Value == 1);
+
+        // Two calls are in flight, so a call for each watch would take longer than the default deadline.
+        _network.ScriptCalls.ShouldBeLessThan(Many / 5);
+    }
+
+    [Fact]
+    public async Task Only_a_few_megabytes_are_read_for_a_consumer_that_has_stopped()
+    {
+        await using var store = Open(_network.Endpoint);
+        await using var stopped = store.WatchAsync<string>(KeyRange.Key("large"), _began).GetAsyncEnumerator();
+        await using var running = store.WatchAsync<string>(KeyRange.Key("small"), _began).GetAsyncEnumerator();
+        await WriteAsync("");
+        await Task.WhenAll(stopped.NextAsync(), running.NextAsync());
+
+        for (var number = 0; number < 10; number++)
+        {
+            await WriteAsync(new string('a', 1_000_000));
+            await running.NextAsync();
+        }
+
+        _network.BytesToClient.ShouldBeLessThan(Watch.MostBytes + (3 * StoreLimits.MaxValueBytes));
+
+        async Task WriteAsync(string large) => await _writer.ChangeAllAsync([EntryChange.Put("large", large), EntryChange.Put("small", "")]);
+    }
+
+    [Fact]
+    public async Task A_watch_at_the_end_of_the_history_does_not_wait_for_one_that_catches_up()
+    {
+        for (var round = 0; round < 20; round++)
+            await _writer.ChangeAllAsync([.. Enumerable.Range(0, Many).Select(number => EntryChange.Put($"{number}", round))]);
+        var recent = (await _writer.PutAsync("recent", 0)).ModifyRevision;
+        await _writer.PutAsync("a", 1);
+        _network.DelayToClient = TimeSpan.FromMilliseconds(20);
+        await using var store = Open(_network.Endpoint);
+        using var cancel = new CancellationTokenSource();
+        var behind = store.WatchAsync<int>(KeyRange.Key("a"), _began, cancel.Token).FirstAsync().AsTask();
+
+        await using var current = store.WatchAsync<int>(KeyRange.Key("a"), recent).GetAsyncEnumerator();
+        await current.NextAsync();
+        await _writer.PutAsync("a", 2);
+        await current.NextAsync();
+
+        // Catching up takes 200 reads.
+        behind.IsCompleted.ShouldBeFalse();
+        await cancel.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(() => behind.WithPatience());
+    }
+
+    [Fact]
+    public async Task Idle_watches_cost_one_call_a_second_together_and_none_after_the_last_has_ended()
+    {
+        await using var store = Open(_network.Endpoint);
+        using var cancel = new CancellationTokenSource();
+        await _writer.PutAsync("a", "");
+        var watches = Enumerable.Range(0, Many).Select(_ => store.WatchAsync<string>(KeyRange.All, _began, cancel.Token).GetAsyncEnumerator()).ToList();
+        await Task.WhenAll(watches.Select(watch => watch.NextAsync()));
+        var idle = Task.WhenAll(watches.Select(watch => watch.MoveNextAsync().AsTask()));
+        var (before, start) = (_network.ScriptCalls, TimeProvider.System.GetTimestamp());
+
+        await Task.Delay(TimeSpan.FromSeconds(2));
+
+        // One read follows the subscription, one its new connection, and one may have been under way.
+        (_network.ScriptCalls - before).ShouldBeLessThanOrEqualTo(4 + (long)TimeProvider.System.GetElapsedTime(start).TotalSeconds);
+        await cancel.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(() => idle.WithPatience());
+        await Eventually.BecomesTrueAsync(async () => (await fixture.Server.CliAsync("PUBLISH", $"{_prefix}:revision:changed", "")).Number == 0, "the reader has stopped");
+    }
+
+    private RedisVersionedStore Open(string connection) => new(new RedisStoreOptions { ConnectionString = connection, KeyPrefix = _prefix, OperationDeadline = TimeSpan.FromSeconds(30) });
+}

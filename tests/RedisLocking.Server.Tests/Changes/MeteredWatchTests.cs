@@ -1,0 +1,35 @@
+using RedisLocking.Optimistic;
+using RedisLocking.Server.Bodies;
+using RedisLocking.Server.Changes;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Server.Tests.Changes;
+
+public sealed class MeteredWatchTests
+{
+    private const int Limit = 8 * 1024 * 1024;
+
+    [Fact]
+    public async Task A_listener_that_waits_long_for_memory_reads_its_page_again_and_counts_until_it_ends()
+    {
+        var (store, time) = (new InMemoryVersionedStore(), new ManualTime());
+        await store.History.EnableAsync(new HistoryLimits());
+        var began = ChangePosition.EndOf((await store.PutAsync("a", "")).ModifyRevision);
+        await store.PutAsync("a", new string('a', 100_000));
+        using var memory = new BodyMemory(Limit);
+        var others = await memory.EnterMessageAsync(Limit, CancellationToken.None);
+        var pages = new MeteredWatch((IRangeHistory)store.History, KeyRange.All, memory, time).WatchAsync(began, CancellationToken.None).GetAsyncEnumerator();
+        var waiting = pages.MoveNextAsync().AsTask();
+
+        time.Advance(TimeSpan.FromSeconds(1));
+        await store.PutAsync("b", "");
+        others.Dispose();
+
+        (await waiting.WithPatience()).ShouldBeTrue();
+        pages.Current.Changes.Select(change => change.Key).ShouldBe(["a", "b"]);
+        var all = memory.EnterMessageAsync(Limit, CancellationToken.None).AsTask();
+        all.IsCompleted.ShouldBeFalse();
+        await pages.DisposeAsync();
+        (await all.WithPatience()).Dispose();
+    }
+}
