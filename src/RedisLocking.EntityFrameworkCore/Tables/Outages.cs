@@ -1,6 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
-using RedisLocking.Sql;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
@@ -10,7 +10,7 @@ internal static class Outages
     /// <summary>Returns the driver's exception, also from inside those that EF puts around it. Null for other failures.</summary>
     public static Exception? Find(Exception failure) => failure switch
     {
-        _ when SqlSession.IsUnavailable(failure) => failure,
+        _ when DatabaseErrors.IsOutage(failure) => failure,
         RetryLimitExceededException or DbUpdateException or InvalidOperationException when failure.InnerException is { } cause => Find(cause),
         _ => null,
     };

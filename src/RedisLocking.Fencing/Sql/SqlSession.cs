@@ -1,7 +1,7 @@
 using System.Data;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
-using RedisLocking.Transactions;
+using System.Net.Sockets;
 
 namespace RedisLocking.Sql;
 
@@ -19,8 +19,8 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
     /// <summary>Whether the connection is broken or busy, or the server has refused.</summary>
     public static bool IsFailureOfConnection(Exception failure) => failure is InvalidOperationException || IsUnavailable(failure);
 
-    /// <summary>Whether the server has not answered, or has refused.</summary>
-    public static bool IsUnavailable(Exception failure) => DatabaseErrors.IsOutage(failure);
+    /// <summary>Whether the server has not answered, or has refused. Drivers do not wrap all errors of the network.</summary>
+    public static bool IsUnavailable(Exception failure) => failure is DbException or SocketException or IOException or TimeoutException;
 
     /// <summary>Sends a statement behind the next command, in the same round trip.</summary>
     public void AppendToNext(string statement) => _appendix = $"\n;{statement}";
