@@ -4,11 +4,9 @@ using RedisLocking.Optimistic.Keys;
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>The arguments of <c>changes.lua</c>.</summary>
-/// <param name="Ranges">The ranges whose changes Redis sends.</param>
-/// <param name="After">The position after which the page begins.</param>
-/// <param name="Witnesses">Changes that the readers rely on. The answer says which of them the history does not have.</param>
+/// <param name="Readers">The range and the place of each reader. The page begins at the first of these places.</param>
 /// <param name="Limit">How many changes Redis looks at, inside the ranges or not.</param>
-internal sealed record ChangeQuery(IReadOnlyList<KeyRange> Ranges, ChangePosition After, IReadOnlyList<ChangePosition> Witnesses, int Limit)
+internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadPlace Place)> Readers, int Limit)
 {
     /// <summary>The last revision to read.</summary>
     public long Last { get; init; } = StoreLimits.MaxNumber;
@@ -20,9 +18,10 @@ internal sealed record ChangeQuery(IReadOnlyList<KeyRange> Ranges, ChangePositio
 
     public HistoryCall ToCall(StoreKeys keys)
     {
+        var after = Readers.Select(reader => reader.Place.After).Min(ChangePositions.Order);
         var part = new PartWriter();
         part.Add(1);
-        part.Add(ChangeIds.Of(After));
+        part.Add(ChangeIds.Of(after));
         part.Add(Last);
         part.Add(Limit);
         part.Add(StoreLimits.MaxValueBytes);
@@ -30,21 +29,34 @@ internal sealed record ChangeQuery(IReadOnlyList<KeyRange> Ranges, ChangePositio
         part.Add(keys.Partition ?? "");
         part.Add(IsForWatches ? 1 : 0);
         part.Add(WantsNewest ? 1 : 0);
-        AddAll(part, Witnesses.Select(ChangeIds.Of));
+        var witnesses = Readers.Select(reader => reader.Place.Witness).OfType<ChangePosition>().ToHashSet();
+        part.Add(witnesses.Count);
+        foreach (var witness in witnesses)
+            part.Add(ChangeIds.Of(witness));
 
         var ranges = new PartWriter();
-        AddAll(ranges, Ranges.Select(range => range.IsSingle ? range.KeyPrefix : null));
-        AddAll(ranges, Ranges.Select(range => range.IsSingle ? null : range.KeyPrefix));
-        AddAll(ranges, Ranges.Select(range => range.GroupName));
+        AddRanges(ranges, after, range => range.IsSingle ? range.KeyPrefix : null);
+        AddRanges(ranges, after, range => range.IsSingle ? null : range.KeyPrefix);
+        AddRanges(ranges, after, range => range.GroupName);
         part.Add(ranges.ToArray());
-        return new HistoryCall(Limit == 1 && Last <= After.Revision ? HistoryCall.ChecksPosition : HistoryCall.ReadsChanges, [keys.Range(KeyRange.All)], part);
+        return new HistoryCall(Limit == 1 && Last <= after.Revision ? HistoryCall.ChecksPosition : HistoryCall.ReadsChanges, [keys.Range(KeyRange.All)], part);
     }
 
-    private static void AddAll(PartWriter part, IEnumerable<string?> texts)
+    // A reader that is further on must not make Redis send the changes that it already has.
+    private void AddRanges(PartWriter part, ChangePosition after, Func<KeyRange, string?> textOf)
     {
-        var distinct = texts.OfType<string>().ToHashSet(StringComparer.Ordinal);
-        part.Add(distinct.Count);
-        foreach (var text in distinct)
+        var leads = new Dictionary<string, long>(StringComparer.Ordinal);
+        foreach (var (range, place) in Readers)
+        {
+            if (textOf(range) is { } text)
+                leads[text] = Math.Min(place.After.Revision - after.Revision, leads.GetValueOrDefault(text, long.MaxValue));
+        }
+
+        part.Add(leads.Count);
+        foreach (var (text, lead) in leads)
+        {
             part.Add(text);
+            part.Add(lead);
+        }
     }
 }

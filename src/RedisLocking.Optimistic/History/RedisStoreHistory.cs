@@ -62,7 +62,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     {
         HistoryRules.ThrowIfNoPage(range, after, last, limit);
         var place = ReadPlace.At(after);
-        var scan = await ScanAsync(new ChangeQuery([range], after, place.Witness is { } witness ? [witness] : [], limit) { Last = last }, cancellationToken).ConfigureAwait(false);
+        var scan = await ScanAsync(new ChangeQuery([(range, place)], limit) { Last = last }, cancellationToken).ConfigureAwait(false);
         return scan.Refusal(range, place) is { } refusal ? throw Counted(refusal) : ChangePages.OfRead(scan.Changes, scan.Reached ?? after, scan.HasMore);
     }
 

@@ -85,20 +85,18 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         LeaderChangeSignal? signal = null;
         try
         {
-            // Until there is a signal, only the end of the store wakes the reader.
-            var (woken, isListening) = (_closed.Task, false);
+            Task? woken = null;
             while (true)
             {
-                var isWoken = signal is not null && (!isListening || woken.IsCompleted) && !_closed.Task.IsCompleted;
-
                 // Changes that are made after this call complete the task, so none is missed between a read and the wait.
-                if (isWoken)
-                    (woken, isListening) = (await signal!.NextAsync().ConfigureAwait(false), true);
+                var isWoken = woken is null or { IsCompleted: true };
+                if (isWoken && signal is not null)
+                    woken = await signal.NextAsync().ConfigureAwait(false);
                 if (Choose(isWoken, out var idle) is not { } chosen)
                     return;
                 if (idle is not null)
                 {
-                    await Task.WhenAny(idle, woken, _closed.Task).ConfigureAwait(false);
+                    await Task.WhenAny(idle, woken ?? idle, _closed.Task).ConfigureAwait(false);
                 }
                 else if (await TryReadAsync(chosen).ConfigureAwait(false) is { } read)
                 {
@@ -106,7 +104,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
                     if (read.NextEnd is { } end)
                         signal.WakeIn(end);
                 }
-                else if (isListening)
+                else if (woken is not null)
                 {
                     await Task.WhenAny(woken, _closed.Task).ConfigureAwait(false);
                 }
@@ -150,8 +148,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
             beginning = [.. _watches.Where(watch => !watch.HasBegun)];
         try
         {
-            var after = chosen.Select(watch => watch.Place.After).Min(ChangePositions.Order);
-            var query = new ChangeQuery([.. chosen.Select(watch => watch.Range)], after, [.. chosen.Select(watch => watch.Place.Witness).OfType<ChangePosition>().Distinct()], PageSize)
+            var query = new ChangeQuery([.. chosen.Select(watch => (watch.Range, watch.Place))], PageSize)
             {
                 IsForWatches = true,
                 WantsNewest = chosen.Exists(watch => !watch.HasBegun && watch.Place.Witness is null),

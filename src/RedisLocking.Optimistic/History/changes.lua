@@ -13,7 +13,8 @@
 --          1 if watches read, which need not see the end of a lease at once
 --          1 to ask for the newest change
 --          the number of ids that the history should have, and these ids
---          the ranges, as a part of their own: the numbers of keys, prefixes and groups, each followed by its texts
+--          the ranges, as a part of their own: the numbers of keys, prefixes and groups, each followed by its ranges. A range
+--          is its text, and by how many revisions its readers are ahead of the first argument
 -- Returns  for each part 0 if the store has no history, or else the number of remarks plus 1, and
 --          if there are remarks: the field dropped of the history, the revision after which all changes are kept, and the remarks.
 --            Each is 0 and an id that the history does not have, or 1 and the key and the id of a gap (see History/gaps.lua)
@@ -27,33 +28,32 @@
 -- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, Transactions/index.lua, History/keep.lua, Lifetimes/find.lua,
 --          Lifetimes/remove.lua, History/states.lua, History/gaps.lua
 
--- Returns a function that tells whether a key is in one of the ranges. A read that finds no change does not unpack them.
-local function filter_of(packed)
-  local sets, lengths
+-- Returns a function that tells whether a reader wants a change, by its key and id. A read that finds none does not unpack the ranges.
+local function filter_of(packed, first)
+  local keys, prefixes, groups, lengths
   local function load()
-    local texts, place = cmsgpack.unpack(packed), 1
-    sets, lengths = { {}, {}, {} }, {}
-    for _, set in ipairs(sets) do
-      for i = place + 1, place + texts[place] do
-        set[texts[i]] = true
+    local values, place = cmsgpack.unpack(packed), 1
+    keys, prefixes, groups, lengths = {}, {}, {}, {}
+    for _, leads in ipairs({ keys, prefixes, groups }) do
+      for i = place + 1, place + 2 * values[place], 2 do
+        leads[values[i]] = values[i + 1]
       end
-      place = place + texts[place] + 1
+      place = place + 2 * values[place] + 1
     end
-    for prefix in pairs(sets[2]) do
+    for prefix in pairs(prefixes) do
       lengths[#prefix] = true
     end
   end
 
-  return function(name)
-    if not sets then
+  return function(name, id)
+    if not keys then
       load()
     end
+    local lead = math.min(keys[name] or math.huge, groups[group_of(name) or ''] or math.huge)
     for length in pairs(lengths) do
-      if sets[2][string.sub(name, 1, length)] then
-        return true
-      end
+      lead = math.min(lead, prefixes[string.sub(name, 1, length)] or math.huge)
     end
-    return sets[1][name] or sets[3][group_of(name) or '']
+    return revision_of(id) >= first + lead
   end
 end
 
@@ -110,7 +110,7 @@ local function run()
       missing[#missing + 1] = id
     end
   end
-  local is_wanted = filter_of(take())
+  local is_wanted = filter_of(take(), revision_of(after))
   tell_remarks(missing, after, is_wanted)
   if wants_newest then
     tell(newest_change(last))
@@ -120,7 +120,7 @@ local function run()
   while seen < math.min(#changes, limit) and bytes > 0 do
     seen = seen + 1
     local id, name = changes[seen][1], changes[seen][2][1]
-    if is_wanted(name) then
+    if is_wanted(name, id) then
       local _, entry = state_at(KEYS[2], key_of(name, prefix, partition), name, id)
       found[#found + 1] = { id = id, name = name, entry = entry }
       bytes = bytes - (entry and #entry[2] or 0)

@@ -5,7 +5,7 @@
 -- Returns  find_gaps(revision_key, after, dropped, is_wanted)
 --              the gaps after an id, each a table of an application's key and an id. A reader of that entry lacks a change if it
 --              is before the id. The empty key stands for all entries. dropped is the field of the history, and is_wanted tells
---              which keys matter.
+--              whether a key matters at an id.
 -- Undeclared  the keys of the history
 -- Needs    Transactions/revision.lua, History/keep.lua
 local function find_gaps(revision_key, after, dropped, is_wanted)
@@ -17,7 +17,7 @@ local function find_gaps(revision_key, after, dropped, is_wanted)
   -- Returns whether the gap is after the id.
   local function add(name, id)
     local is_after = is_before(after, id)
-    if is_after and (name == '' or is_wanted(name)) then
+    if is_after and (name == '' or is_wanted(name, id)) then
       gaps[#gaps + 1] = { name, is_before(id, dropped) and id or dropped }
     end
     return is_after

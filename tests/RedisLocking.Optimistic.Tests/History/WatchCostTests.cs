@@ -104,7 +104,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     }
 
     [Fact]
-    public async Task A_watch_at_the_end_of_the_history_does_not_wait_for_one_that_catches_up()
+    public async Task A_watch_at_the_end_of_the_history_neither_waits_for_one_that_catches_up_nor_adds_to_its_reads()
     {
         for (var round = 0; round < 20; round++)
             await _writer.ChangeAllAsync([.. Enumerable.Range(0, Many).Select(number => EntryChange.Put($"{number}", round))]);
@@ -115,13 +115,19 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         using var cancel = new CancellationTokenSource();
         var behind = store.WatchAsync<int>(KeyRange.Key("a"), _began, cancel.Token).FirstAsync().AsTask();
 
-        await using var current = store.WatchAsync<int>(KeyRange.Key("a"), recent).GetAsyncEnumerator();
+        await using var current = store.WatchAsync<int>(KeyRange.All, recent).GetAsyncEnumerator();
         await current.NextAsync();
         await _writer.PutAsync("a", 2);
         await current.NextAsync();
 
         // Catching up takes 200 reads.
         behind.IsCompleted.ShouldBeFalse();
+
+        // The consumer is busy, so its watch falls behind and joins these reads. A page with all changes has more than 10,000 bytes.
+        var (bytes, calls) = (_network.BytesToClient, _network.ScriptCalls);
+        await _writer.PutAsync("a", 3);
+        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= calls + 10, "the other watch has read on");
+        (_network.BytesToClient - bytes).ShouldBeLessThan(500 * (_network.ScriptCalls - calls));
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => behind.WithPatience());
     }

@@ -136,7 +136,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
 
     private async Task<IEnumerable<string>> ReadAsWatchAsync(long after)
     {
-        var query = new ChangeQuery([KeyRange.All], ChangePosition.EndOf(after), Witnesses: [], Limit: 100) { IsForWatches = true };
+        var query = new ChangeQuery([(KeyRange.All, ReadPlace.At(ChangePosition.EndOf(after)))], Limit: 100) { IsForWatches = true };
         return (await ((RedisStoreHistory)_store.History).ScanAsync(query, CancellationToken.None)).Changes.Select(change => change.Key);
     }
 }
