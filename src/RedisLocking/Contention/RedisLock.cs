@@ -71,6 +71,10 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     /// </summary>
     private async ValueTask<ILockLease?> AskBehindAsync(Task releases, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
+        // A caller that overtook its release would have two permits for a moment, and a caller beside it could be refused for that.
+        if (kind.Permits > 1)
+            return await AskAfterAsync(wait, onConflict).ConfigureAwait(false);
+
         try
         {
             if (await table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken).ConfigureAwait(false) is { } lease)
@@ -89,10 +93,10 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
         return await AskAfterAsync(TimeSpan.Zero, OnConflict.ReturnNull).ConfigureAwait(false);
 
-        async ValueTask<ILockLease?> AskAfterAsync(TimeSpan again, OnConflict onSecondConflict)
+        async ValueTask<ILockLease?> AskAfterAsync(TimeSpan waitThen, OnConflict onConflictThen)
         {
             await releases.WaitAsync(cancellationToken).ConfigureAwait(false);
-            return await table.AcquireAsync(kind, keys, terms, again, onSecondConflict, cancellationToken).ConfigureAwait(false);
+            return await table.AcquireAsync(kind, keys, terms, waitThen, onConflictThen, cancellationToken).ConfigureAwait(false);
         }
     }
 

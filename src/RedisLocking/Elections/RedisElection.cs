@@ -30,6 +30,7 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
 
     public override async IAsyncEnumerable<LeadershipChange> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        await kind.Host.Background.WaitAsync(Name, cancellationToken).ConfigureAwait(false);
         var observer = new ElectionObserver();
         var reader = observers.Add(observer, kind, candidate.Keys, connection);
         try

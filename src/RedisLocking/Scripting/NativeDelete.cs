@@ -15,9 +15,9 @@ internal sealed class NativeDelete(KeySpace keys)
 {
     /// <summary>
     /// How many calls skip the command after it has deleted nothing. Mostly a waiter has marked the lock then, and has got it a round trip
-    /// later. Under contention, this happens to one hand-off in a hundred at most.
+    /// later. Under contention, this happens to fewer than one release in twenty.
     /// </summary>
-    public const int PauseAfterMiss = 100;
+    public const int PauseAfterMiss = 20;
 
     private static readonly Command[] Known = [new("DELEX", Condition: "IFEQ"), new("DELIFEQ", Condition: null)];
 

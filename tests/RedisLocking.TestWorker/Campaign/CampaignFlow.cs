@@ -81,8 +81,8 @@ internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register,
 
     private async Task WorkAsync(long granted, int[] asks, ILockLease[] parts)
     {
-        // Mostly short; now and then long enough to be renewed.
-        var hold = random.Next(20) == 0 ? options.LongestHold * (1 + (2 * random.NextDouble())) / 3 : TimeSpan.FromMilliseconds(random.Next(30));
+        // Mostly short, and often none, which a new server releases without a script; now and then long enough to be renewed.
+        var hold = random.Next(20) == 0 ? options.LongestHold * (1 + (2 * random.NextDouble())) / 3 : TimeSpan.FromMilliseconds(Math.Max(0, random.Next(-15, 30)));
 
         // A look at an expired lease fires its token. Only a holder that does not look shows whether the token fires by itself.
         var looks = random.Next(2) == 0;

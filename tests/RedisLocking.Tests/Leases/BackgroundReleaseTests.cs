@@ -131,6 +131,42 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_caller_never_has_its_next_permit_beside_the_disposed_one()
+    {
+        var semaphore = _locks.Semaphore(Name, 2);
+
+        var next = await OvertakeAsync(await semaphore.AcquireAsync(TimeSpan.Zero), async () =>
+        {
+            var lease = await semaphore.AcquireAsync(TimeSpan.Zero);
+            _measured.Count("redislocking.releases", "redislocking.lock.kind=semaphore redislocking.result=released").ShouldBe(1);
+            return lease;
+        });
+
+        next.ThrowIfLost();
+    }
+
+    [Fact]
+    public async Task Workers_that_never_need_more_than_there_is_are_never_refused()
+    {
+        const int Workers = 8;
+
+        await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => Task.Run(async () =>
+        {
+            for (var round = 0; round < 60; round++)
+            {
+                // Calls that must be sent again lose their order.
+                if (worker == 0 && round % 10 == 0)
+                    await _server.CliAsync("SCRIPT", "FLUSH");
+                var wanted = worker % 4 == 3 ? _locks.Mutex($"own:{worker}") : _locks.Semaphore(Name, Workers * 3 / 4);
+                await (await wanted.AcquireAsync(TimeSpan.Zero)).DisposeAsync();
+            }
+        }))).WithPatience();
+
+        await _locks.DisposeAsync();
+        (await _server.KeysAsync()).ShouldBe(["locks:token"]);
+    }
+
+    [Fact]
     public async Task A_disposed_reader_does_not_refuse_an_upgrade()
     {
         var (staying, leaving) = ((await TryTakeAsync("reader"))!, (await TryTakeAsync("reader"))!);
@@ -143,6 +179,10 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
     {
         (await OvertakeAsync((await TryTakeAsync("mutex"))!, () => _locks.Administration.FindAsync(Name).AsTask())).ShouldBeNull();
         (await OvertakeAsync((await TryTakeAsync("leader"))!, () => _locks.Election(Name).GetLeaderAsync().AsTask())).ShouldBeNull();
+
+        await using var changes = _locks.Election(Name).ObserveAsync().GetAsyncEnumerator();
+        (await OvertakeAsync((await TryTakeAsync("leader"))!, () => changes.MoveNextAsync().AsTask())).ShouldBeTrue();
+        changes.Current.Leader.ShouldBeNull();
     }
 
     [Fact]

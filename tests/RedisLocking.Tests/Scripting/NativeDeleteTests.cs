@@ -145,6 +145,26 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     }
 
     [Fact]
+    public async Task A_lock_that_was_granted_from_the_queue_goes_straight_to_the_script()
+    {
+        var locks = await OpenWithCommandAsync();
+        await using var other = await Peer.OpenAsync(redis.Server, _prefix);
+        await using var own = await locks.Mutex("own").AcquireAsync(TimeSpan.Zero);
+        var channel = $"{_prefix}:wake:{own.LeaseId.Split('/')[3]}";
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "CHANNELS", channel)).Items.Count == 1, "the provider listens");
+        var held = await other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var wait = OutsideOfTheFlow.RunAsync(() => locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
+        await Eventually.BecomesTrueAsync(async () => await other.Locks.Administration.FindAsync("order:42") is { Waiters: 1 }, "the waiter is in the queue");
+        await held.ReleaseAsync();
+        var lease = await wait.WithPatience();
+        var calls = _delete.Calls;
+
+        (await lease.ReleaseAsync()).ShouldBeTrue();
+
+        _delete.Calls.ShouldBe(calls);
+    }
+
+    [Fact]
     public async Task A_long_hold_goes_straight_to_the_script()
     {
         var locks = await OpenWithCommandAsync();
