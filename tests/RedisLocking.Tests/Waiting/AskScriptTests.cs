@@ -285,7 +285,7 @@ public sealed class AskScriptTests : IAsyncLifetime
         await _store.DetachAsync(_keys, "v1/other/1/zzz/1", "v1/~detached/0/abc/", kind: "", Ttl, _clock.Now + Ttl);
 
         (await subscriber.SendAsync("PING")).Texts.ShouldBe(["message", $"{_prefix}:wake:obb", $"alert {Id("obb", 1)}"]);
-        (await subscriber.ReadAsync()).Texts.First().ShouldBe("pong");
+        (await subscriber.ReadAsync()).Texts[0].ShouldBe("pong");
     }
 
     [Fact]
