@@ -146,6 +146,10 @@ internal sealed class Worker(Run run, Process process, string name)
         if (!lease.IsHeld && !Scenario.HasFaults && lease.Hold.Loss != LossCause.MaxHold)
             throw new BrokenPromiseException($"without a fault, no lease is lost: {name} lost its lease, because {lease.Hold.Loss.Why}");
         _release = new Release(RunningTime, lease.ReleaseAsync().AsTask());
+
+        // As with ReleaseInBackground, whose own bookkeeping needs the thread pool: the coordinator goes on before the answer.
+        if (lease.Hold.HasEnded && Dice.Chance(0.25))
+            lease.Hold.Owner.OnReleased(lease.Hold);
     }
 
     private void LookAt(Release release)

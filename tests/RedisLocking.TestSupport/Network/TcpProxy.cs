@@ -55,7 +55,7 @@ public sealed class TcpProxy : IAsyncDisposable
     /// <summary>How many commands were sent to the server.</summary>
     public long Requests => Interlocked.Read(ref _requests);
 
-    /// <summary>How many of them ran a script. A client that connects in the background sends only other commands.</summary>
+    /// <summary>How many of them ran a script, or a compare-and-delete in its place. A client that connects in the background sends only other commands.</summary>
     public long ScriptCalls => Interlocked.Read(ref _scriptCalls);
 
     /// <summary>How many bytes went to the server.</summary>
@@ -233,7 +233,7 @@ public sealed class TcpProxy : IAsyncDisposable
     internal void CountRequest(ReadOnlySpan<byte> request)
     {
         Interlocked.Increment(ref _requests);
-        if (request.IndexOf("\r\nEVAL"u8) >= 0)
+        if (request.IndexOf("\r\nEVAL"u8) >= 0 || request.StartsWith("*4\r\n$5\r\nDELEX"u8) || request.StartsWith("*3\r\n$7\r\nDELIFEQ"u8))
             Interlocked.Increment(ref _scriptCalls);
     }
 

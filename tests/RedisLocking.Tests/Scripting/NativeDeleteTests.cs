@@ -31,11 +31,11 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     {
         _delete.Command = command;
         var locks = await OpenWithCommandAsync();
-        var (calls, scripts) = (_delete.Calls, Network.ScriptCalls);
+        var (calls, all) = (_delete.Calls, Network.ScriptCalls);
 
         await TakeAndReleaseAsync(locks);
 
-        (_delete.Calls - calls, Network.ScriptCalls - scripts).ShouldBe((1, 1));
+        (_delete.Calls - calls, Network.ScriptCalls - all).ShouldBe((1, 2));
     }
 
     [Fact]

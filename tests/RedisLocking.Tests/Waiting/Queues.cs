@@ -53,6 +53,6 @@ internal static partial class Queues
     public static async Task<bool> IsHeardAsync(this RedisServer server, Peer peer) =>
         (await server.CliAsync("PUBSUB", "NUMSUB", peer.WakeChannel)).Items[1].Number > 0;
 
-    [GeneratedRegex("cmdstat_eval(?:sha)?:calls=([0-9]+)")]
+    [GeneratedRegex("cmdstat_(?:eval|evalsha|delex|delifeq):calls=([0-9]+)")]
     private static partial Regex Calls();
 }
