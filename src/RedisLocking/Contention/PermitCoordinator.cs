@@ -10,8 +10,8 @@ namespace RedisLocking.Contention;
 /// waiters belong to the queue, which decides about them.
 /// </summary>
 /// <remarks>
-/// The hold passes between local waiters only during the budget after its grant. Then it goes back to Redis, whether another process
-/// waits or not, because the queue there always has places of this process too. A new number of permits applies from then on.
+/// The hold passes between local waiters for the budget, which begins again whenever a call for tokens finds that no other process
+/// waits. No call is made only to find that out, so a hold that outlasts the budget goes back to Redis at once.
 /// </remarks>
 internal sealed class PermitCoordinator : LockCoordinator
 {
@@ -65,7 +65,14 @@ internal sealed class PermitCoordinator : LockCoordinator
         MoveTo_NeedsGate(Stage.ToppingUp);
     }
 
-    public Step Give_NeedsGate(Waiter waiter, FencingToken token, TimeSpan now) => Give_NeedsGate(Hold_NeedsGate()!, waiter, token, _how, now);
+    public void BeginBudget_NeedsGate(TimeSpan now) => _turnEnds = now + LockKind.LocalPassBudget;
+
+    public Step Give_NeedsGate(Waiter waiter, FencingToken token, TimeSpan now)
+    {
+        if (_how != LockResults.Local)
+            BeginBudget_NeedsGate(now);
+        return Give_NeedsGate(Hold_NeedsGate()!, waiter, token, _how, now);
+    }
 
     /// <summary>Leaves the queue in Redis, or releases the idle hold. A grant that waits for replicas is given back afterwards.</summary>
     public Step GiveUp_NeedsGate() => IsIdle ? BeginRelease_NeedsGate(Hold_NeedsGate()!, answer: null) : LeaveQueue_NeedsGate();
@@ -86,10 +93,9 @@ internal sealed class PermitCoordinator : LockCoordinator
         if (Group is null)
             return base.StartTurn_NeedsGate(hold, how);
 
-        var now = Now;
-        (FirstToken, _turnEnds, _how) = (hold.Tokens.Take().Value, now + LockKind.LocalPassBudget, how);
+        (FirstToken, _how) = (hold.Tokens.Take().Value, how);
         MoveTo_NeedsGate(Stage.Held);
-        var step = _queue.OnGranted_NeedsGate(this, hasWaited: how is not null, now);
+        var step = _queue.OnGranted_NeedsGate(this, hasWaited: how is not null, Now);
         return step.Ended is null ? step : Refuse_NeedsGate(step, step.Ended, failure: null);
     }
 

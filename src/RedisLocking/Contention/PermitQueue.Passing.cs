@@ -55,6 +55,8 @@ internal sealed partial class PermitQueue
         _tokens.OnFetched(reply.Token);
         foreach (var coordinator in _passing!)
         {
+            if (reply is { IsHeld: true, OthersWait: false })
+                coordinator.BeginBudget_NeedsGate(now);
             if (coordinator is not { IsIdle: true, Group: { } group })
                 continue;
 

@@ -1,5 +1,5 @@
--- Checks whether a lease holds its lock. If so, renews it for the full TTL and reserves new tokens. It is used after the answer
--- to an acquire was lost.
+-- Checks whether a lease holds its lock. If so, renews it for the full TTL and reserves new tokens. It is used to pass the lock
+-- on inside a process, and after the answer to an acquire was lost.
 --
 -- KEYS[1]  the lock
 -- KEYS[2]  its queue
@@ -7,12 +7,31 @@
 -- ARGV[1]  the lease id
 -- ARGV[2]  the TTL in ms
 -- ARGV[3]  how many tokens to reserve (at least 1)
--- Returns  > 0  the lease holds the lock and there is no waiter; this is the first token
---          < 0  the same, negated, if there is a waiter
+-- Returns  > 0  the lease holds the lock; this is the first token
+--          < 0  the same, negated, if its turn must end: another process waits, or another number of permits applies or is asked for
 --          0    the lease does not hold the lock; an acquire may still arrive, so the caller sweeps the id
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
 -- Late     A late one never shortens the lease. Its tokens stay unused.
--- Needs    Scripting/token.lua, Permits/holders.lua
+-- Needs    Scripting/token.lua, Scripting/refusals.lua, Scripting/layout.lua, Waiting/wake.lua, Permits/holders.lua
+
+-- If there are more places, one of another process may be among them.
+local MOST_PLACES = 128
+
+local function others_wait(lock, queue, id)
+  local places = redis.pcall('ZRANGE', queue, 0, MOST_PLACES)
+  if is_denied(places) then
+    redis.call('ZRANGE', queue, 0, MOST_PLACES)
+  end
+  local kind, permits = kind_of(id)
+  for _, place in ipairs(places) do
+    local asked, its_permits = kind_of(place)
+    if not asked or its_permits ~= permits or wake_channel('', place) ~= wake_channel('', id) then
+      return true
+    end
+  end
+  return #places > MOST_PLACES or (kind == 's' and size_of(lock) ~= tonumber(permits))
+end
+
 spread(KEYS[1])
 local found, ends = find(KEYS[1], ARGV[1])
 if not found then
@@ -24,6 +43,7 @@ if failure then
   return failure
 end
 
+local sign = others_wait(KEYS[1], KEYS[2], ARGV[1]) and -1 or 1
 prolong(KEYS[1], found, ARGV[2], ends)
 keep_token(KEYS[3], token + ARGV[3] - 1)
-return redis.call('EXISTS', KEYS[2]) == 0 and token or -token
+return sign * token

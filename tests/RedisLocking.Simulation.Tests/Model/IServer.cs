@@ -11,6 +11,9 @@ internal interface IServer
     /// <summary>How long a queue outlives its last ask, in milliseconds.</summary>
     long QueueTtl { get; }
 
+    /// <summary>The part of this id that all ids of its process share.</summary>
+    string ProcessOf(string id);
+
     /// <summary>Whether the process of this id is subscribed to its wake channel.</summary>
     bool IsHeard(string id);
 

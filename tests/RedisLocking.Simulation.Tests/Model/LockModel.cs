@@ -83,6 +83,8 @@ internal abstract class LockModel(IServer server)
     /// <param name="head">The head of the queue, if it is another place.</param>
     protected abstract (long Left, bool Alerts)? Obstacle(Place? head);
 
+    protected bool HasWaitersOfOthers(string id) => Waiters.Any(waiter => server.ProcessOf(waiter) != server.ProcessOf(id));
+
     protected bool SendsAlerts(string id) => server.SendsAlerts(id);
 
     protected bool IsGone(Place place) => place.WasHeard && !server.IsHeard(place.Id);

@@ -56,7 +56,9 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         private string Trace => string.Join('\n', _trace);
 
-        public bool IsHeard(string id) => _listening.Contains(id.Split('/')[^2]);
+        public string ProcessOf(string id) => id.Split('/')[^2];
+
+        public bool IsHeard(string id) => _listening.Contains(ProcessOf(id));
 
         public void Tell(string id, long token)
         {
@@ -126,7 +128,7 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
                     (await _real.LeaveAsync(id)).ShouldBe(_model.Leave(id), Trace);
                     break;
                 case "listen":
-                    var process = id.Split('/')[^2];
+                    var process = ProcessOf(id);
                     await _real.ListenAsync(process, listens: !_listening.Remove(process) && _listening.Add(process));
                     break;
                 case "pass":

@@ -62,7 +62,7 @@ internal sealed class PermitModel(IServer server, int permits) : LockModel(serve
         return 1;
     }
 
-    public override long Extend(string id, long ttl, int tokens) => Renew(id, ttl) == 0 ? 0 : HasWaiters ? -Reserve(tokens) : Reserve(tokens);
+    public override long Extend(string id, long ttl, int tokens) => Renew(id, ttl) == 0 ? 0 : HasWaitersOfOthers(id) ? -Reserve(tokens) : Reserve(tokens);
 
     public override long Release(string id) => !Members.Remove(id) ? 0 : HandOff() ? 2 : 1;
 

@@ -26,6 +26,8 @@ internal sealed class Server : IServer
 
     public long QueueTtl => (long)WaitTimes.QueueTtl.TotalMilliseconds;
 
+    public string ProcessOf(string id) => id[..1];
+
     public bool IsHeard(string id) => _run.ProcessOf(id).Wake.IsSubscribed;
 
     public void Tell(string id, long token) => _run.ProcessOf(id).Wake.PublishGrant(id, token);

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
-/// <summary>During the budget after its grant, a permit or a writer's lock goes to the next local waiter that asked for the same.</summary>
+/// <summary>Within the budget, a permit or a writer's lock goes to the next local waiter that asked for the same.</summary>
 public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
 {
     [Theory]
@@ -89,6 +89,33 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
         holder = await other;
         after.IsCompleted.ShouldBeFalse();
         (await UseAsync(Task.FromResult(holder))).ShouldBeLessThan(await UseAsync(after));
+    }
+
+    [Theory]
+    [InlineData(null, 3)]
+    [InlineData(1, 1)]
+    public async Task A_call_for_tokens_begins_the_budget_again_if_no_other_process_waits_or_has_set_another_size(int? newSize, int passes)
+    {
+        var other = await LockOf(Elsewhere, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithPatience();
+        var holder = await WaitAsync(Here, "semaphore", permits: 2);
+        if (newSize is { } size)
+            (await LockOf(Elsewhere, "semaphore", size).TryAcquireAsync().WithPatience()).ShouldBeNull();
+
+        // Each waiter arrives after the last call for tokens, and so needs another.
+        for (var round = 1; round <= 3 && Here.HandOffs("local", "semaphore") == round - 1; round++)
+        {
+            var waiting = WaitAsync(Here, "semaphore", permits: 2);
+            await Here.UntilJoinedAsync(round, "semaphore");
+            Time.Advance(0.75 * new RedisLockOptions().LocalPassBudget);
+            await holder.DisposeAsync();
+            if (round > passes)
+                await other.DisposeAsync();
+            holder = await waiting;
+        }
+
+        Here.HandOffs("local", "semaphore").ShouldBe(passes);
+        await holder.DisposeAsync();
+        await other.DisposeAsync();
     }
 
     [Fact]

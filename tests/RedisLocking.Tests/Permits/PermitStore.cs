@@ -67,7 +67,7 @@ internal sealed class PermitStore : IAsyncDisposable
 
     public Task<bool> LeaveAsync(string id) => _store.LeaveAsync(Keys, id);
 
-    public async Task<long> ExtendAsync(string id) => (await _store.ExtendAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, _clock.Now + Deadline)).Token;
+    public Task<ExtendReply> ExtendAsync(string id) => _store.ExtendAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, _clock.Now + Deadline);
 
     /// <summary>Who holds it, the one whose lease ends first in front.</summary>
     public async Task<string[]> HoldersAsync() =>

@@ -182,8 +182,8 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     {
         var token = await _store.AcquireAsync(ReaderA);
 
-        (await _store.ExtendAsync(ReaderA)).ShouldBeGreaterThan(token);
-        (await _store.ExtendAsync(ReaderB)).ShouldBe(0);
+        (await _store.ExtendAsync(ReaderA)).Token.ShouldBeGreaterThan(token);
+        (await _store.ExtendAsync(ReaderB)).IsHeld.ShouldBeFalse();
     }
 
     [Fact]

@@ -35,6 +35,22 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
         (await _store.HoldersAsync()).Length.ShouldBe(3);
     }
 
+    [Theory]
+    [InlineData("aaa", "s1", 128, false)]
+    [InlineData("aaa", "s1", 129, true)]
+    [InlineData("bbb", "s1", 1, true)]
+    [InlineData("aaa", "s2", 3, true)]
+    public async Task Extend_WithWaiters_EndsTheTurnUnlessAllAreKnownToBeItsOwn(string process, string kind, int places, bool othersWait)
+    {
+        var holder = PermitStore.Id("aaa", "1s1");
+        await _store.AcquireAsync(holder);
+        await _store.JoinInOneCallAsync([.. Enumerable.Range(2, places).Select(lease => PermitStore.Id(process, $"{lease}{kind}"))]);
+
+        var reply = await _store.ExtendAsync(holder);
+
+        (reply.IsHeld, reply.OthersWait).ShouldBe((true, othersWait));
+    }
+
     [Fact]
     public async Task Acquire_AHolderWhoDied_GivesItsPermitBack()
     {
