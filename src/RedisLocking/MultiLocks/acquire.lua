@@ -54,12 +54,15 @@ local token, failure = next_token(KEYS[1])
 if failure then
   return failure
 end
+-- The lock of an orphan is free before its quiet waiters know it, so its new holder needs the mark.
+local somebody_waits = redis.call('EXISTS', unpack(KEYS, n + 2, 2 * n + 1)) > 0
 for i = 1, n do
   local lock, id, ttl = KEYS[1 + i], ARGV[2 * i + 2], ARGV[2 * i + 3]
   if kind_of(id) then
     hold(lock, id, ttl, since)
   else
-    redis.call('SET', lock, id, 'PX', ttl)
+    local mark = somebody_waits and redis.call('EXISTS', KEYS[1 + n + i]) == 1 and '+' or ''
+    redis.call('SET', lock, id .. mark, 'PX', ttl)
   end
 end
 keep_token(KEYS[1], token + n - 1)

@@ -34,7 +34,8 @@ for i = 1, #KEYS - 1 do
   local holder = not granted and pcall('GET', lock)
   local session = holder and find_session(lock, holder)
   if session == 0 then
-    granted = pcall('SET', lock, id, 'PX', ttl)
+    -- The mark stays, because quiet waiters do not know that the session has ended.
+    granted = pcall('SET', lock, id .. string.match(holder, '%+?$'), 'PX', ttl)
   elseif type(session) == 'table' then
     -- The script must go on, because it may have granted other locks.
     granted = session

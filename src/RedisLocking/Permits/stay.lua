@@ -21,7 +21,8 @@ local function all_send_alerts(lock)
 end
 
 return keep_places(function(i, lock, head, score)
-  local id = head or string.gsub(ARGV[2 + i], '!$', '')
+  local own = string.gsub(ARGV[2 + i], '!$', '')
+  local id = head or own
   if not kind_of(id) or (head and is_gone(KEYS[1], ARGV[1], head, score)) then
     return nil
   end
@@ -29,6 +30,6 @@ return keep_places(function(i, lock, head, score)
   if admitted or not ends or (kind_of(id) == 'u' and not redis.call('ZSCORE', lock, reader_of(id))) then
     return nil
   end
-  -- A waiter that leaves hands the lock to those behind it.
-  return ends - now(), head and sends_alerts(head) and all_send_alerts(lock)
+  -- A waiter that leaves hands the lock to those behind it. No message tells a reader that the writer in front of it has died.
+  return ends - now(), head and sends_alerts(head) and all_send_alerts(lock) and not (kind_of(own) == 'r' and admits(lock, own))
 end)

@@ -3,7 +3,7 @@
 --
 -- The head gets the message of its grant from every release. A place behind it asks for an alert, if it can get one.
 --
--- KEYS[1]      the last token, which is not used here
+-- KEYS[1]      the last token; only its name is used
 -- KEYS[1+i]    the i-th lock
 -- KEYS[1+n+i]  its queue, where n is the number of locks
 -- ARGV[1]      the beginning of the names of wake channels
@@ -31,7 +31,8 @@ local function keep_place(obstacle, i, lock, queue, id, heard)
     return 0
   end
 
-  local wants_alert = not is_head and alerts
+  -- Outside a Cluster, older releases would take the quarter of an unheard place for that of a dead process.
+  local wants_alert = not is_head and alerts and (heard or string.find(KEYS[1], '{', 1, true))
   local new_score = math.floor(score) + (heard and 0.5 or 0) + (wants_alert and WANTS_ALERT or 0)
   if new_score ~= score then
     redis.call('ZADD', queue, new_score, id)

@@ -50,10 +50,10 @@ internal abstract class LockModel(IServer server)
         if (echoes)
             server.Echo(id);
         var index = Queue.FindIndex(place => place.Id == id);
-        if (index < 0 || Obstacle(index == 0 ? null : _queue[0]) is not var (left, alerts))
+        if (index < 0 || Obstacle(id, index == 0 ? null : _queue[0]) is not var (left, alerts))
             return 0;
 
-        var place = _queue[index] = _queue[index] with { WasHeard = server.IsHeard(id), WantsAlert = index > 0 && alerts };
+        var place = _queue[index] = _queue[index] with { WasHeard = server.IsHeard(id), WantsAlert = index > 0 && alerts && server.IsHeard(id) };
         _queue.Sort();
         _queueEnds = Now + server.QueueTtl;
         return (4 * left) + (index == 0 || place.WantsAlert ? 2 : 0) + (place.WasHeard ? 1 : 0);
@@ -80,8 +80,9 @@ internal abstract class LockModel(IServer server)
     public void EvictQueue() => _queue.Clear();
 
     /// <summary>What <c>stay.lua</c> finds: the time until the first lease ends, and whether alerts are sent. Null if the process must ask.</summary>
+    /// <param name="id">The id that stays.</param>
     /// <param name="head">The head of the queue, if it is another place.</param>
-    protected abstract (long Left, bool Alerts)? Obstacle(Place? head);
+    protected abstract (long Left, bool Alerts)? Obstacle(string id, Place? head);
 
     protected bool HasWaitersOfOthers(string id) => Waiters.Any(waiter => server.ProcessOf(waiter) != server.ProcessOf(id));
 

@@ -75,7 +75,7 @@ internal sealed class MutexModel(IServer server) : LockModel(server)
 
     public override void Evict() => _holder = null;
 
-    protected override (long Left, bool Alerts)? Obstacle(Place? head) => Holder is { } holder && _isMarked ? (_ends - Now, SendsAlerts(holder)) : null;
+    protected override (long Left, bool Alerts)? Obstacle(string id, Place? head) => Holder is { } holder && _isMarked ? (_ends - Now, SendsAlerts(holder)) : null;
 
     private AskReply Grant(string id, long ttl, int tokens, bool keepsMark)
     {

@@ -76,8 +76,9 @@ internal sealed class PermitModel(IServer server, int permits) : LockModel(serve
 
     public override void Evict() => _members.Clear();
 
-    protected override (long Left, bool Alerts)? Obstacle(Place? head) =>
-        (head is not null && IsGone(head)) || HasRoom(Waiters.First()) ? null : (FirstLeft, head is not null && SendsAlerts(head.Id) && _members.Keys.All(SendsAlerts));
+    protected override (long Left, bool Alerts)? Obstacle(string id, Place? head) => (head is not null && IsGone(head)) || HasRoom(Waiters.First())
+        ? null
+        : (FirstLeft, head is not null && SendsAlerts(head.Id) && _members.Keys.All(SendsAlerts) && !HasRoom(id));
 
     private static bool IsReader(string? id) => id is [.., 'r'];
 

@@ -85,6 +85,44 @@ public sealed class QuietWaiterTests : IAsyncLifetime
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_caller_that_takes_the_lock_of_an_ended_session_hands_it_to_the_quiet_waiter(bool withAnother)
+    {
+        await using var session = await _holder.Locks.OpenSessionAsync();
+        await using var orphan = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+        await UntilQuietAsync();
+        await _server.CliAsync("DEL", (await _server.KeysAsync("locks:session")).Single());
+
+        await using var other = await Peer.OpenAsync(_server);
+        var one = other.Locks.Mutex("order:42");
+        await (await (withAnother ? other.Locks.AllOf(one, other.Locks.Mutex("order:43")) : one).AcquireAsync(TimeSpan.Zero)).DisposeAsync();
+
+        await using var lease = await waiting.WithPatience();
+        lease.FencingToken.ShouldBeGreaterThan(orphan.FencingToken);
+    }
+
+    [Fact]
+    public async Task A_reader_does_not_sleep_behind_a_writer_that_was_killed()
+    {
+        await using var killed = await Peer.OpenAsync(_server, time: new ManualTime());
+        await using var reading = await _holder.Locks.ReadLock("order:42").AcquireAsync(TimeSpan.Zero);
+        _ = killed.Locks.WriteLock("order:42").AcquireAsync(Long).AsTask();
+        await killed.UntilJoinedAsync(kind: "write");
+        var waiting = _quiet.Locks.ReadLock("order:42").AcquireAsync(Long).AsTask();
+        await _quiet.UntilJoinedAsync(kind: "read");
+        for (var call = 0; call < 6; call++)
+            await UntilNextCallAsync();
+
+        await killed.CutOffAsync();
+        await _server.UntilUnheardAsync(killed);
+
+        await using var lease = await WithinAsync(waiting, TimeSpan.FromSeconds(1.01));
+        lease.FencingToken.ShouldBeGreaterThan(reading.FencingToken);
+    }
+
     [Fact]
     public async Task A_lost_connection_wakes_a_quiet_waiter()
     {
