@@ -20,6 +20,7 @@ internal static class ContextGuard
             await SaveEarlierChangesAsync(watch, $"the guard of lock '{lease.Name}'", cancellationToken).ConfigureAwait(false);
             watch.Passed.Add(lease);
             await TrackedEntities.ReloadAsync(watch.Context, only: null, cancellationToken).ConfigureAwait(false);
+            watch.Attached.Clear();
         }
         catch (Exception failure)
         {
@@ -38,7 +39,7 @@ internal static class ContextGuard
 
         var refused = watch.Passed.IsEmpty ? unsaved : unsaved.FindAll(entry => watch.Abandoned.Contains(entry.Entity));
         if (refused.Count == 0)
-            refused = await new StaleChanges(watch.Context, unsaved, watch.Saves.Saved).FindAsync(cancellationToken).ConfigureAwait(false);
+            refused = await new StaleChanges(watch.Context, unsaved, watch.Saves.Saved, watch.Attached).FindAsync(cancellationToken).ConfigureAwait(false);
         if (refused.Count > 0)
         {
             throw new InvalidOperationException(

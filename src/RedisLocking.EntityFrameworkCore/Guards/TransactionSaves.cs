@@ -11,11 +11,14 @@ internal sealed class TransactionSaves
 {
     private readonly Dictionary<string, Savepoint> _savepoints = new(StringComparer.OrdinalIgnoreCase);
 
+    // An interceptor can save inside a save. EF reports no end of a cancelled save, so that one stays below the later ones.
+    private readonly Stack<SavedMembers> _running = [];
+
     public SavedMembers Saved { get; private set; } = new();
 
     public void NoteSavepoint(string name, List<EntityEntry> unsaved) => _savepoints[name] = new Savepoint(Saved.Copy(), TrackedEntities.Objects(unsaved));
 
-    /// <summary>Call it before a guard saves. <see cref="NoteSave"/> follows.</summary>
+    /// <summary>Call it before a guard saves.</summary>
     public void NoteSaveOfGuard(List<EntityEntry> unsaved)
     {
         foreach (var savepoint in _savepoints.Values)
@@ -25,9 +28,14 @@ internal sealed class TransactionSaves
         }
     }
 
-    public void NoteSave(List<EntityEntry> unsaved)
+    public void NoteSaving(List<EntityEntry> unsaved) => _running.Push(SavedMembers.Of(unsaved));
+
+    public void NoteSaveFailed() => _running.TryPop(out _);
+
+    public void NoteSaved()
     {
-        unsaved.ForEach(Saved.Add);
+        if (_running.TryPop(out var written))
+            Saved.Add(written);
         foreach (var savepoint in _savepoints.Values)
             savepoint.Unsaved.Clear();
     }

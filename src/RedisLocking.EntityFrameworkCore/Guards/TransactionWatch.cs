@@ -5,6 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Tables;
@@ -24,6 +25,7 @@ internal sealed class TransactionWatch
     private readonly IRelationalConnection _relational;
     private readonly IDbContextTransaction? _local;
     private readonly DbContextId _rental;
+    private readonly ChangeTracker _tracker;
     private ExceptionDispatchInfo? _failure;
     private bool _hasLostConnection;
     private bool _hasSeenError;
@@ -35,6 +37,7 @@ internal sealed class TransactionWatch
         _relational = context.GetService<IRelationalConnection>();
         _local = _relational.CurrentTransaction;
         _rental = context.ContextId;
+        _tracker = context.ChangeTracker;
         Connection = _relational.DbConnection;
         Local = _local?.GetDbTransaction();
         Scope = _local is null ? Transaction.Current : null;
@@ -69,6 +72,9 @@ internal sealed class TransactionWatch
     /// <summary>The entities whose changes the application has given up, because a save failed or it rolled back.</summary>
     public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>The entities that the application has attached since the last guard. Their shadow properties were never loaded.</summary>
+    public HashSet<object> Attached { get; } = new(ReferenceEqualityComparer.Instance);
+
     public TransactionSaves Saves { get; } = new();
 
     private string Name => Context.GetType().Name;
@@ -98,7 +104,9 @@ internal sealed class TransactionWatch
         var watch = new TransactionWatch(context);
         Watches.Add(context, watch);
         context.SavingChanges += watch.OnSaving;
+        context.SavedChanges += watch.OnSaved;
         context.SaveChangesFailed += watch.OnSaveFailed;
+        watch._tracker.Tracked += watch.OnTracked;
         watch.Connection.StateChange += watch.OnStateChange;
         return watch;
     }
@@ -109,7 +117,9 @@ internal sealed class TransactionWatch
     {
         Watches.Remove(Context);
         Context.SavingChanges -= OnSaving;
+        Context.SavedChanges -= OnSaved;
         Context.SaveChangesFailed -= OnSaveFailed;
+        _tracker.Tracked -= OnTracked;
         Connection.StateChange -= OnStateChange;
     }
 
@@ -202,13 +212,22 @@ internal sealed class TransactionWatch
     {
         Find(Context)?.ThrowIfFailed();
         Abandoned.Clear();
-        Saves.NoteSave(TrackedEntities.Unsaved(Context));
+        Saves.NoteSaving(TrackedEntities.Unsaved(Context));
     }
+
+    private void OnSaved(object? sender, SavedChangesEventArgs args) => Saves.NoteSaved();
 
     private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs args)
     {
+        Saves.NoteSaveFailed();
         NoteError();
         AbandonChanges();
+    }
+
+    private void OnTracked(object? sender, EntityTrackedEventArgs args)
+    {
+        if (!args.FromQuery && args.Entry.State != EntityState.Added)
+            Attached.Add(args.Entry.Entity);
     }
 
     // This also stops Dapper, and a context without interceptors. It must not throw, because some drivers would stay open.

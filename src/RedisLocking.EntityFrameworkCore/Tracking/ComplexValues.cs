@@ -6,22 +6,24 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// <summary>Compares a complex property of several objects that have it.</summary>
 internal static class ComplexValues
 {
-    public static bool AreEqual(IComplexProperty complex, object left, object right)
+    public static bool AreEqual(IComplexProperty complex, object left, object right) => AreEqual(complex, left, right, isCompared: _ => true);
+
+    /// <summary>Whether a compared column differs from <paramref name="original"/> in both <paramref name="current"/> and <paramref name="stored"/>.</summary>
+    public static bool Conflict(IComplexProperty complex, object original, object current, object stored, Func<IPropertyBase, bool> isCompared)
+    {
+        if (complex.ComplexType.IsMappedToJson() || (complex.ValueOf(original), complex.ValueOf(current), complex.ValueOf(stored)) is not ({ } before, { } mine, { } theirs))
+            return !AreEqual(complex, original, current) && !AreEqual(complex, original, stored, isCompared);
+
+        return complex.ComplexType.GetProperties().Any(property => isCompared(property) && !AreEqual(property, before, mine) && !AreEqual(property, before, theirs))
+            || complex.ComplexType.GetComplexProperties().Any(inner => isCompared(inner) && Conflict(inner, before, mine, theirs, isCompared));
+    }
+
+    private static bool AreEqual(IComplexProperty complex, object left, object right, Func<IPropertyBase, bool> isCompared)
     {
         var (lefts, rights) = (complex.ObjectsOf(left), complex.ObjectsOf(right));
         return lefts.Count == rights.Count && lefts.Zip(rights).All(pair =>
-            complex.ComplexType.GetProperties().All(property => AreEqual(property, pair.First, pair.Second))
-            && complex.ComplexType.GetComplexProperties().All(inner => AreEqual(inner, pair.First, pair.Second)));
-    }
-
-    /// <summary>Whether a column differs from <paramref name="original"/> in both <paramref name="current"/> and <paramref name="stored"/>.</summary>
-    public static bool Conflict(IComplexProperty complex, object original, object current, object stored)
-    {
-        if (complex.ComplexType.IsMappedToJson() || (complex.ValueOf(original), complex.ValueOf(current), complex.ValueOf(stored)) is not ({ } before, { } mine, { } theirs))
-            return !AreEqual(complex, original, current) && !AreEqual(complex, original, stored);
-
-        return complex.ComplexType.GetProperties().Any(property => !AreEqual(property, before, mine) && !AreEqual(property, before, theirs))
-            || complex.ComplexType.GetComplexProperties().Any(inner => Conflict(inner, before, mine, theirs));
+            complex.ComplexType.GetProperties().All(property => !isCompared(property) || AreEqual(property, pair.First, pair.Second))
+            && complex.ComplexType.GetComplexProperties().All(inner => !isCompared(inner) || AreEqual(inner, pair.First, pair.Second, isCompared)));
     }
 
     private static bool AreEqual(IProperty property, object left, object right) =>

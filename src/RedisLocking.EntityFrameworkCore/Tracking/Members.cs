@@ -1,4 +1,5 @@
 using System.Collections;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
 
@@ -9,6 +10,10 @@ internal static class Members
 {
     public static IEnumerable<INavigation> Ownerships(this EntityEntry owner) =>
         owner.Metadata.GetNavigations().Where(navigation => navigation.ForeignKey.IsOwnership && !navigation.IsOnDependent);
+
+    /// <summary>The members that have a column each: the properties, also those inside complex types, and the complex properties that are JSON.</summary>
+    public static IEnumerable<IPropertyBase> Columns(this ITypeBase type) =>
+        type.GetComplexProperties().SelectMany(complex => complex.ComplexType.IsMappedToJson() ? [complex] : complex.ComplexType.Columns()).Concat(type.GetProperties());
 
     public static object? ValueOf(this IPropertyBase member, object owner) => member.GetGetter().GetClrValue(owner);
 

@@ -5,28 +5,28 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>The properties that a transaction has saved. No other transaction can change them, but the database may have rounded their values.</summary>
+/// <summary>The columns that a transaction has saved. No other transaction can change them, but the database may have rounded their values.</summary>
 internal sealed class SavedMembers
 {
     private HashSet<Member> _members = [];
 
-    /// <summary>Call it before the entry is saved.</summary>
-    public void Add(EntityEntry entry)
-    {
-        if (entry.State == EntityState.Added)
-        {
-            _members.Add(new(entry.Entity, null));
-        }
-        else if (entry.State == EntityState.Modified)
-        {
-            IEnumerable<MemberEntry> members = [.. entry.Properties, .. entry.ComplexProperties, .. entry.ComplexCollections];
-            _members.UnionWith(members.Where(member => member.IsModified).Select(member => new Member(entry.Entity, member.Metadata)));
-        }
-    }
+    /// <summary>Returns what a save of these entries is going to write.</summary>
+    public static SavedMembers Of(List<EntityEntry> unsaved) => new() { _members = [.. unsaved.SelectMany(Written)] };
 
-    public bool Contains(EntityEntry entry, IPropertyBase property) => _members.Contains(new(entry.Entity, null)) || _members.Contains(new(entry.Entity, property));
+    public void Add(SavedMembers other) => _members.UnionWith(other._members);
+
+    /// <summary>Whether all columns of the property are saved.</summary>
+    public bool Contains(EntityEntry entry, IPropertyBase property) => _members.Contains(new(entry.Entity, null)) || _members.Contains(new(entry.Entity, property))
+        || (property is IComplexProperty complex && complex.ComplexType.Columns().All(column => _members.Contains(new(entry.Entity, column))));
 
     public SavedMembers Copy() => new() { _members = [.. _members] };
+
+    private static IEnumerable<Member> Written(EntityEntry entry) => entry.State switch
+    {
+        EntityState.Added => [new(entry.Entity, null)],
+        EntityState.Modified => entry.Metadata.Columns().Where(column => entry.Member(column).IsModified).Select(column => new Member(entry.Entity, column)),
+        _ => [],
+    };
 
     // A null property stands for all. An entity may have an equality of its own, which changes with its values.
     private readonly record struct Member(object Entity, IPropertyBase? Property)

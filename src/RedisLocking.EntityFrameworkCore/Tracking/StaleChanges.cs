@@ -5,13 +5,14 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Finds unsaved changes that would overwrite what another transaction has committed since the entity was loaded. <c>Update</c> marks all
-/// properties as modified without changing one. It overwrites on purpose, so only the values count.
+/// Finds unsaved changes that would overwrite what another transaction has committed since the entity was loaded. Only changed values count,
+/// not all that <c>Update</c> marks as modified, because a converted value without a comparer differs from every copy that is read again.
 /// </summary>
 /// <param name="context">The context.</param>
 /// <param name="unsaved">Its entries with changes.</param>
 /// <param name="saved">What the transaction has saved, which is not compared.</param>
-internal sealed class StaleChanges(DbContext context, List<EntityEntry> unsaved, SavedMembers saved)
+/// <param name="attached">The entities that were attached, and not loaded.</param>
+internal sealed class StaleChanges(DbContext context, List<EntityEntry> unsaved, SavedMembers saved, HashSet<object> attached)
 {
     private readonly Lazy<LoadedJson> _json = new(() => new LoadedJson(context, saved));
     private readonly HashSet<(EntityEntry Owner, INavigation Column)> _checkedJson = [];
@@ -35,9 +36,10 @@ internal sealed class StaleChanges(DbContext context, List<EntityEntry> unsaved,
     private static IEnumerable<EntityEntry> WithOwned(EntityEntry entry) =>
         entry.Ownerships().SelectMany(navigation => navigation.ObjectsOf(entry.Entity)).Select(entry.Context.Entry).SelectMany(WithOwned).Append(entry);
 
-    // An entity that was attached, and not loaded, has no original value for a shadow property.
-    private static bool IsChanged(PropertyEntry property) =>
-        !property.WasLoadedAs(property.CurrentValue) && !(property.Metadata.IsShadowProperty() && property.WasLoadedAs(property.Metadata.Sentinel));
+    private bool IsChanged(PropertyEntry property) => !property.WasLoadedAs(property.CurrentValue) && !LacksOriginalValue(property);
+
+    private bool LacksOriginalValue(PropertyEntry property) =>
+        property.Metadata.IsShadowProperty() && attached.Contains(property.EntityEntry.Entity) && property.WasLoadedAs(property.Metadata.Sentinel);
 
     private IEnumerable<PropertyEntry> NotSaved(EntityEntry entry) => entry.Properties.Where(property => !saved.Contains(entry, property.Metadata));
 
@@ -51,7 +53,7 @@ internal sealed class StaleChanges(DbContext context, List<EntityEntry> unsaved,
 
         var original = complexes.Count > 0 ? entry.OriginalValues.ToObject() : null;
         return changed.Exists(property => !property.WasLoadedAs(row.ValueOf(property.Metadata)))
-            || complexes.Exists(complex => ComplexValues.Conflict(complex, original!, entry.Entity, row.Entity));
+            || complexes.Exists(complex => ComplexValues.Conflict(complex, original!, entry.Entity, row.Entity, member => !saved.Contains(entry, member)));
     }
 
     // A replaced object has two entries with one key. The deleted one has the values that were loaded.

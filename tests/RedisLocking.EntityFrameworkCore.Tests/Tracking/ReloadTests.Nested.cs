@@ -53,7 +53,7 @@ public abstract partial class ReloadTests
         Changes[mine](_order);
         await ChangeBehindAsync(theirs);
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => _db.GuardAsync(FakeLease.New()))).Message.ShouldContain("has changes from before the guard");
+        await NestedGuardShouldRefuseAsync();
     }
 
     [Fact]
@@ -66,6 +66,113 @@ public abstract partial class ReloadTests
         _order.Labels.Add("mine");
 
         (await Should.ThrowAsync<InvalidOperationException>(() => _db.GuardAsync(FakeLease.New()))).Message.ShouldContain("Order is Modified");
+    }
+
+    [Theory]
+    [InlineData("a complex value")]
+    [InlineData("a complex value is removed")]
+    public async Task The_save_of_one_column_of_a_complex_value_does_not_hide_that_another_is_stale(string mine)
+    {
+        await using var transaction = await BeginGuardedAsync();
+        await ChangeBehindAsync("a complex value");
+        _order.Price!.Cents++;
+        await _db.SaveChangesAsync();
+        Changes[mine](_order);
+
+        await NestedGuardShouldRefuseAsync();
+    }
+
+    [Theory]
+    [InlineData("a complex value")]
+    [InlineData("a complex value is removed")]
+    public async Task A_saved_column_of_a_complex_value_is_not_compared(string mine)
+    {
+        await using var transaction = await BeginGuardedAsync();
+        _order.Price!.Number++;
+        await _db.SaveChangesAsync();
+        await ChangeBehindAsync("a complex value"); // As if the database had rounded it.
+        Changes[mine](_order);
+
+        await _db.GuardAsync(FakeLease.New());
+
+        await transaction.CommitAsync();
+        await ShouldBeAsStoredAsync();
+    }
+
+    [Fact]
+    public async Task A_save_that_has_failed_does_not_hide_that_a_property_is_stale()
+    {
+        await using var transaction = await BeginGuardedAsync();
+        await ChangeBehindAsync("a list of values");
+        _order.Labels.Add("mine");
+        var missing = _db.Remove(new Customer { Id = -1 });
+        await Should.ThrowAsync<DbUpdateConcurrencyException>(() => _db.SaveChangesAsync());
+        _order.Labels.Clear();
+        (missing.State, _db.Entry(_order).State) = (EntityState.Detached, EntityState.Unchanged);
+        await _db.SaveChangesAsync();
+        _order.Labels.Add("mine");
+
+        await NestedGuardShouldRefuseAsync();
+    }
+
+    [Fact]
+    public async Task A_save_that_was_cancelled_does_not_hide_that_a_property_is_stale()
+    {
+        await using var transaction = await BeginGuardedAsync();
+        await ChangeBehindAsync("a list of values");
+        _order.Labels.Add("mine");
+        await Should.ThrowAsync<OperationCanceledException>(() => _db.SaveChangesAsync(new CancellationToken(canceled: true)));
+
+        await NestedGuardShouldRefuseAsync();
+    }
+
+    [Theory]
+    [InlineData("before the guard")]
+    [InlineData("after the guard")]
+    [InlineData("by the reload of an attached order")]
+    public async Task A_shadow_property_that_was_loaded_as_null_is_compared(string loaded)
+    {
+        await using var transaction = await BeginGuardedAsync();
+        if (loaded == "after the guard")
+        {
+            _db.ChangeTracker.Clear();
+            _order = await LoadAsync(_db);
+        }
+        else if (loaded == "by the reload of an attached order")
+        {
+            _db.ChangeTracker.Clear();
+            _order = _db.Attach(new Order { Id = _id }).Entity;
+            await _db.GuardAsync(FakeLease.New());
+        }
+
+        await ChangeBehindAsync((db, order) => db.Entry(order).Property("Shadow").CurrentValue = "theirs");
+        _db.Entry(_order).Property("Shadow").CurrentValue = "mine";
+
+        await NestedGuardShouldRefuseAsync();
+    }
+
+    [Fact]
+    public async Task A_shadow_property_of_an_owned_object_that_was_loaded_as_null_is_compared()
+    {
+        await using var transaction = await BeginGuardedAsync();
+        await ChangeBehindAsync((db, order) => db.Entry(order.Address!).Property("Shadow").CurrentValue = "theirs");
+        _db.Entry(_order.Address!).Property("Shadow").CurrentValue = "mine";
+
+        await NestedGuardShouldRefuseAsync();
+    }
+
+    [Fact]
+    public async Task A_nested_guard_saves_a_shadow_property_of_an_order_that_was_attached()
+    {
+        await ChangeElsewhereAsync((db, order) => db.Entry(order).Property("Shadow").CurrentValue = "old");
+        await using var transaction = await BeginGuardedAsync();
+        _db.ChangeTracker.Clear();
+        var shadow = _db.Attach(new Order { Id = _id }).Property("Shadow");
+        shadow.CurrentValue = "mine";
+
+        await _db.GuardAsync(FakeLease.New());
+
+        shadow.OriginalValue.ShouldBe("mine");
     }
 
     [Theory]
@@ -134,13 +241,18 @@ public abstract partial class ReloadTests
         return transaction;
     }
 
+    private async Task NestedGuardShouldRefuseAsync() =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => _db.GuardAsync(FakeLease.New()))).Message.ShouldContain("has changes from before the guard");
+
+    private Task ChangeBehindAsync(string change) => ChangeBehindAsync((_, order) => Changes[change](order));
+
     // SQLite has one writer at a time, so the change uses the same transaction. The first context cannot tell it from a commit of another one.
-    private async Task ChangeBehindAsync(string change)
+    private async Task ChangeBehindAsync(Action<OrdersDb, Order> change)
     {
         await using var other = NewDb();
         other.Database.SetDbConnection(_db.Database.GetDbConnection());
         await other.Database.UseTransactionAsync(_db.Database.CurrentTransaction!.GetDbTransaction());
-        Changes[change](await LoadAsync(other));
+        change(other, await LoadAsync(other));
         await other.SaveChangesAsync();
     }
 }
