@@ -110,7 +110,7 @@ internal partial class LockCoordinator : IHoldOwner
 
     private Step StartHold_NeedsGate(string id, TimeSpan until, long token, int tokens, string? how)
     {
-        var hold = new Hold(this, id, _terms, until) { IsContended = _stage == Stage.Asking };
+        var hold = new Hold(this, id, _terms, until) { IsContended = how is not null };
         if (hold.IsOver)
             return FailLateGrant_NeedsGate();
 

@@ -1,7 +1,7 @@
 -- The hand-off: grants a lock to the head of its queue as long as there is room: several readers, one writer, or the remaining
 -- permits. Later callers wait behind them, so neither readers nor writers starve.
 --
--- The queue is a sorted set of lease ids, one for each waiting caller. The whole part of the score is the order of arrival, from
+-- The queue is a sorted set of lease ids, one for each place. The whole part of the score is the order of arrival, from
 -- 2. A caller that has missed its turn has 1. An upgrade has 0 and comes before all others, because none of them can get the lock
 -- before its reader leaves.
 --

@@ -12,7 +12,7 @@ internal sealed class PermitModel(IServer server, int permits) : LockModel(serve
 
     public override IEnumerable<(string Id, long Ends)> Holders => Members.Where(member => member.Value > Now).Select(member => (member.Key, member.Value));
 
-    public override bool HasRoomForHead => Admits(Waiters.FirstOrDefault(), [.. Holders.Select(holder => holder.Id)]);
+    public override bool HasRoomForHead => Admits(Waiters.FirstOrDefault(), Holders.Select(holder => holder.Id));
 
     /// <summary>An expired lease stays in the set, and can be renewed, until a script looks for room.</summary>
     private Dictionary<string, long> Members
@@ -82,7 +82,7 @@ internal sealed class PermitModel(IServer server, int permits) : LockModel(serve
 
     private static bool IsReader(string? id) => id is [.., 'r'];
 
-    private bool Admits(string? id, ICollection<string> holders) => holders.Count < permits || (IsReader(id) && holders.All(IsReader));
+    private bool Admits(string? id, IEnumerable<string> holders) => holders.Count() < permits || (IsReader(id) && holders.All(IsReader));
 
     private bool HasRoom(string asking)
     {

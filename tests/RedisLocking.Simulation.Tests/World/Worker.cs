@@ -11,7 +11,7 @@ internal sealed class Worker(Run run, Process process, string name)
     // The timing wheel is up to 6 ms late, for each call of a chain.
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(30);
 
-    private int _turns = run.Dice.Between(1, 4);
+    private int _turns = run.Dice.Between(1, run.Scenario.IsCrowded ? 6 : 4);
     private Acquire? _acquire;
     private Release? _release;
 
@@ -66,17 +66,20 @@ internal sealed class Worker(Run run, Process process, string name)
             return;
         }
 
-        var wait = Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan);
+        var wait = Dice.OneOf(TimeSpan.Zero, GivingUpTime(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan);
         var terms = Dice.Chance(0.1) ? Scenario.Terms with { Owner = name } : Scenario.Terms;
-        var cancellation = Dice.Chance(0.2) ? new CancellationTokenSource() : null;
+        var cancellation = Dice.Chance(Scenario.IsCrowded ? 0.4 : 0.2) ? new CancellationTokenSource() : null;
         var token = cancellation?.Token ?? CancellationToken.None;
         Reads = Scenario.HasReaders && Dice.Chance(0.6);
         Arrival = wait == TimeSpan.Zero ? null : run.Referee.OnWaiting(this, terms);
         run.Trace?.Invoke($"{name} requests the lock{(Reads ? " to read" : "")}, and waits {(wait < TimeSpan.Zero ? "without end" : $"{wait.TotalMilliseconds:0.###} ms")}");
         _acquire = new Acquire(wait, run.Now, RunningTime, run.Referee.LastToken, process.AcquireAsync(Reads, terms, wait, token), token);
         if (cancellation is not null)
-            process.After(Dice.Scale(Moment, TimeSpan.FromSeconds(3)), cancellation.Cancel);
+            process.After(GivingUpTime(TimeSpan.FromSeconds(3)), cancellation.Cancel);
     }
+
+    // In a crowd, waiters leave while permits pass, and leave their tokens and places to later ones.
+    private TimeSpan GivingUpTime(TimeSpan longest) => Scenario.IsCrowded ? Moment + Dice.UpTo(6 * Scenario.Latency) : Dice.Scale(Moment, longest);
 
     private void LookAt(Acquire acquire)
     {
