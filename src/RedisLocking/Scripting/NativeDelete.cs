@@ -26,8 +26,11 @@ internal sealed class NativeDelete(KeySpace keys)
     private volatile Command? _command;
     private volatile bool _hasQuestion = true;
     private bool _isAsking;
-    private bool _wasAnswered;
     private int _pause;
+
+    // The commands that are known to get an answer, and the one that a question has sent last.
+    private readonly HashSet<string> _answered = ["EVAL"];
+    private string _asked = "";
 
     /// <summary>Whether the server has the command, and this user may send it.</summary>
     public bool IsAvailable => _command is not null;
@@ -51,7 +54,7 @@ internal sealed class NativeDelete(KeySpace keys)
 
         try
         {
-            if ((long)await command.SendAsync(client, key, value).ConfigureAwait(false) == 1)
+            if ((long)await client.GetDatabase().ExecuteAsync(command.Name, command.Arguments(key, value), ScriptRunner.OnPrimary).ConfigureAwait(false) == 1)
                 return true;
             _pause = PauseAfterMiss;
         }
@@ -75,13 +78,12 @@ internal sealed class NativeDelete(KeySpace keys)
         {
             _hasQuestion = false;
             _command = await FindAsync(client).ConfigureAwait(false);
-            _wasAnswered = true;
         }
         catch (Exception error) when (!ServerErrors.IsPassing(error))
         {
             // Some proxies close the connection when they get an unknown command. Each new connection would lead to the next question.
-            _wasAnswered |= !ServerErrors.ToFailure(error).MayHaveRun;
-            (_command, mayAskAgain) = (null, _wasAnswered);
+            mayAskAgain = !ServerErrors.ToFailure(error).MayHaveRun || _answered.Contains(_asked);
+            _command = null;
         }
         catch (Exception)
         {
@@ -94,22 +96,29 @@ internal sealed class NativeDelete(KeySpace keys)
     private async Task<Command?> FindAsync(IConnectionMultiplexer client)
     {
         // An older server answers this without an error.
-        var described = await client.GetDatabase().ExecuteAsync("COMMAND", (object[])["INFO", .. Known.Select(command => command.Name)], ScriptRunner.OnPrimary).ConfigureAwait(false);
+        var described = await AskAsync(client, "COMMAND", (object[])["INFO", .. Known.Select(command => command.Name)]).ConfigureAwait(false);
         if (Known.Where((_, index) => index < described.Length && !described[index].IsNull).FirstOrDefault() is not { } found)
             return null;
 
         RedisValue[] call = found.Condition is null ? [found.Name, ""] : [found.Name, found.Condition, ""];
-        if ((long)await client.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(Denied, [keys.Missing], call), ScriptRunner.OnPrimary).ConfigureAwait(false) == 1)
+        if ((long)await AskAsync(client, "EVAL", ScriptRunner.Eval(Denied, [keys.Missing], call)).ConfigureAwait(false) == 1)
             return null;
 
         // Only a call shows whether the client and a proxy allow it.
-        await found.SendAsync(client, keys.Missing, "").ConfigureAwait(false);
+        await AskAsync(client, found.Name, found.Arguments(keys.Missing, "")).ConfigureAwait(false);
         return found;
+    }
+
+    private async Task<RedisResult> AskAsync(IConnectionMultiplexer client, string command, ICollection<object> arguments)
+    {
+        _asked = command;
+        var answer = await client.GetDatabase().ExecuteAsync(command, arguments, ScriptRunner.OnPrimary).ConfigureAwait(false);
+        _answered.Add(command);
+        return answer;
     }
 
     private sealed record Command(string Name, string? Condition)
     {
-        public Task<RedisResult> SendAsync(IConnectionMultiplexer client, RedisKey key, string value) =>
-            client.GetDatabase().ExecuteAsync(Name, Condition is null ? [key, value] : (object[])[key, Condition, value], ScriptRunner.OnPrimary);
+        public object[] Arguments(RedisKey key, string value) => Condition is null ? [key, value] : [key, Condition, value];
     }
 }

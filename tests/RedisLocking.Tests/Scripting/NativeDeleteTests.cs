@@ -112,6 +112,24 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         (_delete.Questions, _delete.Calls).ShouldBe((1, 1));
     }
 
+    [Fact]
+    public async Task A_proxy_that_closes_the_connection_after_its_server_was_upgraded_is_not_asked_again()
+    {
+        _delete.Command = null;
+        var locks = Open(time: TimeProvider.System);
+        await TakeAndReleaseAsync(locks);
+        var cut = Network.CutAfterNextRequestContaining(CallOfCommand);
+        _delete.Command = "DELEX";
+        Network.DropConnections();
+        await Eventually.BecomesTrueAsync(async () => await locks.IsGrantingAsync() && cut.IsCompleted, "the trial was cut");
+        await Eventually.BecomesTrueAsync(locks.IsGrantingAsync, "the client is connected again");
+
+        for (var round = 0; round < 5; round++)
+            await TakeAndReleaseAsync(locks);
+
+        _delete.Calls.ShouldBe(1);
+    }
+
     [Theory]
     [InlineData("$COMMAND=")]
     [InlineData("$DELEX=")]
