@@ -69,7 +69,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     [Fact]
     public async Task A_quiet_watch_goes_back_no_further_than_it_must()
     {
-        await using var all = _store.WatchAsync<int>(KeyRange.All, _began).GetAsyncEnumerator();
+        await using var busy = _store.WatchAsync<int>(KeyRange.Key("a"), _began).GetAsyncEnumerator();
         var (quiet, waiting) = await WaitAsync(KeyRange.Key("b"), _began);
         var old = await PutLaterAsync();
         await PutLaterAsync();
@@ -89,7 +89,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         {
             await _redis.SkipRevisionsAsync(TimeSpan.FromSeconds(11));
             await _store.PutAsync("a", 1);
-            return (await all.NextAsync()).Revision;
+            return (await busy.NextAsync()).Revision;
         }
     }
 

@@ -95,7 +95,9 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         await watch.NextAsync();
 
         await TrimBusyAsync();
-        await _redis.SendAsync("HSET", "store:revision:history", "versions", "2");
+
+        // The watch goes back to the change that it has returned, so that one must stay.
+        await _store.History.EnableAsync(new HistoryLimits { MaxVersions = 2 });
         await _store.PutAsync("quiet", 2);
 
         (await watch.NextAsync()).Entry!.Value.ShouldBe(2);
