@@ -64,7 +64,7 @@ public sealed record LockPolicy
     /// </summary>
     /// <value>
     /// Default: null, which uses the provider's value (false unless configured). Ignored for a message with
-    /// <see cref="WhenLost.Abort"/>, whose result depends on that answer.
+    /// <see cref="WhenLost.Abort"/>, whose result depends on that answer unless it is fenced.
     /// </value>
     public bool? ReleaseInBackground
     {
