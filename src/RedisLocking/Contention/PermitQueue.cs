@@ -12,20 +12,16 @@ namespace RedisLocking.Contention;
 /// <remarks>
 /// Neighbors that ask for the same form a <see cref="WaiterGroup"/>. A group has at most one <see cref="PermitCoordinator"/> for
 /// each waiter, and whichever of them has a hold first serves its first waiter. The stripe's gate guards all of them. One
-/// transition can concern several coordinators, so their steps are collected, and run in order after the gate was released.
+/// transition can concern several coordinators, so <c>PermitQueue.Steps.cs</c> collects their steps and runs them after the gate was released.
 /// </remarks>
 internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys, PermitQueue.Key key)
 {
     private readonly LinkedList<WaiterGroup> _groups = [];
-    private Queue<(PermitCoordinator Coordinator, Step Step)>? _steps;
-    private bool _runsSteps;
     private bool _isForgotten;
     private int _waiters;
     private long _arrivals;
 
     public LockName Name => keys.Name;
-
-    private bool HasSteps => _runsSteps || _steps is { Count: > 0 };
 
     /// <summary>Adds a waiter. Run the returned step with <paramref name="coordinator"/> after releasing the gate.</summary>
     public Step Join_NeedsGate(Waiter waiter, LockKind kind, LeaseTerms terms, out LockCoordinator coordinator)
@@ -54,42 +50,6 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
             return join;
         Add_NeedsGate(added, join);
         return Step.Nothing;
-    }
-
-    /// <summary>Runs the collected steps. Only one thread does so at a time, so that places join the queue in Redis in their order.</summary>
-    public void RunSteps()
-    {
-        // A thread that has added a step sees it without the gate.
-        if (_steps is not { Count: > 0 } steps)
-            return;
-        lock (stripe.Gate)
-        {
-            if (_runsSteps)
-                return;
-            _runsSteps = true;
-        }
-
-        while (true)
-        {
-            (PermitCoordinator Coordinator, Step Step) next;
-            lock (stripe.Gate)
-            {
-                if (!steps.TryDequeue(out next))
-                {
-                    _runsSteps = false;
-                    ForgetIfUnused_NeedsGate();
-                    return;
-                }
-            }
-
-            next.Coordinator.Run(next.Step);
-        }
-    }
-
-    private void Add_NeedsGate(PermitCoordinator coordinator, Step step)
-    {
-        if (step.What != Step.Kind.Nothing || step.Tokens > 0)
-            (_steps ??= []).Enqueue((coordinator, step));
     }
 
     /// <summary>Removes a waiter, and the coordinator that its group no longer needs. Call <see cref="Settle_NeedsGate"/> afterwards.</summary>
