@@ -11,6 +11,9 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadPlace Plac
     /// <summary>The last revision to read.</summary>
     public long Last { get; init; } = StoreLimits.MaxNumber;
 
+    /// <summary>Changes that Redis should have, beside the witnesses of the places.</summary>
+    public IReadOnlyList<ChangePosition?> OtherWitnesses { get; init; } = [];
+
     public bool IsForWatches { get; init; }
 
     /// <summary>Whether the answer has <see cref="ChangeScan.Newest"/>.</summary>
@@ -29,7 +32,7 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadPlace Plac
         part.Add(keys.Partition ?? "");
         part.Add(IsForWatches ? 1 : 0);
         part.Add(WantsNewest ? 1 : 0);
-        var witnesses = Readers.Select(reader => reader.Place.Witness).OfType<ChangePosition>().ToHashSet();
+        var witnesses = Readers.Select(reader => reader.Place.Witness).Concat(OtherWitnesses).OfType<ChangePosition>().ToHashSet();
         part.Add(witnesses.Count);
         foreach (var witness in witnesses)
             part.Add(ChangeIds.Of(witness));

@@ -29,7 +29,8 @@ internal sealed class ChangeScan
         Newest = hasNewest ? ChangeIds.ReadOptional(answer.NextText()) : null;
         HasMore = answer.NextNumber() == 1;
         NextEnd = answer.NextNumber() is var milliseconds and > 0 ? TimeSpan.FromMilliseconds(milliseconds) : null;
-        Reached = ChangeIds.ReadOptional(answer.NextText());
+        LastSeen = ChangeIds.ReadOptional(answer.NextText());
+        Reached = answer.NextNumber() == 1 && LastSeen is { } seen ? ChangePositions.AfterTransaction(seen.Revision) : LastSeen;
         var changes = new StoredChange[answer.NextNumber()];
         for (var index = 0; index < changes.Length; index++)
         {
@@ -45,6 +46,9 @@ internal sealed class ChangeScan
 
     /// <summary>Where the page ends. Null if the history has no change after its beginning.</summary>
     public ChangePosition? Reached { get; }
+
+    /// <summary>The last change that Redis looked at. The limits may have removed the others of its transaction.</summary>
+    public ChangePosition? LastSeen { get; }
 
     public bool HasMore { get; }
 
@@ -66,18 +70,22 @@ internal sealed class ChangeScan
         return _dropped.IsAfter(place.After) && (place.After.IsChange() || place.Earlier is not null);
     }
 
+    /// <summary>The error for a reader that relies on this witness. Null unless Redis has certainly lost it.</summary>
+    public HistoryCompactedException? Loss(ChangePosition? witness) => witness is { } change && _missing.Contains(change) && change.IsAfter(_dropped)
+        ? new HistoryCompactedException(_oldestRevision, "Redis has lost changes that were read before, for example in a failover. List the entries again.")
+        : null;
+
     /// <summary>The error for a reader at this place. Null if the page has all that the reader lacks.</summary>
     public HistoryCompactedException? Refusal(KeyRange range, ReadPlace place)
     {
-        var isDoubted = Doubts(place);
-        if (isDoubted && place.Witness!.Value.IsAfter(_dropped))
-            return new HistoryCompactedException(_oldestRevision, "Redis has lost changes that were read before, for example in a failover. List the entries again.");
+        if (Loss(place.Witness) is { } loss)
+            return loss;
         foreach (var (key, end) in _gaps)
         {
             if (end.IsAfter(place.After) && (key.Length == 0 || range.Contains(key)))
                 return new HistoryCompactedException(_oldestRevision);
         }
 
-        return isDoubted ? new HistoryCompactedException(_oldestRevision) : null;
+        return Doubts(place) ? new HistoryCompactedException(_oldestRevision) : null;
     }
 }

@@ -15,7 +15,7 @@ internal sealed record ReadPlace(ChangePosition After, ChangePosition? Witness, 
     public static ReadPlace At(ChangePosition after) => new(after, after.Witness());
 
     /// <summary>The place after reading on without a change of the range. It leads back over at most two places to the earliest.</summary>
-    public ReadPlace MoveTo(ChangePosition reached)
+    public ReadPlace MoveTo(ChangePosition reached, ChangePosition? witness)
     {
         if (!reached.IsAfter(After))
             return this;
@@ -26,6 +26,6 @@ internal sealed record ReadPlace(ChangePosition After, ChangePosition? Witness, 
             { Earlier.Earlier: { } earliest } => this with { Earlier = Earlier with { Earlier = earliest } },
             _ => this,
         };
-        return new ReadPlace(reached, reached.Witness(), earlier);
+        return new ReadPlace(reached, witness, earlier);
     }
 }

@@ -18,6 +18,9 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     /// <summary>The place after the pages in the queue.</summary>
     public ReadPlace Place { get; private set; } = ReadPlace.At(after);
 
+    /// <summary>The newest change at the first read, until the watch has passed it. Later pages of a listing may have shown it to the caller.</summary>
+    public ChangePosition? WitnessAhead { get; private set; }
+
     public WatchStage Stage { get; set; } = WatchStage.Behind;
 
     /// <summary>Whether Redis has answered a read for this watch.</summary>
@@ -40,13 +43,15 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     }
 
     /// <summary>Takes its changes from a read that began at or before its place.</summary>
-    /// <param name="scan">The answer to a query with the range and the witness of this watch.</param>
+    /// <param name="scan">The answer to a query with the range and the witnesses of this watch.</param>
     /// <param name="bytesRead">The size of all reads so far.</param>
     public void Advance(ChangeScan scan, long bytesRead)
     {
+        if (_pages.Count == 0 && WitnessAhead?.IsAfter(Place.After) == false)
+            WitnessAhead = null;
         if (scan.Doubts(Place) && TryGoBack())
             return;
-        if (scan.Refusal(range, Place) is { } refusal)
+        if ((scan.Loss(WitnessAhead) ?? scan.Refusal(range, Place)) is { } refusal)
         {
             Fail(refusal);
             return;
@@ -54,7 +59,7 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
 
         // The caller may have listed the entries before. If Redis loses what it has now, that copy may be wrong.
         if (!HasBegun && Place.Witness is null)
-            Place = Place with { Witness = scan.Newest };
+            (Place, WitnessAhead) = (Place with { Witness = scan.Newest }, scan.Newest);
         HasBegun = true;
         if (!scan.HasMore || scan.Reached is null)
             Stage = WatchStage.Current;
@@ -62,7 +67,7 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
             return;
 
         var (before, changes) = (Place, Select(scan.Changes));
-        Place = (changes is [.., var last] ? ReadPlace.At(last.Position) : before).MoveTo(reached);
+        Place = (changes is [.., var last] ? ReadPlace.At(last.Position) : before).MoveTo(reached, scan.LastSeen);
         if (ChangePages.OfWatch(changes, reached, scan.HasMore, ref _reported) is { } page && !TryWake(page))
             _pages.Enqueue((page, before, bytesRead));
     }

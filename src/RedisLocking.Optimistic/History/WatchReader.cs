@@ -150,12 +150,19 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         {
             var query = new ChangeQuery([.. chosen.Select(watch => (watch.Range, watch.Place))], PageSize)
             {
+                OtherWitnesses = [.. chosen.Select(watch => watch.WitnessAhead)],
                 IsForWatches = true,
                 WantsNewest = chosen.Exists(watch => !watch.HasBegun && watch.Place.Witness is null),
             };
             var read = await scan(query).ConfigureAwait(false);
             Deliver(read, chosen);
             return read;
+        }
+        catch (StoreUnavailableException refused) when (refused.InnerException is StoreFailure { IsLasting: true } && chosen.Count > 1 && !_closed.Task.IsCompleted)
+        {
+            // The reason may be a single entry, which must end only its own watches.
+            var first = await TryReadAsync(chosen[..(chosen.Count / 2)]).ConfigureAwait(false);
+            return await TryReadAsync(chosen[(chosen.Count / 2)..]).ConfigureAwait(false) ?? first;
         }
         catch (Exception failure)
         {

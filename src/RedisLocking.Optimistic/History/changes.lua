@@ -21,7 +21,7 @@
 --          if it was asked for: an id of the newest transaction in the history, or ''
 --          1 if there are more changes
 --          the milliseconds until the next entry ends at a time, or 0
---          where the page ends, in the form of the first argument, or '' if there was no change to look at
+--          the id of the last change that was looked at, or '', and 1 if its transaction has no further change
 --          the number of changes, and for each its id, its key, and 0 if it deleted the entry, or else version, value, create
 --            revision and modify revision
 -- Errors   LAYOUT, as the answer of a part: a key contains data that this version did not write.
@@ -128,12 +128,10 @@ local function run()
   end
 
   local reached, following = changes[seen] and changes[seen][1], changes[seen + 1] and changes[seen + 1][1]
-  if reached and not (following and revision_of(following) == revision_of(reached)) then
-    reached = id_after(revision_of(reached))
-  end
   tell((following or not nothing_left and last < to) and 1 or 0)
   tell(has_lifetimes and next_end(KEYS[2]) or 0)
   tell(reached or '')
+  tell(following and revision_of(following) == revision_of(reached) and 0 or 1)
   tell(#found)
   for _, change in ipairs(found) do
     tell(change.id)

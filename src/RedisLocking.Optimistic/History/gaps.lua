@@ -23,11 +23,7 @@ local function find_gaps(revision_key, after, dropped, is_wanted)
     return is_after
   end
 
-  -- What removes the oldest changes of all has passed neither the floor nor the oldest one that is left.
-  local floor = id_after(floor_of(revision_key))
-  local oldest = is_before(after, floor) and redis.call('XRANGE', changes_of(revision_key), '-', '+', 'COUNT', 1)[1]
-  add('', oldest and is_before(oldest[1], floor) and oldest[1] or floor)
-
+  add('', cut_of(revision_key))
   local trimmed = trimmed_of(revision_key)
   if not (names_trimmed and redis.call('ZSCORE', trimmed, '')) then
     add('', dropped)

@@ -15,6 +15,7 @@
 --            floor     the oldest revision at which all entries can be read
 --            forgotten the last deletion of an entry whose states were all removed, if there was one
 --            dropped   the greatest id that was removed, or the end of the revision at which the history began
+--            first, cut  after a removal, the oldest id that was left, and what cut_of returned then
 --   trimmed  see History/trim.lua
 --
 -- KEYS     of the calling script: the entries and the revision, whose names the functions get
@@ -28,6 +29,8 @@
 --          start_after(id)                                       the first id after this one, for XRANGE
 --          is_before(id, other)                                  compares two ids
 --          has_change(revision_key, id)                          whether a change is in the history
+--          oldest_id(revision_key)                               the id of the oldest change, or ''
+--          cut_of(revision_key)                                  an id that no removal of the oldest changes of all has passed
 --          last_change(revision_key, name)                       the revision of the last change that is kept, or '0'
 --          keep_states(revision_key, changes, revision)          keeps the states before a transaction. A change is a table of
 --                                                                the entry's key, is_new, and if they are known, its field v1,
@@ -36,7 +39,7 @@
 -- Undeclared  the keys of the history
 -- Needs    Transactions/index.lua
 local changes_of, history_of, ids_of, trimmed_of, floor_of, limits_of, revision_of, id_after, start_after, is_before, has_change
-local last_change, keep_states, tell_watchers
+local oldest_id, cut_of, last_change, keep_states, tell_watchers
 
 -- Most transactions need none of these functions, so they are made on demand.
 local function load_history()
@@ -99,6 +102,21 @@ local function load_history()
 
   function has_change(revision_key, id)
     return #redis.call('XRANGE', changes_of(revision_key), id, id) > 0
+  end
+
+  function oldest_id(revision_key)
+    local oldest = redis.call('XRANGE', changes_of(revision_key), '-', '+', 'COUNT', 1)[1]
+    return oldest and oldest[1] or ''
+  end
+
+  -- The second release does not write the two fields. If it has removed the oldest changes, another one is the oldest now.
+  function cut_of(revision_key)
+    local oldest, found = oldest_id(revision_key), redis.call('HMGET', history_of(revision_key), 'first', 'cut', 'dropped')
+    local dropped = found[3] or id_after(0)
+    if oldest == '' then
+      return dropped
+    end
+    return oldest == found[1] and found[2] or is_before(oldest, dropped) and oldest or dropped
   end
 
   function last_change(revision_key, name)

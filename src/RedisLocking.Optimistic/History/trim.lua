@@ -12,7 +12,7 @@
 -- ARGV     none
 -- Returns  load_trimming()                                       makes the other functions, and those of the history
 --          drop_oldest(revision_key, revision, count, least)     removes the oldest changes up to a revision, if there are at
---                                                                least so many. Returns how many, and the last revision.
+--                                                                least so many. Returns how many.
 --          drop_old_states(revision_key, changes, revision)      removes states beyond the limits, after keep_states
 -- Undeclared  the keys of the history, and entries that may be deleted
 -- Needs    Transactions/revision.lua, Transactions/index.lua, History/keep.lua
@@ -34,11 +34,11 @@ local function load_trimming()
     return redis.call('HGET', history_of(revision_key), 'dropped') or id_after(0)
   end
 
-  local function drop(revision_key, ids)
+  local function drop(revision_key, ids, are_oldest)
+    local cut, dropped, last = cut_of(revision_key), dropped_of(revision_key), ids[#ids]
     redis.call('XDEL', changes_of(revision_key), unpack(ids))
-    if is_before(dropped_of(revision_key), ids[#ids]) then
-      redis.call('HSET', history_of(revision_key), 'dropped', ids[#ids])
-    end
+    redis.call('HSET', history_of(revision_key), 'dropped', is_before(dropped, last) and last or dropped,
+      'cut', are_oldest and is_before(cut, last) and last or cut, 'first', oldest_id(revision_key))
   end
 
   local function raise(revision_key, field, revision)
@@ -63,7 +63,7 @@ local function load_trimming()
   local function drop_of_entry(revision_key, name, ids)
     -- Without the mark, the removal counts for all entries.
     names_trimmed = pcall(name_trimmed, revision_key, name, revision_of(ids[#ids]))
-    drop(revision_key, ids)
+    drop(revision_key, ids, false)
     redis.call('LTRIM', ids_of(revision_key, name), #ids, -1)
   end
 
@@ -119,8 +119,12 @@ local function load_trimming()
       ids[i] = change[1]
       redis.call('LPOP', ids_of(revision_key, change[2][1]))
     end
-    drop(revision_key, ids)
-    return #ids, revision_of(ids[#ids])
+    drop(revision_key, ids, true)
+    -- Without a floor there is no history, and these are its remains.
+    if floor_of(revision_key) then
+      raise(revision_key, 'floor', revision_of(ids[#ids]))
+    end
+    return #ids
   end
 
   function drop_old_states(revision_key, changes, revision)
@@ -134,10 +138,7 @@ local function load_trimming()
     if limits.age > 0 then
       -- At least as many as the transaction has added.
       for _ = 1, #changes, MAX_DROPPED do
-        local dropped, last = drop_oldest(revision_key, revision - limits.age, MAX_DROPPED, MAX_DROPPED)
-        if dropped > 0 then
-          raise(revision_key, 'floor', last)
-        end
+        drop_oldest(revision_key, revision - limits.age, MAX_DROPPED, MAX_DROPPED)
       end
     end
     if limits.deleted > 0 then

@@ -140,6 +140,21 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     }
 
     [Fact]
+    public async Task A_damaged_entry_ends_only_its_own_watches()
+    {
+        await _store.History.EnableAsync(new HistoryLimits());
+        var began = (await _store.PutAsync("begin", 0)).ModifyRevision;
+        await _store.ChangeAllAsync([EntryChange.Put("damaged", 1), EntryChange.Put("a", 1)]);
+        await _redis.SendAsync("SET", "store:{damaged}", "text");
+
+        var watches = Enumerable.Range(0, 20).Select(number => _store.WatchAsync<int>(KeyRange.Key(number == 10 ? "damaged" : "a"), began).FirstAsync().AsTask()).ToList();
+
+        await Should.ThrowAsync<StoreUnavailableException>(() => watches[10].WithPatience());
+        watches.RemoveAt(10);
+        (await Task.WhenAll(watches).WithPatience()).ShouldAllBe(change => change.Key == "a");
+    }
+
+    [Fact]
     public async Task A_history_whose_revision_was_deleted_begins_anew()
     {
         await _store.History.EnableAsync(new HistoryLimits());

@@ -67,6 +67,21 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     }
 
     [Fact]
+    public async Task A_watch_that_catches_up_is_told_if_a_change_is_lost_that_a_later_page_of_a_listing_showed()
+    {
+        await _store.PutAsync("a", 1);
+        await _store.ChangeAllAsync([.. Enumerable.Range(0, 200).Select(number => EntryChange.Put($"{number}", 0))]);
+        await BeginToLoseAsync();
+        await _store.PutAsync("a", 2);
+        await using var watch = _store.WatchAsync<int>(KeyRange.Key("a"), _began).GetAsyncEnumerator();
+        (await watch.NextAsync()).Entry!.Value.ShouldBe(1);
+
+        await LoseAsync();
+
+        await Should.ThrowAsync<HistoryCompactedException>(watch.NextAsync);
+    }
+
+    [Fact]
     public async Task A_quiet_watch_goes_back_no_further_than_it_must()
     {
         await using var busy = _store.WatchAsync<int>(KeyRange.Key("a"), _began).GetAsyncEnumerator();

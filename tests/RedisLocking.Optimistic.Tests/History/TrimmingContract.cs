@@ -101,5 +101,37 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         Should.Throw<ArgumentOutOfRangeException>(() => new HistoryLimits { MaxAgeOfDeleted = TimeSpan.FromSeconds(59) }).Message.ShouldContain("between 1 min and 3,650 days");
     }
 
+    [Fact]
+    public async Task A_forgotten_entry_does_not_refuse_a_reader_before_the_oldest_change()
+    {
+        var began = (await Store.PutAsync("other", 0)).ModifyRevision;
+        await Store.History.EnableAsync(new HistoryLimits { MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
+        began = (await Should.ThrowAsync<HistoryCompactedException>(() => ValuesAsync(KeyRange.All, began))).OldestRevision;
+        await Store.PutAsync("session", 1);
+        await Store.PutAsync("settings", 1);
+        await Store.DeleteAsync("session");
+
+        await Tested.SkipRevisionsAsync(Later);
+        await Store.PutAsync("other", 1);
+
+        (await ValuesAsync(KeyRange.Key("settings"), began)).ShouldBe([1]);
+        await Should.ThrowAsync<HistoryCompactedException>(() => ValuesAsync(KeyRange.Key("session"), began));
+    }
+
+    [Fact]
+    public async Task A_watch_reads_past_transactions_that_have_lost_some_of_their_changes()
+    {
+        await Store.History.EnableAsync(new HistoryLimits { MaxVersions = 1 });
+        var began = (await Store.PutAsync("settings", 0)).ModifyRevision;
+        for (var number = 0; number < 120; number++)
+            await Store.ChangeAllAsync([EntryChange.Put("busy", number), EntryChange.Put($"order:{number}", 0)]);
+        await Tested.SkipRevisionsAsync(Later);
+        for (var number = 0; number < 8; number++)
+            await Store.PutAsync("busy", number);
+        await Store.PutAsync("settings", 1);
+
+        (await Store.WatchAsync<int>(KeyRange.Key("settings"), began).FirstAsync().AsTask().WithPatience()).Entry!.Value.ShouldBe(1);
+    }
+
     private async Task<List<int?>> ValuesAsync(KeyRange range, long after) => await Store.ListChangesAsync<int>(range, after).Select(change => change.Entry?.Value).ToListAsync();
 }

@@ -103,6 +103,41 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         (await watch.NextAsync()).Entry!.Value.ShouldBe(2);
     }
 
+    [Fact]
+    public async Task No_change_is_skipped_when_the_second_release_has_begun_to_switch_the_history_off()
+    {
+        await _store.PutAsync("quiet", 1);
+        await TrimBusyAsync();
+
+        // Its steps write neither the floor nor the revision.
+        foreach (var key in (string[])["begin", "quiet"])
+            await _redis.SendAsync("XDEL", "store:revision:changes", (await _redis.SendAsync("LPOP", $"store:revision:of:{key}")).Text!);
+
+        await Should.ThrowAsync<HistoryCompactedException>(QuietAsync);
+        await TrimBusyAsync();
+        await Should.ThrowAsync<HistoryCompactedException>(QuietAsync);
+    }
+
+    [Fact]
+    public async Task No_change_is_skipped_between_two_steps_of_switching_the_history_off()
+    {
+        var quiet = await _store.PutAsync("quiet", 1);
+        await _store.ChangeAllAsync([.. Enumerable.Range(0, 500).Select(number => EntryChange.Put($"{number}", 0))]);
+        await TrimBusyAsync();
+        await using var network = TcpProxy.Start(fixture.Server.Port);
+        await using var other = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = network.Endpoint, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await other.History.CompactAsync(0);
+        network.HoldReplies();
+        var disabling = other.History.DisableAsync().AsTask();
+        await Eventually.BecomesTrueAsync(async () => (await _redis.SendAsync("EXISTS", "store:revision:of:quiet")).Number == 0, "the first step is made");
+
+        await Should.ThrowAsync<HistoryCompactedException>(QuietAsync);
+        await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.GetAsOfAsync<int>("quiet", quiet.ModifyRevision - 1));
+
+        network.PassReplies();
+        await disabling.WithPatience();
+    }
+
     private async Task TrimBusyAsync()
     {
         await _store.PutAsync("busy", 1);
