@@ -14,7 +14,8 @@ namespace RedisLocking.Scripting;
 /// <item>or as many calls wait as are unanswered, so that Redis works on some while this process prepares the others;</item>
 /// <item>or the last dispatch was a while ago. The network then takes longer than all the work, and waiting saves nothing.</item>
 /// </list>
-/// Otherwise they wait for an answer to an earlier dispatch, or for more calls. In a Cluster, each call is sent at once and
+/// Otherwise they wait for an answer to an earlier dispatch, or for more calls. On a network that answer is far away, so they are
+/// flushed when the thread pool has run the callers that were woken with them. In a Cluster, each call is sent at once and
 /// alone, because a script must stay in one slot.
 /// <para>The gate of the scheduler also guards the <see cref="PendingCalls"/> of all its queues.</para>
 /// </remarks>
@@ -38,6 +39,9 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     // This many calls share the costs well enough.
     private const int FullBatch = BatchedScript.MostLocksAwaited;
 
+    // So many slow answers in a row show a network, and not a busy moment.
+    private const int SlowAnswersOfNetwork = 32;
+
     // Longer than a dispatch takes on the loopback, and as long as it takes at best between two machines.
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMicroseconds(250);
 
@@ -46,6 +50,8 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     private int _dispatches;
     private int _calls;
     private TimeSpan _lastDispatch;
+    private bool _awaitsFlush;
+    private int _slowAnswers;
 
     /// <summary>Adds a call. Returns the batches to send now, each with a reference to the next, or null.</summary>
     /// <param name="pending">The calls of the same script.</param>
@@ -53,7 +59,8 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     /// <param name="timeout">The time until its deadline.</param>
     /// <param name="alone">Whether it must not share a batch.</param>
     /// <param name="late">Receives the calls for which it is too late to be sent.</param>
-    public ScriptBatch? Add(PendingCalls pending, BatchedCall call, TimeSpan timeout, bool alone, ref List<BatchedCall>? late)
+    /// <param name="needsFlush">Whether the caller must queue a call of <see cref="Flush"/>.</param>
+    public ScriptBatch? Add(PendingCalls pending, BatchedCall call, TimeSpan timeout, bool alone, ref List<BatchedCall>? late, out bool needsFlush)
     {
         lock (_gate)
         {
@@ -64,7 +71,21 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
                 _waiting.Insert(pending.GoesFirst ? 0 : _waiting.Count, pending);
             var next = TakeNext_NeedsGate(now, ref late);
             pending.StartTimer(now);
+            needsFlush = next is null && !_awaitsFlush && _dispatches < maxInFlight && _slowAnswers == SlowAnswersOfNetwork;
+            _awaitsFlush |= needsFlush;
             return next;
+        }
+    }
+
+    /// <summary>Returns the batches of the waiting calls, unless too many dispatches are unanswered.</summary>
+    public ScriptBatch? Flush(ref List<BatchedCall>? late)
+    {
+        lock (_gate)
+        {
+            _awaitsFlush = false;
+            var now = clock.Now;
+            _lastDispatch = now - MaxDelay;
+            return TakeNext_NeedsGate(now, ref late);
         }
     }
 
@@ -79,8 +100,10 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             next = null;
             if (answered.IsAbandoned)
                 return false;
+            var now = clock.Now;
+            _slowAnswers = now - answered.Dispatch!.SentAt > 2 * MaxDelay ? Math.Min(_slowAnswers + 1, SlowAnswersOfNetwork) : 0;
             End_NeedsGate(answered);
-            next = TakeNext_NeedsGate(clock.Now, ref late);
+            next = TakeNext_NeedsGate(now, ref late);
             return true;
         }
     }
@@ -116,7 +139,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             return null;
 
         ScriptBatch? next = null;
-        var dispatch = new Dispatch();
+        var dispatch = new Dispatch { SentAt = now };
         for (var index = _waiting.Count - 1; index >= 0; index--)
         {
             while (_waiting[index].TakeNext(now, ref late) is { } batch)
@@ -170,6 +193,8 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     internal sealed class Dispatch
     {
         private int _unanswered;
+
+        public TimeSpan SentAt { get; init; }
 
         /// <summary>The number of calls in all batches.</summary>
         public int Calls { get; private set; }

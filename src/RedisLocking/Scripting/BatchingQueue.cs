@@ -14,7 +14,7 @@ namespace RedisLocking.Scripting;
 /// in the order of their arrival, and one timer is enough. An abandoned batch makes room for the next one. If its answer still
 /// arrives, it is dropped, because the owner of a lease id sweeps it.
 /// </remarks>
-internal sealed class BatchingQueue : ICallQueue, IScheduled
+internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkItem
 {
     private readonly BatchedScript _script;
     private readonly ScriptRunner _runner;
@@ -68,12 +68,23 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled
         Follow(Complete(batch));
     }
 
+    void IThreadPoolWorkItem.Execute()
+    {
+        using var critical = TimeCritical.EnterIf(_script.InBackground);
+        List<BatchedCall>? late = null;
+        var next = _scheduler.Flush(ref late);
+        FailLate(late);
+        Run(next);
+    }
+
     private void Send(BatchedCall call, bool alone)
     {
         // A caller that renews a detached lease may send the renewals of others with it.
         using var critical = TimeCritical.EnterIf(_script.InBackground);
         List<BatchedCall>? late = null;
-        var next = _scheduler.Add(_pending, call, _timeout, alone, ref late);
+        var next = _scheduler.Add(_pending, call, _timeout, alone, ref late, out var needsFlush);
+        if (needsFlush)
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         FailLate(late);
         Run(next);
     }
