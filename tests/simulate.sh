@@ -30,6 +30,7 @@ find_bugs() {
   trap 'rm -rf "$copy"' EXIT
   git ls-files -z --cached --others --exclude-standard | tar --null --files-from=- --ignore-failed-read -c | tar -x -C "$copy"
   cd "$copy"
+  export SIMULATION_SEEDS=100000
   for bug in "$project"/Bugs/*.patch; do
     git apply "$bug"
     build

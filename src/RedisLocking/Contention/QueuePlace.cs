@@ -80,11 +80,14 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
         // Without an alert, the place must see each claim before it ends.
         _pause = Min(2 * _pause, reply.WillBeTold ? longestPause : Min(longestPause, WaitTimes.Claim));
 
+        // The answer may be old, for example after a pause of this process.
+        var seen = Min(now, sent + WaitTimes.AskEvery);
+
         // Rounded down, so that many places are due together and share a call.
-        var next = now + _pause;
+        var next = seen + _pause;
         if (_pause > WaitTimes.Claim)
             next -= TimeSpan.FromTicks(next.Ticks % WaitTimes.AskEvery.Ticks);
-        ScheduleAfterAnswer(sent, now, Min(next, now + Max(reply.HolderLeft, WaitTimes.AskEvery)));
+        ScheduleAfterAnswer(sent, now, Max(Min(next, seen + reply.HolderLeft), now + WaitTimes.AskEvery));
     }
 
     /// <summary>Asks again after the pause at the latest, because the lock may be free by then.</summary>

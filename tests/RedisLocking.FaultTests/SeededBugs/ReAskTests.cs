@@ -7,6 +7,9 @@ public sealed class ReAskTests
 {
     private const string Queue = $"{SeededRun.Key}:queue";
 
+    // ARGV[4] and ARGV[5] of ask.lua.
+    private const string AskingAgain = "$1\r\n0\r\n$4\r\n1000\r\n";
+
     [Fact]
     public async Task A_re_ask_that_re_adds_is_found()
     {
@@ -30,7 +33,10 @@ public sealed class ReAskTests
         {
             var waiting = run.AskAsync("b", waiter, TimeSpan.FromSeconds(3));
             await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("ZCARD", Queue)).Number == 1, "the other one waits");
-            late = run.Network.DetainNextRequestContaining(Queue);
+
+            // A waiter asks again when a stay finds no mark.
+            late = run.Network.DetainNextRequestContaining(AskingAgain);
+            await run.Server.CliAsync("SET", SeededRun.Key, lease.LeaseId, "PX", "30000");
             await late.Caught.WithPatience();
             (await waiting).ShouldBeNull();
 

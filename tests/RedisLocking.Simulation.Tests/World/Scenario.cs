@@ -13,8 +13,10 @@ internal sealed class Scenario
         _dice = dice;
         Permits = dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
         HasReaders = Permits == 1 && dice.Chance(0.7);
-        IsCrowded = Permits is not null && dice.Chance(0.5);
-        var ttl = TimeSpan.FromMilliseconds(dice.OneOf(300, 3000, 30_000));
+        var hasWorkingNetwork = dice.Chance(0.2);
+        IsPatient = hasWorkingNetwork && dice.Chance(0.3);
+        IsCrowded = Permits is not null && !IsPatient && dice.Chance(0.5);
+        var ttl = TimeSpan.FromMilliseconds(IsPatient ? 30_000 : dice.OneOf(300, 3000, 30_000));
         Terms = LeaseTerms.Of(ttl, maxHold: dice.Chance(0.4) ? ttl + dice.UpTo(ttl) : null);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
         LocalPassBudget = TimeSpan.FromMilliseconds(dice.OneOf(0, 2, 2, 500));
@@ -22,7 +24,6 @@ internal sealed class Scenario
         Latency = TimeSpan.FromMilliseconds(dice.OneOf(0.2, 2, 20));
         ServerSpeed = dice.OneOf(0.99, 1, 1.01);
         HasFaults = dice.Chance(0.85);
-        var hasWorkingNetwork = dice.Chance(0.2);
         _rates = [.. Enum.GetValues<Fault>().Select(fault => !HasFaults ? 0 : !hasWorkingNetwork ? dice.OneOf(0, 0, 0.03, 0.25) : IsOfProcess(fault) ? 0.25 : 0)];
     }
 
@@ -33,6 +34,9 @@ internal sealed class Scenario
 
     /// <summary>Whether there are more workers, with short holds, so that waiters lack a place in Redis and permits pass.</summary>
     public bool IsCrowded { get; }
+
+    /// <summary>Whether holds are long and waits have no end, so that waiters become quiet.</summary>
+    public bool IsPatient { get; }
 
     public LeaseTerms Terms { get; }
 

@@ -66,7 +66,7 @@ internal sealed class Worker(Run run, Process process, string name)
             return;
         }
 
-        var wait = Dice.OneOf(TimeSpan.Zero, GivingUpTime(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan);
+        var wait = Scenario.IsPatient ? Timeout.InfiniteTimeSpan : Dice.OneOf(TimeSpan.Zero, GivingUpTime(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan);
         var terms = Dice.Chance(0.1) ? Scenario.Terms with { Owner = name } : Scenario.Terms;
         var cancellation = Dice.Chance(Scenario.IsCrowded ? 0.4 : 0.2) ? new CancellationTokenSource() : null;
         var token = cancellation?.Token ?? CancellationToken.None;
@@ -112,6 +112,8 @@ internal sealed class Worker(Run run, Process process, string name)
     // Often near the longest hold, where renewals get shorter. A long TTL is there to show leftovers, and would only cost steps here.
     private TimeSpan HoldingTime()
     {
+        if (Scenario.IsPatient)
+            return Dice.UpTo(TimeSpan.FromSeconds(8));
         if (Scenario.IsCrowded && Dice.Chance(0.8))
             return Dice.UpTo(Scenario.Latency);
         var (ttl, maxHold) = (Scenario.Terms.Ttl, Scenario.Terms.MaxHold);
