@@ -69,11 +69,12 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
 
     public ValueTask DisposeAsync()
     {
-        // Each part decides whether it waits for its answer.
         List<Task>? unanswered = null;
         for (var index = 0; index < _parts.Length; index++)
         {
-            if (PartAt(index).DisposeAsync().AsTask() is { IsCompletedSuccessfully: false } disposal)
+            var part = PartAt(index);
+            var disposal = part is IBackgroundReleasable { ReleasesInBackground: true } ? part.DisposeAsync().AsTask() : ReleaseQuietlyAsync(part);
+            if (!disposal.IsCompletedSuccessfully)
                 (unanswered ??= []).Add(disposal);
         }
 
@@ -101,6 +102,18 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
         {
             await Task.WhenAll(parts.Where(part => part.IsCompletedSuccessfully).Select(part => GiveBackAsync(part.Result.Lease))).ConfigureAwait(false);
             throw;
+        }
+    }
+
+    private static async Task ReleaseQuietlyAsync(ILockLease part)
+    {
+        try
+        {
+            await part.ReleaseAsync().ConfigureAwait(false);
+        }
+        catch (LockUnavailableException)
+        {
+            // The provider frees the lock, as it does for a single lease.
         }
     }
 

@@ -58,7 +58,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var lease = await waiting.WithPatience();
         Print("served after", began);
         lease.LeaseId.ShouldBe(place);
-        b.HandOffs("promoted").ShouldBe(1);
+        await Eventually.BecomesTrueAsync(() => b.HandOffs("promoted") == 1, "the grant was counted");
     }
 
     [Fact]

@@ -151,7 +151,7 @@ public sealed class QuietWaiterTests : IAsyncLifetime
         (await UntilNextCallAsync()).ShouldBeLessThan(TimeSpan.FromSeconds(4));
         await held.DisposeAsync();
         await using var lease = await WithinAsync(waiting, Step + TimeSpan.FromMilliseconds(10));
-        _quiet.HandOffs("promoted").ShouldBe(1);
+        lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
     }
 
     [Fact]
