@@ -45,6 +45,7 @@ public sealed class CompleteListTests
             foreach (var name in names.Except(found).Take(moves < 12 ? 3 : 0))
             {
                 var slot = await cluster.SlotOfAsync(name);
+                await UntilNodesAgreeAsync(cluster);
                 await cluster.MigrateSlotAsync(slot, await OtherNodeAsync(cluster, name));
                 moves++;
             }
@@ -157,6 +158,16 @@ public sealed class CompleteListTests
         while (cursor is not null);
         return names;
     }
+
+    // A node that takes a slot before it knows the other one's epoch can lose the slot again to an old message.
+    private static Task UntilNodesAgreeAsync(RedisCluster cluster) => Eventually.BecomesTrueAsync(
+        async () => (await EpochsAndSlotsAsync(cluster.Nodes[0])).SequenceEqual(await EpochsAndSlotsAsync(cluster.Nodes[1])), "the nodes agree");
+
+    private static async Task<IEnumerable<string>> EpochsAndSlotsAsync(RedisServer node) =>
+        (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => line.Split(' '))
+            .Select(fields => string.Join(' ', [fields[0], fields[6], .. fields[8..]]))
+            .Order(StringComparer.Ordinal);
 
     // Gossip may not have told each node of the last move yet, so this asks where the key is.
     private static async Task<RedisServer> OtherNodeAsync(RedisCluster cluster, string name) =>
