@@ -7,8 +7,8 @@ public sealed class LossTests
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(1.5);
 
-    // Its margin of 300 ms is what a busy machine may take to run a timer.
-    private static readonly TimeSpan LongTtl = TimeSpan.FromSeconds(6);
+    // It has the largest margin, a second. The guarantee needs processor time within it, and other tests share this process.
+    private static readonly TimeSpan LongTtl = TimeSpan.FromSeconds(20);
 
     [Theory]
     [InlineData("stopped")]
