@@ -66,6 +66,7 @@ public sealed class ApiDescriptionTests
         Field("AcquireRequest", "mode").ShouldContain("\"exclusive\"");
         Field("AcquireRequest", "permits").ShouldContain("\"maximum\": 1000000");
         Field("ProblemDetails", "type").ShouldContain("urn:redislocking:problem:conflict");
+        Field("ProblemDetails", "maxWait").ShouldContain("\"type\": \"number\"");
     }
 
     private static IEnumerable<string?> ParametersOf(JsonElement document, string path, string method) =>

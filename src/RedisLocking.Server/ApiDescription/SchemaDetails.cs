@@ -88,6 +88,7 @@ internal static class SchemaDetails
         schema.Properties["version"] = Number("The version that the value has, where the type is stale. 0: there is no value.");
         schema.Properties["oldestRevision"] = Number("Where the history begins, where the type is compacted.");
         schema.Properties["left"] = Number("How many numbers the sequence has left, where the type is exhausted.");
+        schema.Properties["maxWait"] = new OpenApiSchema { Type = JsonSchemaType.Number, Format = "double", Description = "The longest wait that the service allows, in seconds, where the wait was longer." };
         schema.Required = new HashSet<string>(StringComparer.Ordinal) { "type", "title", "status" };
     }
 

@@ -12,8 +12,8 @@ internal sealed record AcquireTerms(LockForm Form, int Permits, TimeSpan Wait, L
 
     public static AcquireTerms Of(AcquireRequest request, TimeSpan maxWait)
     {
-        TimeSpan? ttl = request.Ttl is null ? null : Duration("ttl", request.Ttl, LeaseOptions.MinTtl, LeaseOptions.MaxTtl, "from 100ms to 24h");
-        var wait = request.Wait is null ? TimeSpan.Zero : Duration("wait", request.Wait, TimeSpan.Zero, maxWait, $"from 0s to {maxWait.TotalSeconds}s");
+        TimeSpan? ttl = request.Ttl is null ? null : TtlOf(request.Ttl);
+        var wait = request.Wait is null ? TimeSpan.Zero : WaitOf(request.Wait, maxWait);
         if (request.Permits is < 1 or > ILockProvider.MaxPermits)
             throw ProblemException.BadRequest($"permits must be from 1 to 1000000; it is {request.Permits}.");
         if (request is { Permits: not null, Mode: not null })
@@ -50,12 +50,24 @@ internal sealed record AcquireTerms(LockForm Form, int Permits, TimeSpan Wait, L
         _ => throw ProblemException.BadRequest("mode must be \"exclusive\", \"read\" or \"write\"."),
     };
 
-    private static TimeSpan Duration(string field, string text, TimeSpan min, TimeSpan max, string allowed)
+    private static TimeSpan TtlOf(string text)
     {
-        if (!TypedDuration.TryParse(text, out var duration))
-            throw ProblemException.BadRequest($"{field} must be {TypedDuration.Form}.");
-        return duration >= min && duration <= max ? duration : throw ProblemException.BadRequest($"{field} must be {allowed}.");
+        var ttl = Duration("ttl", text);
+        return ttl >= LeaseOptions.MinTtl && ttl <= LeaseOptions.MaxTtl ? ttl : throw ProblemException.BadRequest("ttl must be from 100ms to 24h.");
     }
+
+    /// <summary>The refusal has the limit as a number, so that a client can split its wait.</summary>
+    private static TimeSpan WaitOf(string text, TimeSpan maxWait)
+    {
+        var wait = Duration("wait", text);
+        var most = maxWait.TotalSeconds;
+        return wait <= maxWait
+            ? wait
+            : throw new ProblemException(StatusCodes.Status400BadRequest, ProblemCodes.BadRequest, FormattableString.Invariant($"wait must be from 0s to {most}s."), ("maxWait", most));
+    }
+
+    private static TimeSpan Duration(string field, string text) =>
+        TypedDuration.TryParse(text, out var duration) ? duration : throw ProblemException.BadRequest($"{field} must be {TypedDuration.Form}.");
 
     private static string? Owner(string? owner)
     {

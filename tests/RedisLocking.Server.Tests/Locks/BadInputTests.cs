@@ -49,6 +49,20 @@ public sealed class BadInputTests(RedisServerFixture redis)
     }
 
     [Theory]
+    [InlineData("/v1/locks/a", """{"wait":"2s"}""")]
+    [InlineData("/v1/locks/a", """{"wait":"999999999999h"}""")]
+    [InlineData("/v1/elections/a", """{"wait":"2s","value":""}""")]
+    public async Task A_wait_that_is_too_long_is_told_the_limit_in_seconds(string path, string body)
+    {
+        await using var service = await TestService.StartAsync("Service:MaxWait=1500ms");
+
+        var answer = await service.Http.PostAsync(path, new StringContent(body, Encoding.UTF8, "application/json"));
+
+        answer.Status.ShouldBe(HttpStatusCode.BadRequest);
+        answer.Json.GetProperty("maxWait").GetDouble().ShouldBe(1.5);
+    }
+
+    [Theory]
     [InlineData("a/b", "a/b")]
     [InlineData("a%2Fb", "a/b")]
     [InlineData("a%252Fb", "a%2Fb")]
