@@ -10,6 +10,9 @@ namespace RedisLocking.Cli.Backends;
 /// <param name="Value">The value that the leader of an election publishes.</param>
 internal sealed record LockRequest(LockName Name, TimeSpan Ttl, TimeSpan Wait, string Owner, RequestKind Kind = RequestKind.Exclusive, int Permits = 1, string? Value = null)
 {
+    /// <summary>Whether a long outage of the lock service ends the wait, although time is left.</summary>
+    public bool EndsAtLongOutage { get; init; }
+
     /// <summary>The lease, for messages.</summary>
     public string Held => Kind == RequestKind.Leader ? $"the leadership of election '{Name}'" : $"the lease of lock '{Name}'";
 }

@@ -21,7 +21,7 @@ internal sealed class BenchCommand
             var length = HoldOptions.Duration(parsed, _for, DefaultLength);
             if (length > LongestLength)
                 throw FailedException.Usage($"--for is at most 10m; '{parsed.GetValue(_for)}' is more.");
-            var other = host.Connection.Open(parsed, host.Clock);
+            var other = host.Connection.Open(parsed, report, host.Clock);
             await using (other.ConfigureAwait(false))
                 return await MeasureAsync(new Bench(one, other, host.Clock), length, report).ConfigureAwait(false);
         });

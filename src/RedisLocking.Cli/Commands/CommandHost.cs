@@ -20,7 +20,7 @@ internal sealed class CommandHost(TimeProvider clock)
     /// <summary>Sets the action of a command. It gets the store that the options name.</summary>
     public void SetAction(Command command, Func<ParseResult, ILockBackend, Report, Task<int>> act) => SetAction(command, async (parsed, report) =>
     {
-        var backend = Connection.Open(parsed, clock);
+        var backend = Connection.Open(parsed, report, clock);
         await using (backend.ConfigureAwait(false))
             return await act(parsed, backend, report).ConfigureAwait(false);
     });

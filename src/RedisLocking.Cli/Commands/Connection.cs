@@ -62,8 +62,8 @@ internal sealed class Connection
     /// <summary>The store that the options name. It does not connect yet.</summary>
     /// <exception cref="FailedException">Both stores are named, or a value is invalid.</exception>
     /// <exception cref="ArgumentException">A value is out of range.</exception>
-    public ILockBackend Open(ParseResult parsed, TimeProvider clock) => Choose(parsed).Server is { } server
-        ? new ServiceBackend(Address(server), Value(parsed, _apiKey, "REDISLOCK_API_KEY"), Timeout(parsed), clock)
+    public ILockBackend Open(ParseResult parsed, Report report, TimeProvider clock) => Choose(parsed).Server is { } server
+        ? new ServiceBackend(Address(server), Value(parsed, _apiKey, "REDISLOCK_API_KEY"), report.Note, Timeout(parsed), clock)
         : new RedisBackend(RedisOptions(parsed), clock);
 
     /// <summary>The options for the Redis that the command line names.</summary>

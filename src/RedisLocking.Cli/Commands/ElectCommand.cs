@@ -36,15 +36,7 @@ internal sealed class ElectCommand
     [UnsupportedOSPlatform("windows")]
     private static async Task<int> RunAsync(RunRequest request, bool once, ILockBackend backend, Report report, TimeProvider clock)
     {
-        try
-        {
-            await ShortTtl.RefuseAsync(backend, request.Lock, clock).ConfigureAwait(false);
-        }
-        catch (LockUnavailableException) when (!once)
-        {
-            // Nothing can be measured yet. A candidate waits for its store.
-        }
-
+        await ShortTtl.RefuseAsync(backend, request.Lock, clock).ConfigureAwait(false);
         using var run = new ElectedRun(backend, request, once, report, clock);
         return await run.RunAsync().ConfigureAwait(false);
     }
@@ -53,6 +45,9 @@ internal sealed class ElectCommand
     {
         var (ttl, owner) = _hold.Read(parsed);
         return new LockRequest(
-            new LockName(parsed.GetRequiredValue(_name)), ttl, Timeout.InfiniteTimeSpan, owner, RequestKind.Leader, Value: parsed.GetValue(_value) ?? Environment.MachineName);
+            new LockName(parsed.GetRequiredValue(_name)), ttl, Timeout.InfiniteTimeSpan, owner, RequestKind.Leader, Value: parsed.GetValue(_value) ?? Environment.MachineName)
+        {
+            EndsAtLongOutage = parsed.GetValue(_once),
+        };
     }
 }

@@ -20,23 +20,38 @@ internal static class ShortTtl
         if (request.Ttl >= Unquestioned)
             return;
 
-        // The first call opens the connection, and the second compiles code that runs for the first time.
-        var times = new List<TimeSpan>();
-        for (var call = -2; call < Measured; call++)
+        TimeSpan usual;
+        try
         {
-            var began = clock.GetTimestamp();
-            await backend.FindLockAsync(request.Name, CancellationToken.None).ConfigureAwait(false);
-            if (call >= 0)
-                times.Add(clock.GetElapsedTime(began));
+            usual = await MeasureAsync(backend, request.Name, clock).ConfigureAwait(false);
+        }
+        catch (LockUnavailableException) when (request.Wait != TimeSpan.Zero)
+        {
+            // Nothing can be measured now. The wait may outlast the outage.
+            return;
         }
 
-        times.Sort();
-        var usual = times[Measured / 2];
         if (request.Ttl < RoundTrips * usual)
         {
             throw FailedException.Usage(
                 $"--ttl {DurationText.Format(request.Ttl)} is shorter than three round trips: one takes {DurationText.Rounded(usual)} (the median of {Measured}), "
                 + $"so the TTL must be at least {DurationText.Rounded(RoundTrips * usual)}. 'redislock bench' recommends a TTL.");
         }
+    }
+
+    private static async Task<TimeSpan> MeasureAsync(ILockBackend backend, LockName name, TimeProvider clock)
+    {
+        // The first call opens the connection, and the second compiles code that runs for the first time.
+        var times = new List<TimeSpan>();
+        for (var call = -2; call < Measured; call++)
+        {
+            var began = clock.GetTimestamp();
+            await backend.FindLockAsync(name, CancellationToken.None).ConfigureAwait(false);
+            if (call >= 0)
+                times.Add(clock.GetElapsedTime(began));
+        }
+
+        times.Sort();
+        return times[Measured / 2];
     }
 }

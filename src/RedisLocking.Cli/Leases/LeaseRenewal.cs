@@ -56,7 +56,7 @@ internal sealed class LeaseRenewal(ILockBackend backend, GrantedLease grant, Lea
     }
 
     /// <summary>The time since the TTL was last set.</summary>
-    private TimeSpan Passed => TimeSpan.FromTicks(Math.Max(clock.GetElapsedTime(_countedFrom.Timestamp).Ticks, (clock.GetUtcNow() - _countedFrom.WallClock).Ticks));
+    public TimeSpan Passed => TimeSpan.FromTicks(Math.Max(clock.GetElapsedTime(_countedFrom.Timestamp).Ticks, (clock.GetUtcNow() - _countedFrom.WallClock).Ticks));
 
     /// <summary>Waits until this time has passed, or until a cancellation. Returns false if the warning is due first.</summary>
     private async Task<bool> ReachesAsync(TimeSpan moment, CancellationToken cancellationToken)

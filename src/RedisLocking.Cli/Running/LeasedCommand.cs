@@ -46,16 +46,25 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
     {
         using var watchdog = _watchdog ?? Watchdog.Start();
         _watchdog = null;
+        var renewal = new LeaseRenewal(backend, grant, request.Times, clock);
+        if (renewal.Passed >= request.Times.Warning)
+        {
+            await ReleaseAsync(grant).ConfigureAwait(false);
+            return new CommandEnd(ExitCodes.Lost, FailedException.Lost($"{request.Lock.Held} was almost over before the command could start, so it was not started."));
+        }
+
         if (await StartAsync(grant, watchdog).ConfigureAwait(false) is not { } child)
             return new CommandEnd(ExitCodes.OfSignal(signals.First!.Value));
 
-        if (await UntilLostAsync(grant, child).ConfigureAwait(false) is { } loss)
+        if (await UntilLostAsync(renewal, child).ConfigureAwait(false) is { } loss)
             return await EndAsync(grant, child, loss).ConfigureAwait(false);
 
+        // After a pause of this process, the end of the command can be noticed before the timer of the lease.
+        var endedInTime = renewal.Passed < request.Times.Ttl;
         var exitCode = await child.Exited.ConfigureAwait(false);
         signals.End();
         report.Event(new RunEvent("ended", grant.Name.Value, grant.Token, ExitCode: exitCode), static () => RunJson.Default.RunEvent);
-        return await ReleaseAsync(grant).ConfigureAwait(false)
+        return await ReleaseAsync(grant).ConfigureAwait(false) ?? endedInTime
             ? new CommandEnd(exitCode)
             : throw FailedException.Lost($"{request.Lock.Held} ended before the command did, which ended with {exitCode.ToString(CultureInfo.InvariantCulture)}. Somebody else may have had it in between.");
     }
@@ -80,10 +89,10 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
     }
 
     /// <summary>Returns null if the command ended first.</summary>
-    private async Task<LeaseLoss?> UntilLostAsync(GrantedLease grant, ChildProcess child)
+    private static async Task<LeaseLoss?> UntilLostAsync(LeaseRenewal renewal, ChildProcess child)
     {
         using var over = new CancellationTokenSource();
-        var lost = new LeaseRenewal(backend, grant, request.Times, clock).UntilLostAsync(over.Token);
+        var lost = renewal.UntilLostAsync(over.Token);
         var first = await Task.WhenAny(child.Exited, lost).ConfigureAwait(false);
         if (first == lost)
             return await lost.ConfigureAwait(false);
@@ -103,8 +112,8 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
             $"{request.Lock.Held} was lost, and the command {(killed ? "was killed because it did not end in time" : "ended")} ({exitCode.ToString(CultureInfo.InvariantCulture)})."));
     }
 
-    /// <summary>Returns false if the lease had already ended.</summary>
-    private async Task<bool> ReleaseAsync(GrantedLease grant)
+    /// <summary>Returns false if the lease had already ended, and null if the store did not answer.</summary>
+    private async Task<bool?> ReleaseAsync(GrantedLease grant)
     {
         try
         {
@@ -112,9 +121,8 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         }
         catch (LockUnavailableException unavailable)
         {
-            // The command ended within its lease, so it does no harm if the lock ends by its TTL.
             report.Note($"{unavailable.Message} The command has ended. The lock is free after its TTL at the latest.");
-            return true;
+            return null;
         }
     }
 }

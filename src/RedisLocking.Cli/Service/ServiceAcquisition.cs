@@ -7,98 +7,161 @@ using RedisLocking.Cli.Values;
 namespace RedisLocking.Cli.Service;
 
 /// <summary>
-/// Takes a lock from the lock service. If an answer is lost, the request is repeated with the same idempotency key, so that no second
-/// lease is granted. A wait that is longer than the service allows consists of several requests.
+/// One wait for a lock of the lock service. A wait that is longer than the service allows consists of several requests. A request that
+/// fails is repeated with the same idempotency key and the same body, so that no second lease is granted.
 /// </summary>
-internal sealed class ServiceAcquisition(ServiceClient client, TimeSpan timeout, TimeProvider clock)
+internal sealed class ServiceAcquisition(ServiceClient client, WaitLimit limit, LockRequest request, Action<string> note, TimeSpan timeout, TimeProvider clock)
 {
-    private static readonly TimeSpan LongestAsk = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private const int MostLateRequests = 2;
 
-    public async Task<GrantedLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken)
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>A server that is alive notices within this time that its client has hung up.</summary>
+    private static readonly TimeSpan UsualProgress = TimeSpan.FromSeconds(2);
+
+    /// <summary>Longer than a deployment. It ends a wait for an address that may be wrong.</summary>
+    private static readonly TimeSpan LongOutage = TimeSpan.FromMinutes(1);
+
+    private readonly long _began = clock.GetTimestamp();
+    private bool _wasReached;
+    private bool _hasNoted;
+
+    private TimeSpan Left => request.Wait < TimeSpan.Zero ? TimeSpan.MaxValue : Durations.Max(request.Wait - clock.GetElapsedTime(_began), TimeSpan.Zero);
+
+    /// <inheritdoc cref="ILockBackend.AcquireAsync"/>
+    public async Task<GrantedLease?> AcquireAsync(CancellationToken cancellationToken)
     {
-        var began = clock.GetTimestamp();
+        var late = 0;
         while (true)
         {
-            var left = request.Wait < TimeSpan.Zero ? LongestAsk : request.Wait - clock.GetElapsedTime(began);
-            left = left < TimeSpan.Zero ? TimeSpan.Zero : left;
-            var ask = left < LongestAsk ? left : LongestAsk;
             var asked = clock.GetTimestamp();
-            if (await AskAsync(request, ask, cancellationToken).ConfigureAwait(false) is { } granted)
-                return await CountedAsync(request, granted, asked).ConfigureAwait(false);
-            if (request.Wait >= TimeSpan.Zero && clock.GetElapsedTime(began) >= request.Wait)
-                return null;
+            var answer = await AskAsync(Durations.Min(Left, limit.Longest), cancellationToken).ConfigureAwait(false);
+            if (answer is AcquireAnswer.Granted granted)
+                answer = await CountAsync(granted, cancellationToken).ConfigureAwait(false);
+            switch (answer)
+            {
+                case AcquireAnswer.Granted counted:
+                    return counted.Lease;
+                case AcquireAnswer.Held when Left == TimeSpan.Zero:
+                    return null;
+                case AcquireAnswer.Undecided undecided when Left == TimeSpan.Zero && ++late > MostLateRequests:
+                    throw undecided.Failure;
+            }
+
+            // A service that allows no wait answers at once.
+            var pause = (answer is AcquireAnswer.Held ? PollInterval : Pause) - clock.GetElapsedTime(asked);
+            await Task.Delay(Durations.Clamp(pause, TimeSpan.Zero, Left), clock, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async Task<GrantedBody?> AskAsync(LockRequest request, TimeSpan wait, CancellationToken cancellationToken)
+    /// <summary>Sends one request, until it has an outcome.</summary>
+    private async Task<AcquireAnswer> AskAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        var key = Guid.NewGuid().ToString("N");
-        var body = new AcquireBody(DurationText.Format(request.Ttl), DurationText.Format(wait), request.Owner, ModeOf(request.Kind), request.Kind == RequestKind.Permit ? request.Permits : null, request.Value);
-        var began = clock.GetTimestamp();
-        LockUnavailableException? unreachable = null;
+        var question = new Question(Guid.NewGuid().ToString("N"), wait, clock.GetTimestamp());
+        var sent = 0;
+        long? inProgressSince = null;
         while (true)
         {
-            var left = wait + timeout - clock.GetElapsedTime(began);
-            try
+            var answer = await Repetition.SendAsync(() => SendAsync(question, isRepeated: sent++ > 0, cancellationToken), GoesOn, clock, cancellationToken).ConfigureAwait(false);
+            _wasReached = true;
+            if (answer is not AcquireAnswer.InProgress)
+                return answer;
+
+            var lasts = clock.GetElapsedTime(inProgressSince ??= clock.GetTimestamp());
+            if (lasts >= UsualProgress)
             {
-                var (answered, granted) = await SendAsync(request, key, body, left > Pause ? left : Pause, cancellationToken).ConfigureAwait(false);
-                if (answered)
-                    return granted;
-                unreachable = null;
-            }
-            catch (LockUnavailableException unavailable) when (unavailable.InnerException is HttpRequestException or IOException && left > Pause)
-            {
-                // The service may come back. It is unknown whether it has granted the lock, so the same key marks this as the same request.
-                unreachable = unavailable;
-            }
-            catch (LockUnavailableException late) when (late.InnerException is OperationCanceledException && unreachable is not null && left < timeout)
-            {
-                // This repetition had only the rest of the time, and its timeout must not hide why the request was repeated.
-                throw unreachable;
+                if (wait > TimeSpan.Zero && Left > TimeSpan.Zero)
+                {
+                    // The record outlives a server that was killed, and a Redis that was restarted. A request that still waited would
+                    // have got a free lock, so a new one can take it without causing a second lease.
+                    if (await AskAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false) is AcquireAnswer.Granted free)
+                        return free;
+                }
+                else if (wait > TimeSpan.Zero || lasts >= timeout)
+                {
+                    return new AcquireAnswer.Undecided(client.Unavailable(request.Name, "does not finish the request"));
+                }
             }
 
-            await Task.Delay(Pause, clock, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(lasts < UsualProgress ? Pause : PollInterval, clock, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Returns <c>Answered: false</c> if the service still works on the same request.</summary>
-    private Task<(bool Answered, GrantedBody? Granted)> SendAsync(LockRequest asked, string key, AcquireBody body, TimeSpan within, CancellationToken cancellationToken)
+    private async Task<AcquireAnswer> SendAsync(Question question, bool isRepeated, CancellationToken cancellationToken)
     {
-        var name = asked.Name;
-        var path = asked.Kind == RequestKind.Leader ? ServicePaths.Election(name) : ServicePaths.Lock(name);
-        var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = JsonContent.Create(body, ServiceJson.Default.AcquireBody) };
-        request.Headers.Add(ServicePaths.IdempotencyKey, key);
-        return client.CallAsync<(bool, GrantedBody?)>(
-            name, request, within, async (response, problem, cancel) => response switch
-            {
-                { IsSuccessStatusCode: true } => (true, await response.Content.ReadFromJsonAsync(ServiceJson.Default.GrantedBody, cancel).ConfigureAwait(false)),
-                { StatusCode: HttpStatusCode.Conflict } when problem!.Code == "conflict" => (true, null),
-                { StatusCode: HttpStatusCode.Conflict } when problem!.Code == "request-in-progress" => (false, null),
-                _ => throw client.Unexpected(name, response.StatusCode, problem),
-            },
-            cancellationToken);
+        var path = request.Kind == RequestKind.Leader ? ServicePaths.Election(request.Name) : ServicePaths.Lock(request.Name);
+        var message = new HttpRequestMessage(HttpMethod.Post, path)
+        {
+            Content = JsonContent.Create(AcquireBody.Of(request, question.Wait), ServiceJson.Default.AcquireBody),
+            Headers = { { ServicePaths.IdempotencyKey, question.Key } },
+        };
+
+        // The service begins the wait of a repeated request again, so redislock hangs up when its own wait is over.
+        var isCutShort = isRepeated && question.Wait > Left;
+        try
+        {
+            return await client.CallAsync(
+                request.Name, message, isCutShort ? Durations.Max(Left, timeout) : question.Wait + timeout, (response, problem, cancel) => ReadAsync(question, response, problem, cancel), cancellationToken).ConfigureAwait(false);
+        }
+        catch (LockUnavailableException failure) when (isCutShort && Repetition.IsTimeout(failure))
+        {
+            return new AcquireAnswer.Undecided(failure);
+        }
     }
 
-    /// <summary>The TTL began after the request was sent, but it is unknown when. If that was long ago, a renewal sets it now.</summary>
-    private async Task<GrantedLease> CountedAsync(LockRequest request, GrantedBody granted, long asked)
+    private async Task<AcquireAnswer> ReadAsync(Question question, HttpResponseMessage response, ProblemBody? problem, CancellationToken cancellationToken) => (response.StatusCode, problem?.Code) switch
     {
-        if (clock.GetElapsedTime(asked) < request.Ttl / 20)
-            return GrantOf(request, granted, asked);
+        (_, null) when await response.Content.ReadFromJsonAsync(ServiceJson.Default.GrantedBody, cancellationToken).ConfigureAwait(false) is { Lease: not null } granted =>
+            new AcquireAnswer.Granted(new GrantedLease(granted.Lease, request.Name, granted.Token, request.Ttl, question.Asked)),
+        (HttpStatusCode.Conflict, "conflict") => new AcquireAnswer.Held(),
+        (HttpStatusCode.Conflict, "request-in-progress") => new AcquireAnswer.InProgress(),
+        (HttpStatusCode.Gone, "lease-gone") => EndedUnused(),
+        var (status, _) when limit.TryLearn(question.Wait, status, problem) => new AcquireAnswer.Undecided(client.Unexpected(request.Name, response, problem)),
+        _ => throw client.Unexpected(request.Name, response, problem),
+    };
 
-        var sending = clock.GetTimestamp();
-        var renewal = new HttpRequestMessage(HttpMethod.Put, ServicePaths.Lease(new LeaseHandle(granted.Lease)));
-        await client.CallAsync(
-            request.Name, renewal, timeout, (response, problem, _) => response.IsSuccessStatusCode
-                ? Task.FromResult(true)
-                : throw (response.StatusCode == HttpStatusCode.Gone
-                    ? FailedException.Lost($"{request.Held} ended as soon as it was granted.")
-                    : client.Unexpected(request.Name, response.StatusCode, problem)),
-            CancellationToken.None).ConfigureAwait(false);
-        return GrantOf(request, granted, sending);
+    /// <summary>The TTL began after the request was first sent, but it is unknown when. If that was long ago, a renewal sets it now.</summary>
+    private async Task<AcquireAnswer> CountAsync(AcquireAnswer.Granted granted, CancellationToken cancellationToken)
+    {
+        if (clock.GetElapsedTime(granted.Lease.CountedFrom) < request.Ttl / 20)
+            return granted;
+
+        return await Repetition.SendAsync(RenewAsync, GoesOn, clock, cancellationToken).ConfigureAwait(false);
+
+        Task<AcquireAnswer> RenewAsync()
+        {
+            var renewed = new AcquireAnswer.Granted(granted.Lease with { CountedFrom = clock.GetTimestamp() });
+            var message = new HttpRequestMessage(HttpMethod.Put, ServicePaths.Lease(new LeaseHandle(granted.Lease.Handle)));
+            return client.CallAsync(
+                request.Name, message, timeout, (response, problem, _) => Task.FromResult<AcquireAnswer>(response switch
+                {
+                    { IsSuccessStatusCode: true } => renewed,
+                    { StatusCode: HttpStatusCode.Gone } => EndedUnused(),
+                    _ => throw client.Unexpected(request.Name, response, problem),
+                }),
+                CancellationToken.None);
+        }
     }
 
-    private static GrantedLease GrantOf(LockRequest request, GrantedBody granted, long countedFrom) => new(granted.Lease, request.Name, granted.Token, request.Ttl, countedFrom);
+    private bool GoesOn(LockUnavailableException failure, TimeSpan outage)
+    {
+        _wasReached |= !Repetition.IsUnreached(failure);
+        if (outage < timeout)
+            return true;
+        if (Left == TimeSpan.Zero || (outage >= LongOutage && (!_wasReached || request.EndsAtLongOutage)))
+            return false;
+        if (!_hasNoted)
+            note($"{failure.Message} redislock tries again.");
+        _hasNoted = true;
+        return true;
+    }
 
-    private static string? ModeOf(RequestKind kind) => kind switch { RequestKind.Read => "read", RequestKind.Write => "write", _ => null };
+    private AcquireAnswer.Undecided EndedUnused() => new(FailedException.Lost($"{request.Held} ended as soon as it was granted."));
+
+    /// <summary>What all repetitions of a request share.</summary>
+    /// <param name="Key">The idempotency key.</param>
+    /// <param name="Wait">The wait in the body. The service refuses the key with another one.</param>
+    /// <param name="Asked">A timestamp from before the request was first sent.</param>
+    private sealed record Question(string Key, TimeSpan Wait, long Asked);
 }

@@ -8,14 +8,15 @@ using RedisLocking.Cli.Backends;
 namespace RedisLocking.Cli.Service;
 
 /// <summary>Locks of the lock service.</summary>
-internal sealed class ServiceBackend(Uri address, string? apiKey, TimeSpan timeout, TimeProvider clock) : ILockBackend
+internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string> note, TimeSpan timeout, TimeProvider clock) : ILockBackend
 {
     private const int PageSize = 1000;
 
     private readonly ServiceClient _client = new(address, apiKey, clock);
+    private readonly WaitLimit _waitLimit = new();
 
     public Task<GrantedLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken) =>
-        new ServiceAcquisition(_client, timeout, clock).AcquireAsync(request, cancellationToken);
+        new ServiceAcquisition(_client, _waitLimit, request, note, timeout, clock).AcquireAsync(cancellationToken);
 
     public async Task<bool> RenewAsync(string handle, CancellationToken cancellationToken) =>
         await SeenAsync(HttpMethod.Put, handle, cancellationToken).ConfigureAwait(false) is not null;
@@ -24,14 +25,16 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, TimeSpan timeo
 
     public Task<bool> ReleaseAsync(string handle, CancellationToken cancellationToken)
     {
-        // With the key, a proxy may repeat the request, and the answer is still that the lease was held.
-        var request = new HttpRequestMessage(HttpMethod.Delete, Lease(handle)) { Headers = { { ServicePaths.IdempotencyKey, Guid.NewGuid().ToString("N") } } };
-        return _client.CallAsync(
-            "*", request, timeout, (response, problem, _) => response switch
+        // With the key, the answer to a repeated request is still that the lease was held.
+        var key = Guid.NewGuid().ToString("N");
+        return Repetition.SendAsync(SendAsync, (_, outage) => outage < timeout, clock, cancellationToken);
+
+        Task<bool> SendAsync() => _client.CallAsync(
+            "*", new HttpRequestMessage(HttpMethod.Delete, Lease(handle)) { Headers = { { ServicePaths.IdempotencyKey, key } } }, timeout, (response, problem, _) => response switch
             {
                 { IsSuccessStatusCode: true } => Task.FromResult(true),
                 { StatusCode: HttpStatusCode.Gone } => Task.FromResult(false),
-                _ => throw _client.Unexpected("*", response.StatusCode, problem),
+                _ => throw _client.Unexpected("*", response, problem),
             },
             cancellationToken);
     }
@@ -81,8 +84,9 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, TimeSpan timeo
             name, new HttpRequestMessage(method, path), timeout, async (response, problem, cancel) => response switch
             {
                 { IsSuccessStatusCode: true } => await response.Content.ReadFromJsonAsync(type, cancel).ConfigureAwait(false),
-                { StatusCode: HttpStatusCode.Gone or HttpStatusCode.NotFound } => null,
-                _ => throw _client.Unexpected(name, response.StatusCode, problem),
+                { StatusCode: HttpStatusCode.Gone } => null,
+                { StatusCode: HttpStatusCode.NotFound } when problem!.Code == "not-found" => null,
+                _ => throw _client.Unexpected(name, response, problem),
             },
             cancellationToken);
 

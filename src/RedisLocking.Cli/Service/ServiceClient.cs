@@ -28,7 +28,7 @@ internal sealed class ServiceClient : IDisposable
     /// <param name="name">The lock, for the message of an exception.</param>
     /// <param name="request">The request.</param>
     /// <param name="within">The timeout.</param>
-    /// <param name="read">Reads the answer. A problem may be an ordinary result for the caller.</param>
+    /// <param name="read">Reads the answer. A problem may be an ordinary result for the caller. For any other, it throws <see cref="Unexpected"/>.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="LockUnavailableException">There was no answer, or the service's own store did not answer.</exception>
     /// <exception cref="FailedException">The service refused the request.</exception>
@@ -40,7 +40,6 @@ internal sealed class ServiceClient : IDisposable
         {
             using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token).ConfigureAwait(false);
             var problem = response.IsSuccessStatusCode ? null : await ProblemAsync(response, either.Token).ConfigureAwait(false);
-            ThrowIfRefused(name, response.StatusCode, problem);
             return await read(response, problem, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException late) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
@@ -69,11 +68,7 @@ internal sealed class ServiceClient : IDisposable
             if (response.IsSuccessStatusCode)
                 return response;
             using (response)
-            {
-                var problem = await ProblemAsync(response, either.Token).ConfigureAwait(false);
-                ThrowIfRefused(name, response.StatusCode, problem);
-                throw Unexpected(name, response.StatusCode, problem);
-            }
+                throw Unexpected(name, response, await ProblemAsync(response, either.Token).ConfigureAwait(false));
         }
         catch (OperationCanceledException late) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
@@ -86,10 +81,22 @@ internal sealed class ServiceClient : IDisposable
     }
 
     public LockUnavailableException Unavailable(LockName name, string what, Exception? why = null) =>
-        new(name, $"Lock '{name}' is unavailable: the lock service at {_http.BaseAddress} {what}.", why);
+        new(name, $"Lock '{name}' is unavailable: the lock service at {_http.BaseAddress} {what.TrimEnd('.')}.", why);
 
-    public LockUnavailableException Unexpected(LockName name, HttpStatusCode status, ProblemBody? problem) =>
-        Unavailable(name, $"answered {(int)status}: {problem?.Text ?? "an unknown answer"}");
+    /// <summary>The failure for an answer that is no result.</summary>
+    public Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => (response.StatusCode, problem) switch
+    {
+        (_, null) => Unavailable(name, "sent an answer that is not a lock service's"),
+        (HttpStatusCode.Unauthorized, _) => new FailedException(
+            ExitCodes.Refused, "unauthorized", $"the lock service at {_http.BaseAddress} requires an API key, or does not know this one (--api-key, REDISLOCK_API_KEY): {problem.Text}"),
+        (HttpStatusCode.Forbidden, _) => new FailedException(ExitCodes.Refused, "forbidden", $"the key may not do this at the lock service at {_http.BaseAddress}: {problem.Text}"),
+        (HttpStatusCode.UnprocessableEntity, { Code: "other-kind" }) => new LockUnavailableException(name, problem.Text) { IsOtherKind = true },
+        (HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableEntity, _) =>
+            FailedException.Usage($"the lock service at {_http.BaseAddress} refuses the request: {problem.Text}"),
+        (HttpStatusCode.NotFound, { Code: not "not-found" }) => Unavailable(name, "has no such address, so it may not be a lock service"),
+        (HttpStatusCode.InsufficientStorage, _) => Unavailable(name, $"has a Redis that is full: {problem.Text}", new TryLaterException(response.Headers.RetryAfter?.Delta)),
+        var (status, _) => Unavailable(name, $"answered {(int)status}: {problem.Text}", MayPass(status) ? new TryLaterException(response.Headers.RetryAfter?.Delta) : null),
+    };
 
     public void Dispose() => _http.Dispose();
 
@@ -100,22 +107,7 @@ internal sealed class ServiceClient : IDisposable
             ?? new ProblemBody(Type: null, response.ReasonPhrase, Detail: null);
     }
 
-    private void ThrowIfRefused(LockName name, HttpStatusCode status, ProblemBody? problem)
-    {
-        switch (status)
-        {
-            case HttpStatusCode.Unauthorized:
-                throw new FailedException(ExitCodes.Refused, "unauthorized", $"the lock service at {_http.BaseAddress} requires an API key, or does not know this one (--api-key, REDISLOCK_API_KEY): {problem!.Text}");
-            case HttpStatusCode.Forbidden:
-                throw new FailedException(ExitCodes.Refused, "forbidden", $"the key may not do this at the lock service at {_http.BaseAddress}: {problem!.Text}");
-            case HttpStatusCode.UnprocessableEntity when problem!.Code == "other-kind":
-                throw new LockUnavailableException(name, problem.Text) { IsOtherKind = true };
-            case HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableEntity:
-                throw FailedException.Usage($"the lock service at {_http.BaseAddress} refuses the request: {problem!.Text}");
-            case HttpStatusCode.NotFound when problem!.Code != "not-found":
-                throw Unavailable(name, "has no such address, so it may not be a lock service");
-            case HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests:
-                throw Unexpected(name, status, problem);
-        }
-    }
+    // A proxy answers 502 or 504 while the servers behind it are replaced.
+    private static bool MayPass(HttpStatusCode status) =>
+        status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.GatewayTimeout or HttpStatusCode.RequestTimeout;
 }

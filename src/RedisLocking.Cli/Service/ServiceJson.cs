@@ -1,10 +1,20 @@
 using System.Text.Json.Serialization;
 using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Values;
 
 namespace RedisLocking.Cli.Service;
 
 /// <summary>The body of an acquire or a campaign. Durations are texts such as <c>30s</c>.</summary>
-internal sealed record AcquireBody(string Ttl, string Wait, string Owner, string? Mode, int? Permits, string? Value);
+internal sealed record AcquireBody(string Ttl, string Wait, string Owner, string? Mode, int? Permits, string? Value)
+{
+    public static AcquireBody Of(LockRequest request, TimeSpan wait) => new(
+        DurationText.Format(request.Ttl),
+        DurationText.Format(wait),
+        request.Owner,
+        request.Kind switch { RequestKind.Read => "read", RequestKind.Write => "write", _ => null },
+        request.Kind == RequestKind.Permit ? request.Permits : null,
+        request.Value);
+}
 
 /// <summary>A granted lease.</summary>
 internal sealed record GrantedBody(string Lease, string Name, long Token, double ExpiresIn);
@@ -15,8 +25,8 @@ internal sealed record LocksBody(IReadOnlyList<LockSeen> Locks, string? Next);
 /// <summary>The list of waits.</summary>
 internal sealed record WaitsBody(IReadOnlyList<WaitSeen> Waits);
 
-/// <summary>Problem details (RFC 9457).</summary>
-internal sealed record ProblemBody(string? Type, string? Title, string? Detail)
+/// <summary>Problem details (RFC 9457). <c>MaxWait</c> is the limit in seconds, if the service refuses a wait.</summary>
+internal sealed record ProblemBody(string? Type, string? Title, string? Detail, double? MaxWait = null)
 {
     private const string Prefix = "urn:redislocking:problem:";
 

@@ -28,16 +28,14 @@ internal sealed record LeaseTimes(TimeSpan Ttl, TimeSpan Grace)
     public TimeSpan End => Ttl - Margin;
 
     /// <summary>The pause after a failed renewal.</summary>
-    public TimeSpan Pause => Clamp(Ttl / 30, TimeSpan.Zero, LongestPause);
+    public TimeSpan Pause => Durations.Clamp(Ttl / 30, TimeSpan.Zero, LongestPause);
 
     /// <summary>Allows for the delivery of KILL, two clocks with different speeds, and a late timer: 5 % of the TTL, between 10 ms and 1 s.</summary>
-    private TimeSpan Margin => Clamp(Ttl / 20, LeastMargin, LargestMargin);
+    private TimeSpan Margin => Durations.Clamp(Ttl / 20, LeastMargin, LargestMargin);
 
     /// <summary>A third of the TTL, at most 10 s.</summary>
-    public static TimeSpan DefaultGrace(TimeSpan ttl) => Clamp(ttl / 3, TimeSpan.Zero, LongestDefaultGrace);
+    public static TimeSpan DefaultGrace(TimeSpan ttl) => Durations.Clamp(ttl / 3, TimeSpan.Zero, LongestDefaultGrace);
 
     /// <summary>The longest grace period that leaves enough time for renewals.</summary>
     public static TimeSpan LongestGrace(TimeSpan ttl) => ttl / 2;
-
-    private static TimeSpan Clamp(TimeSpan value, TimeSpan least, TimeSpan most) => value < least ? least : value > most ? most : value;
 }

@@ -24,12 +24,15 @@ internal sealed class LockServer : IAsyncDisposable
     public string Address { get; }
 
     /// <summary>Started and ready. In Development it is open to everybody, unless a setting such as <c>Service:ApiKeys:0:Name=…</c> names a key.</summary>
-    public static async Task<LockServer> StartAsync(params IEnumerable<string> settings)
+    public static Task<LockServer> StartAsync(params IEnumerable<string> settings) => StartAtAsync("http://127.0.0.1:0", settings);
+
+    /// <inheritdoc cref="StartAsync"/>
+    public static async Task<LockServer> StartAtAsync(string address, params IEnumerable<string> settings)
     {
         string[] command =
         [
             "-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), Assembly,
-            "--environment", "Development", "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information", .. settings.Select(one => $"--{one}"),
+            "--environment", "Development", "--urls", address, "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information", .. settings.Select(one => $"--{one}"),
         ];
         var process = Process.Start(new ProcessStartInfo("/bin/sh", command) { RedirectStandardOutput = true })!;
         var server = new LockServer(process, await AddressAsync(process.StandardOutput));
@@ -47,6 +50,13 @@ internal sealed class LockServer : IAsyncDisposable
 
     /// <summary>Starts redislock over it.</summary>
     public Redislock Start(params IEnumerable<string> arguments) => Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = Address }, arguments);
+
+    /// <summary>Stops it as a deployment does.</summary>
+    public async Task StopAsync()
+    {
+        Redislock.Signal(_process.Id, Redislock.Term);
+        await _process.WaitForExitAsync().WithPatience();
+    }
 
     public async Task KillAsync()
     {

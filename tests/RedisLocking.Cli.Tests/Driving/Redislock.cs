@@ -15,7 +15,7 @@ internal sealed partial class Redislock : IAsyncDisposable
     private const string Launcher =
         """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec dotnet "$@" """;
 
-    public const int Hup = 1, Int = 2, Quit = 3, Usr1 = 10, Usr2 = 12, Term = 15;
+    public const int Hup = 1, Int = 2, Quit = 3, Usr1 = 10, Usr2 = 12, Term = 15, Continue = 18;
 
     /// <summary>Makes a program the first process of a namespace of its own, as a container does; it needs root. The namespace ends with the launcher.</summary>
     private const string AsFirst = "unshare --pid --fork --mount-proc --kill-child dotnet";

@@ -34,18 +34,8 @@ internal sealed class RepeatingProxy : IAsyncDisposable
 
     private async Task ServeAsync()
     {
-        while (true)
+        while (await _listener.NextAsync() is { } context)
         {
-            HttpListenerContext context;
-            try
-            {
-                context = await _listener.GetContextAsync();
-            }
-            catch (Exception closed) when (closed is HttpListenerException or ObjectDisposedException)
-            {
-                return;
-            }
-
             using var body = new MemoryStream();
             await context.Request.InputStream.CopyToAsync(body);
             (await SendAsync(context.Request, body.ToArray())).Dispose();

@@ -27,6 +27,32 @@ public sealed class ServiceOnRedisTests
         await using var service = await LockServer.StartAsync($"Redis:ConnectionString={redis.ConnectionString}");
         await redis.KillAsync();
 
-        (await service.RunAsync("run", "--key", "k", "--", "true")).ExitCode.ShouldBe(69);
+        (await service.RunAsync("run", "--key", "k", "--timeout", "1s", "--", "true")).ExitCode.ShouldBe(69);
+    }
+
+    [Fact]
+    public async Task A_waiter_and_a_candidate_outlast_a_deployment_and_a_restart_of_redis()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        var address = $"http://127.0.0.1:{LoopbackPort.Pick()}";
+        string[] settings = [$"Redis:ConnectionString={redis.ConnectionString}", "Service:MaxWait=00:00:20", "Service:DrainDelay=00:00:00"];
+        await using var old = await LockServer.StartAtAsync(address, settings);
+        using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
+        await using var held = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var leadership = await locks.Election("lead").TryCampaignAsync("test", TimeSpan.Zero).WithPatience();
+        await using var waiter = old.Start("run", "--key", "job", "--wait", "forever", "--", "echo", "ran");
+        await using var candidate = old.Start("elect", "--name", "lead", "--once", "--", "echo", "led");
+        await BothWaitAsync();
+
+        await old.StopAsync();
+        await using var next = await LockServer.StartAtAsync(address, settings);
+        await BothWaitAsync();
+        await redis.KillAsync();
+        await redis.RestartAsync();
+
+        ((await waiter.EndAsync()).Output, (await candidate.EndAsync()).Output).ShouldBe(("ran\n", "led\n"));
+
+        Task BothWaitAsync() => Eventually.BecomesTrueAsync(
+            async () => (await locks.Administration.FindAsync("job"))?.Waiters > 0 && (await locks.Administration.FindAsync("lead"))?.Waiters > 0, "both wait", TimeSpan.FromMinutes(1));
     }
 }

@@ -1,0 +1,11 @@
+namespace RedisLocking.Cli.Values;
+
+/// <summary>What <see cref="Math"/> lacks for durations.</summary>
+internal static class Durations
+{
+    public static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    public static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    public static TimeSpan Clamp(TimeSpan value, TimeSpan least, TimeSpan most) => Max(least, Min(value, most));
+}

@@ -1,0 +1,61 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
+using System.Text.Json.Nodes;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Driving;
+
+/// <summary>A lock service that answers as the test says. It leaves a request without an answer if the script returns null.</summary>
+internal sealed class ScriptedService : IAsyncDisposable
+{
+    public static readonly string Handle = new('A', 64);
+    public static readonly Answer Granted = new(201, $$"""{"lease":"{{Handle}}","name":"job","token":7,"expiresIn":3600}""");
+
+    private readonly HttpListener _listener = new();
+    private readonly ConcurrentQueue<Request> _requests = [];
+    private readonly Task _serving;
+
+    public ScriptedService(Func<Request, Answer?> script)
+    {
+        Address = $"http://127.0.0.1:{LoopbackPort.Pick()}/";
+        _listener.Prefixes.Add(Address);
+        _listener.Start();
+        _serving = ServeAsync(script);
+    }
+
+    public string Address { get; }
+
+    public IReadOnlyList<Request> Requests => [.. _requests];
+
+    public static Answer Problem(int status, string code, string detail = "Try again.", string more = "") =>
+        new(status, $$"""{"type":"urn:redislocking:problem:{{code}}","detail":"{{detail}}"{{more}}}""");
+
+    public async ValueTask DisposeAsync()
+    {
+        _listener.Close();
+        await _serving;
+    }
+
+    private async Task ServeAsync(Func<Request, Answer?> script)
+    {
+        while (await _listener.NextAsync() is { } context)
+        {
+            using var body = new StreamReader(context.Request.InputStream);
+            var request = new Request(_requests.Count + 1, context.Request.HttpMethod, context.Request.RawUrl!, context.Request.Headers["Idempotency-Key"], await body.ReadToEndAsync());
+            _requests.Enqueue(request);
+            if (script(request) is not { } answer)
+                continue;
+            context.Response.StatusCode = answer.Status;
+            context.Response.ContentType = answer is { Status: >= 400, Body: not "" } ? "application/problem+json" : "application/json";
+            context.Response.Close(Encoding.UTF8.GetBytes(answer.Body), willBlock: false);
+        }
+    }
+
+    internal sealed record Request(int Number, string Method, string Path, string? Key, string Body)
+    {
+        public string? Wait => (string?)JsonNode.Parse(Body)!["wait"];
+    }
+
+    internal sealed record Answer(int Status, string Body = "");
+}
