@@ -8,7 +8,7 @@
 #
 # The last line is "N passed, N failed". Needs the .NET SDK. When redis-server, luacheck, PostgreSQL, MariaDB, Chromium, node, Helm,
 # openapi-typescript, Kiota or spin are missing, it installs them if it runs as root on Debian or Ubuntu. The tests start their own servers on
-# free loopback ports and never touch another one. Tests with the trait Category=Databases are left to tests/databases.sh.
+# free loopback ports and never touch another one. Tests that need micromamba are left to the other commands that .ci/run calls.
 set -uo pipefail
 
 # In the background and under nohup, a shell has signals ignored. Children inherit that, but tests send these signals to the processes that they
@@ -185,7 +185,9 @@ stop_compiler() {
 
 # Runs the executable of a test project: run_tests PROJECT VARIANT.
 run_tests() {
-  local project=$1 variant=$2 folder=net10.0 options=(-noLogo -noColor -noAutoReporters -trait- Category=Databases) threads class
+  local project=$1 variant=$2 folder=net10.0 options=(-noLogo -noColor -noAutoReporters) threads class category
+  # These have commands of their own.
+  for category in Databases Alerts Kubernetes Clients; do options+=(-trait- "Category=$category"); done
   threads=$(classes_at_once "$project" "$variant")
   [ -n "$threads" ] && options+=(-maxThreads "$threads")
   $is_full || options+=(-trait- Category=Campaign)
