@@ -7,6 +7,7 @@ using RedisLocking.Diagnostics;
 using RedisLocking.Elections;
 using RedisLocking.Flows;
 using RedisLocking.Idempotency;
+using RedisLocking.Jobs;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.MultiLocks;
@@ -18,10 +19,11 @@ namespace RedisLocking;
 /// Locks inside one process. They behave like those in Redis: the same queues, timeouts, exceptions and rising tokens.
 /// For development and tests. Locks of different providers or processes are independent.
 /// </summary>
-public sealed class InMemoryLockProvider : ILockProvider, IDisposable, IAsyncDisposable
+public sealed class InMemoryLockProvider : ILockProvider, IKeepsJobs, IDisposable, IAsyncDisposable
 {
     private readonly LeaseTerms _defaults;
     private readonly LockTable _table;
+    private readonly InMemoryJobRecords _jobs;
 
     /// <summary>Creates a provider without any held locks.</summary>
     /// <param name="options">The options. They are read only once, in this call. Null uses the defaults.</param>
@@ -44,6 +46,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IDisposable, IAsyncDis
             Rules = new FlowRules(options.Deadlocks, logger, options.DevelopmentHelp == true ? new FlowWatch(logger.OppositeOrders) : null),
         };
         Administration = new InMemoryAdministration(_table);
+        _jobs = new InMemoryJobRecords(_table, _table.Time);
         Answers = new InMemoryAnswerStore(timeProvider ?? TimeProvider.System);
     }
 
@@ -52,6 +55,8 @@ public sealed class InMemoryLockProvider : ILockProvider, IDisposable, IAsyncDis
 
     /// <summary>Stores the answers of idempotent requests in this process.</summary>
     public IAnswerStore Answers { get; }
+
+    IJobRecords IKeepsJobs.JobRecords => _jobs;
 
     /// <inheritdoc/>
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => Lock(name, LockRequest.Mutex, options);
@@ -72,6 +77,9 @@ public sealed class InMemoryLockProvider : ILockProvider, IDisposable, IAsyncDis
 
     /// <inheritdoc/>
     public IElection Election(LockName name, LeaseOptions? options = null) => new InMemoryElection(Lock(name, LockRequest.Leader, options), _table);
+
+    /// <inheritdoc/>
+    public IJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _table.Time);
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)

@@ -2,10 +2,12 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Flows;
+using RedisLocking.Jobs;
 using RedisLocking.MultiLocks;
 using RedisLocking.Testing.Administration;
 using RedisLocking.Testing.Elections;
 using RedisLocking.Testing.Idempotency;
+using RedisLocking.Testing.Jobs;
 using RedisLocking.Testing.Leases;
 using RedisLocking.Testing.Locks;
 using RedisLocking.Testing.Sessions;
@@ -19,7 +21,7 @@ namespace RedisLocking.Testing;
 /// <see cref="Delay(LockName, TimeSpan)"/>) and check what happened (<see cref="History"/>, <see cref="Held"/>).
 /// </summary>
 /// <remarks>Create one object for each test. Different objects are independent. Thread-safe.</remarks>
-public sealed partial class TestLocks : ILockProvider, IDisposable, IAsyncDisposable
+public sealed partial class TestLocks : ILockProvider, IKeepsJobs, IDisposable, IAsyncDisposable
 {
     private readonly TestStore _store;
 
@@ -72,6 +74,8 @@ public sealed partial class TestLocks : ILockProvider, IDisposable, IAsyncDispos
     /// </summary>
     public IAnswerStore Answers { get; }
 
+    IJobRecords IKeepsJobs.JobRecords => new TestJobRecords(_store);
+
     private InMemoryLockProvider Inside
     {
         get
@@ -107,6 +111,10 @@ public sealed partial class TestLocks : ILockProvider, IDisposable, IAsyncDispos
         var (inside, provider) = (WithoutMaxHold(options), Inside);
         return new TestElection(provider.Election(name, inside).Name, () => provider.Election(name, inside), options?.MaxHold, _store);
     }
+
+    /// <inheritdoc/>
+    /// <remarks>The record of a job has the same delays and outages as its mutex.</remarks>
+    public IJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), JobRecords.Of(this), options, _store.Time);
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)

@@ -9,6 +9,7 @@ using RedisLocking.DetachedLeases;
 using RedisLocking.Elections;
 using RedisLocking.HoldOffs;
 using RedisLocking.Idempotency;
+using RedisLocking.Jobs;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.MultiLocks;
@@ -31,7 +32,7 @@ namespace RedisLocking;
 /// them. Locks that are not released end by their TTL, so no lock passes to another caller while the holder's code may
 /// still be running.
 /// </remarks>
-public sealed class RedisLockProvider : ILockProvider, IWarnsOfUnsafeStore, IAsyncDisposable, IDisposable
+public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsafeStore, IAsyncDisposable, IDisposable
 {
     private readonly RedisLockOptions _options;
     private readonly LeaseTerms _defaults;
@@ -56,6 +57,7 @@ public sealed class RedisLockProvider : ILockProvider, IWarnsOfUnsafeStore, IAsy
     private readonly ElectionKind _election;
     private readonly ElectionObservers _observers = new();
     private readonly RedisSessions _sessions;
+    private readonly RedisJobRecords _jobs;
     private int _closed;
 
     /// <summary>Creates a provider with its own connection, which the first call opens.</summary>
@@ -137,6 +139,7 @@ public sealed class RedisLockProvider : ILockProvider, IWarnsOfUnsafeStore, IAsy
             ElectionsOf = session => ElectionsOf(session, new SessionElectionKind(session, elections, _services)),
         };
         Administration = new RedisLockAdministration(runner, [mutexes, _permits], _host.Background, options.OperationDeadline);
+        _jobs = new RedisJobRecords(runner, _acks, options.OperationDeadline);
         Answers = new RedisAnswerStore(runner, options.OperationDeadline);
     }
 
@@ -145,6 +148,8 @@ public sealed class RedisLockProvider : ILockProvider, IWarnsOfUnsafeStore, IAsy
 
     /// <summary>Stores the answers of idempotent requests in the Redis of the locks. With dependency injection, inject it as <see cref="IAnswerStore"/>.</summary>
     public IAnswerStore Answers { get; }
+
+    IJobRecords IKeepsJobs.JobRecords => _jobs;
 
     /// <summary>The number of lease ids that are being swept. Tests use it to check that nothing is left behind.</summary>
     internal int Sweeping => _sweeper.Count;
@@ -193,6 +198,9 @@ public sealed class RedisLockProvider : ILockProvider, IWarnsOfUnsafeStore, IAsy
 
     /// <inheritdoc/>
     public IElection Election(LockName name, LeaseOptions? options = null) => new RedisElection(Lock(_election, name, options), _election, _messages, _observers);
+
+    /// <inheritdoc/>
+    public IJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _host.Clock.Provider);
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)

@@ -19,7 +19,7 @@ namespace RedisLocking;
 /// </summary>
 /// <remarks>
 /// <para>
-/// Only mutexes and <see cref="AllOf"/> are available. Reader-writer locks, semaphores, elections, detached leases,
+/// Only mutexes and <see cref="AllOf"/> are available. Reader-writer locks, semaphores, elections, jobs, detached leases,
 /// sessions and administration throw <see cref="NotSupportedException"/>, because they need one Redis server that keeps
 /// the order of the queue.
 /// </para>
@@ -125,6 +125,10 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
     /// <summary>Not available on a quorum.</summary>
     /// <exception cref="NotSupportedException">Always.</exception>
     public IElection Election(LockName name, LeaseOptions? options = null) => throw Unsupported("Elections");
+
+    /// <summary>Not available on a quorum.</summary>
+    /// <exception cref="NotSupportedException">Always.</exception>
+    public IJob Job(LockName name, JobOptions? options = null) => throw Unsupported("Jobs");
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)

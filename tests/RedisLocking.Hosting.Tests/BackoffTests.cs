@@ -1,13 +1,13 @@
-using RedisLocking.Elections;
+using RedisLocking.Retries;
 
 namespace RedisLocking.Hosting.Tests;
 
-public sealed class CampaignBackoffTests
+public sealed class BackoffTests
 {
     [Fact]
     public void Next_FailureAfterFailure_GrowsFromASecondToHalfAMinuteAndIsRandomAboveTheHalf()
     {
-        var backoff = new CampaignBackoff();
+        var backoff = new Backoff();
         foreach (var seconds in new[] { 1, 2, 4, 8, 16, 30, 30 })
             backoff.Next().TotalSeconds.ShouldBeInRange(seconds / 2.0, seconds);
 
@@ -17,7 +17,7 @@ public sealed class CampaignBackoffTests
     [Fact]
     public void Next_AfterALeadershipThatLasted_BeginsAtASecondAgain()
     {
-        var backoff = new CampaignBackoff();
+        var backoff = new Backoff();
         for (var failure = 0; failure < 10; failure++)
             backoff.Next();
 

@@ -74,6 +74,14 @@ public interface ILockProvider
     /// <exception cref="NotSupportedException">The provider does not support elections.</exception>
     IElection Election(LockName name, LeaseOptions? options = null) => throw new NotSupportedException($"{GetType().Name} has no elections.");
 
+    /// <summary>A job: work that runs once for each occurrence, such as each night, on one of several servers. A run holds the mutex of this name.</summary>
+    /// <param name="name">The name. Jobs with the same name are the same job, in every process.</param>
+    /// <param name="options">The limit on attempts, the wait and the lease. Null uses the defaults.</param>
+    /// <exception cref="ArgumentException">The name is empty or over 1,024 bytes, or an option is out of its range.</exception>
+    /// <exception cref="ObjectDisposedException">The provider is disposed.</exception>
+    /// <exception cref="NotSupportedException">The locks are on a quorum of servers, or the provider does not support jobs.</exception>
+    IJob Job(LockName name, JobOptions? options = null) => throw new NotSupportedException($"{GetType().Name} has no jobs.");
+
     /// <summary>
     /// Finds a detached lease by its handle. Works for every kind of lock, and in any process. This call sends nothing to
     /// the store. If the lease has ended, the methods of the result say so.

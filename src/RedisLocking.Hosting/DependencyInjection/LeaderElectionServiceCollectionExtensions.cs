@@ -1,9 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking;
+using RedisLocking.DependencyInjection;
 using RedisLocking.Elections;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -44,14 +43,11 @@ public static class LeaderElectionServiceCollectionExtensions
             .AddKeyedSingleton<ILeadershipStatus>(election.Value, status)
             .AddSingleton<ILeadershipStatus>(status)
             .AddSingleton<IHostedService>(provider => new LeaderElectedHost(
-                LocksOf(provider, options.ProviderKey).Election(election, options.Lease),
+                provider.GetLocks(options.ProviderKey).Election(election, options.Lease),
                 options.Value,
                 provider.GetRequiredService<TService>(),
                 status,
-                provider.GetService<TimeProvider>() ?? TimeProvider.System,
-                provider.GetService<ILoggerFactory>()?.CreateLogger(ElectionLog.Category) ?? NullLogger.Instance));
+                provider.GetTime(),
+                provider.GetLogger()));
     }
-
-    private static ILockProvider LocksOf(IServiceProvider services, object? key) =>
-        key is null ? services.GetRequiredService<ILockProvider>() : services.GetRequiredKeyedService<ILockProvider>(key);
 }

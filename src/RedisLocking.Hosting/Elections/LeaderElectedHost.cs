@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Diagnostics;
+using RedisLocking.Retries;
 
 namespace RedisLocking.Elections;
 
@@ -22,7 +24,7 @@ namespace RedisLocking.Elections;
 internal sealed class LeaderElectedHost(IElection election, string value, ILeaderElectedService service, LeadershipStatus status, TimeProvider time, ILogger logger) : BackgroundService
 {
     private readonly string _name = service.GetType().Name;
-    private readonly CampaignBackoff _backoff = new();
+    private readonly Backoff _backoff = new();
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -11,7 +11,7 @@ public sealed class EngineLayerTests
         ["Deadlocks"],
         ["Contention"],
         ["Mutexes", "Permits"],
-        ["MultiLocks", "DetachedLeases", "Administration", "Idempotency", "Quorum", "Sessions"],
+        ["MultiLocks", "DetachedLeases", "Administration", "Idempotency", "Jobs", "Quorum", "Sessions"],
         ["Elections"],
         [SourceFolders.Root],
         ["DependencyInjection"]);

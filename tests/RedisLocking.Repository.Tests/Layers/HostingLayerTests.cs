@@ -3,7 +3,7 @@ namespace RedisLocking.Repository.Tests.Layers;
 /// <summary>The folders of src/RedisLocking.Hosting.</summary>
 public sealed class HostingLayerTests
 {
-    private static readonly LayerTable Table = new(["Elections"], ["HealthChecks", "DependencyInjection"]);
+    private static readonly LayerTable Table = new(["Diagnostics", "Retries"], ["Elections", "Jobs"], ["HealthChecks", "DependencyInjection"]);
 
     private static readonly SourceFolders Hosting = SourceFolders.OfProject("RedisLocking.Hosting");
 

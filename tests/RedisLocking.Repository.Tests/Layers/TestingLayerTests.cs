@@ -6,7 +6,7 @@ public sealed class TestingLayerTests
     private static readonly LayerTable Table = new(
         ["Faults", "History"],
         ["Leases"],
-        ["Administration", "Idempotency", "Locks"],
+        ["Administration", "Idempotency", "Jobs", "Locks"],
         ["Elections", "Sessions"],
         [SourceFolders.Root],
         ["DependencyInjection"]);

@@ -1,0 +1,32 @@
+namespace RedisLocking;
+
+/// <summary>The settings of a job.</summary>
+public sealed record JobOptions
+{
+    /// <summary>The number of attempts if none is configured: 3.</summary>
+    public const int DefaultMaxAttempts = 3;
+
+    /// <summary>How often an occurrence is started, by all servers together, before it is given up. A crash uses up an attempt too.</summary>
+    /// <value>1 or more. Default: 3.</value>
+    /// <exception cref="ArgumentOutOfRangeException">The value is below 1.</exception>
+    public int MaxAttempts
+    {
+        get;
+        init => field = value >= 1 ? value : throw new ArgumentOutOfRangeException(nameof(MaxAttempts), value, $"{nameof(MaxAttempts)} must be 1 or more.");
+    } = DefaultMaxAttempts;
+
+    /// <summary>How long a call waits while another server runs the job. Only a call that waits can take over.</summary>
+    /// <value>0 or more. Default: <see cref="Timeout.InfiniteTimeSpan"/>.</value>
+    /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
+    public TimeSpan Wait
+    {
+        get;
+        init => field = value >= TimeSpan.Zero || value == Timeout.InfiniteTimeSpan
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(Wait), value, $"{nameof(Wait)} must be 0 or more, or Timeout.InfiniteTimeSpan.");
+    } = Timeout.InfiniteTimeSpan;
+
+    /// <summary>The settings of the job's lease. Its TTL is the time until another server takes over after a crash, and its longest hold ends a run that hangs.</summary>
+    /// <value>Default: null, which uses the provider's options.</value>
+    public LeaseOptions? Lease { get; init; }
+}

@@ -1,0 +1,9 @@
+namespace RedisLocking.Jobs;
+
+/// <summary>Identifies a lease of a job's mutex, which may be a detached one.</summary>
+internal readonly record struct JobLease(LockName Name, string LeaseId, FencingToken FencingToken)
+{
+    public static JobLease Of(ILockLease lease) => new(lease.Name, lease.LeaseId, lease.FencingToken);
+
+    public LockLostException LostBeforeRun() => new(Name, $"The lease of job '{Name}' was lost before its run began.");
+}

@@ -1,0 +1,19 @@
+using RedisLocking.Leases;
+
+namespace RedisLocking.Contention;
+
+internal sealed partial class LockTable
+{
+    /// <summary>Runs the function with whether the lease holds its lock, which cannot change meanwhile.</summary>
+    public T RunWithLease<T>(LockName name, string leaseId, Func<bool, T> act)
+    {
+        IHolder? holder;
+        lock (_gate)
+            holder = _held.GetValueOrDefault(name)?.Holders.FirstOrDefault(one => one.LeaseId == leaseId);
+
+        // Outside the gate, because an expired lease then passes its lock to the next waiter.
+        var isLive = holder is InMemoryLease lease ? lease.IsLive : FindHold(leaseId) is not null;
+        lock (_gate)
+            return act(isLive && holder?.Place.List is not null);
+    }
+}

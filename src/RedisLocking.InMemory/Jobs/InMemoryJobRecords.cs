@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using RedisLocking.Contention;
+
+namespace RedisLocking.Jobs;
+
+/// <summary>The records of jobs in this process. They change only under the gate of the table, and last as long as the provider.</summary>
+internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : IJobRecords
+{
+    private readonly ConcurrentDictionary<LockName, Record> _records = new();
+
+    public ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        ObjectDisposedException.ThrowIf(table.IsClosed, typeof(InMemoryLockProvider));
+        return new(Find(name, time.GetUtcNow()).Status);
+    }
+
+    public ValueTask<JobStart> BeginAsync(JobLease lease, DateTimeOffset occurrence, int maxAttempts, CancellationToken cancellationToken)
+    {
+        Occurrences.ThrowIfInvalid(occurrence, lease.Name);
+        return Change(lease, (record, isHeld) =>
+        {
+            var status = isHeld ? record.Status : throw lease.LostBeforeRun();
+            if (status.OutcomeOf(occurrence) is { } settled)
+                return JobStart.Refused(settled);
+            if (occurrence == status.LastStarted && record.Token == lease.FencingToken)
+                return JobStart.Of(status.Attempts);
+
+            var attempt = occurrence == status.LastStarted ? status.Attempts + 1 : 1;
+            if (attempt > maxAttempts)
+                return JobStart.Refused(JobOutcome.GivenUp);
+            _records[lease.Name] = Started(record, lease, occurrence, attempt);
+            return JobStart.Of(attempt);
+        });
+    }
+
+    public ValueTask<bool> CompleteAsync(JobLease lease, DateTimeOffset occurrence, CancellationToken cancellationToken)
+    {
+        Occurrences.ThrowIfInvalid(occurrence, lease.Name);
+        return Change(lease, (record, isHeld) =>
+        {
+            if (record.Status.OutcomeOf(occurrence) is { } settled)
+                return settled == JobOutcome.AlreadyCompleted && record.Winner == lease.FencingToken;
+            if (!isHeld)
+                return false;
+
+            var status = (occurrence == record.Status.LastStarted ? record : Started(record, lease, occurrence, attempt: 1)).Status;
+            _records[lease.Name] = new Record(status with { LastCompleted = status.LastStarted, LastSuccess = status.Now }, lease.FencingToken, lease.FencingToken);
+            return true;
+        });
+    }
+
+    public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken) => await Change(lease, (record, _) =>
+    {
+        var status = record.Status;
+        var isRunning = record.Token == lease.FencingToken && status.LastStarted != status.LastCompleted && attempt > 0 && status.Attempts == attempt;
+        if (isRunning)
+            _records[lease.Name] = record with { Status = status with { Attempts = attempt - 1 } };
+        return isRunning;
+    }).ConfigureAwait(false);
+
+    private static Record Started(Record record, JobLease lease, DateTimeOffset occurrence, int attempt) =>
+        occurrence - record.Status.Now > Occurrences.MostAhead
+            ? throw Occurrences.TooFarAhead(occurrence, lease.Name, record.Status.Now)
+            : record with { Status = record.Status with { LastStarted = occurrence.ToUniversalTime(), Attempts = attempt }, Token = lease.FencingToken };
+
+    private ValueTask<T> Change<T>(JobLease lease, Func<Record, bool, T> change)
+    {
+        var now = time.GetUtcNow();
+        return new(table.RunWithLease(lease.Name, lease.LeaseId, isHeld => change(Find(lease.Name, now), isHeld)));
+    }
+
+    private Record Find(LockName name, DateTimeOffset now) => _records.TryGetValue(name, out var record)
+        ? record with { Status = record.Status with { Now = now } }
+        : new Record(new JobStatus(now, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null), Token: null, Winner: null);
+
+    /// <param name="Status">The progress.</param>
+    /// <param name="Token">The token of the last attempt.</param>
+    /// <param name="Winner">The token of the last attempt that was completed.</param>
+    private sealed record Record(JobStatus Status, FencingToken? Token, FencingToken? Winner);
+}

@@ -1,0 +1,37 @@
+-- The record of a job, a hash. Occurrences are seconds since 1970.
+--
+--   started    the latest occurrence that has begun
+--   attempts   the number of its attempts
+--   holder     the id under which the last attempt held the lock
+--   token      the fencing token of that attempt
+--   completed  the latest occurrence that is complete
+--   winner     the fencing token of the attempt that completed it
+--   success    when it did so, in ms since 1970
+--
+-- KEYS     of the calling script: the record, then the lock
+-- ARGV     of the calling script: the id of the hold, then the fencing token of the lease
+-- Returns  read_job()      the fields as a table, with numbers as numbers
+--          is_last(job)    whether the last attempt is that of this lease
+--          is_holder(job)  whether this lease has the lock. Inside a process the lock passes on under one id, so the token must
+--                          also be the newest of that id.
+-- Needs    Scripting/layout.lua
+local function read_job()
+  local fields = redis.call('HMGET', KEYS[1], 'started', 'attempts', 'holder', 'token', 'completed', 'winner')
+  return {
+    started = tonumber(fields[1]) or -1,
+    attempts = tonumber(fields[2]) or 0,
+    holder = fields[3],
+    token = tonumber(fields[4]),
+    completed = tonumber(fields[5]),
+    winner = tonumber(fields[6]),
+  }
+end
+
+local function is_last(job)
+  return job.holder == ARGV[1] and job.token == tonumber(ARGV[2])
+end
+
+local function is_holder(job)
+  -- MGET returns nothing for a key of another type.
+  return is_held_by(redis.call('MGET', KEYS[2])[1], ARGV[1]) and not (job.holder == ARGV[1] and job.token > tonumber(ARGV[2]))
+end
