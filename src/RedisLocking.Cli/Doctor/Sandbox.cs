@@ -118,6 +118,9 @@ internal sealed class Sandbox : IAsyncDisposable
             Partition = Partition,
             OperationDeadline = Timeout,
         };
+
+        // The trials store numbers, and the native file has no reflection for JSON.
+        options.SerializerOptions.TypeInfoResolver = DiagnosisJson.Default;
         return Opened(new RedisVersionedStore(options, Clock));
     }
 

@@ -35,6 +35,11 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
     }
 
     [Theory]
+    [InlineData("persistence", "doctor")]
+    [InlineData("hand-off", "bench", "--for", "200ms")]
+    public async Task A_result_follows_the_spinner(string result, params string[] arguments) => (await TypeAsync("", arguments)).ShouldContain(result);
+
+    [Theory]
     [InlineData("y\n", 0)]
     [InlineData("n\n", 1)]
     public async Task A_break_asks_first(string answer, int held)
@@ -49,7 +54,7 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
 
     private async Task<string> TypeAsync(string typed, params string[] arguments)
     {
-        var start = new ProcessStartInfo("script", ["-qec", $"dotnet '{Redislock.Assembly}' {string.Join(' ', arguments)}", "/dev/null"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("script", ["-qec", string.Join(' ', Redislock.Command.Select(word => $"'{word}'").Concat(arguments)), "/dev/null"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
         start.Environment["REDISLOCK_REDIS"] = redis.Server.ConnectionString;
         start.Environment["REDISLOCK_TIMEOUT"] = "30s";
         start.Environment["TERM"] = "xterm";

@@ -13,14 +13,17 @@ internal sealed partial class Redislock : IAsyncDisposable
     // redislock takes the shell's place, so the child's pid is its own; beside it waits a watchdog that looks once a second whether the
     // tests still run.
     private const string Launcher =
-        """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec dotnet "$@" """;
+        """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
 
     public const int Hup = 1, Int = 2, Quit = 3, Usr1 = 10, Usr2 = 12, Term = 15, Continue = 18;
 
     /// <summary>Makes a program the first process of a namespace of its own, as a container does; it needs root. The namespace ends with the launcher.</summary>
-    private const string AsFirst = "unshare --pid --fork --mount-proc --kill-child dotnet";
+    private const string AsFirst = "unshare --pid --fork --mount-proc --kill-child";
 
-    public static readonly string Assembly = typeof(Redislock).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "Tool").Value!;
+    /// <summary>The words that start it: the .NET tool, or the file that <c>REDISLOCK_UNDER_TEST</c> names.</summary>
+    public static readonly IReadOnlyList<string> Command = Environment.GetEnvironmentVariable("REDISLOCK_UNDER_TEST") is { Length: > 0 } file
+        ? [Path.GetFullPath(file)]
+        : ["dotnet", typeof(Redislock).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "Tool").Value!];
 
     private readonly Process _process;
     private readonly Task<string> _error;
@@ -45,14 +48,14 @@ internal sealed partial class Redislock : IAsyncDisposable
 
     /// <summary>Starts it as process 1. <see cref="Id"/> is the one that waits outside for it.</summary>
     public static Redislock StartAsFirst(RedisServer server, params IEnumerable<string> arguments) =>
-        StartBy(Launcher.Replace("exec dotnet", $"exec {AsFirst}", StringComparison.Ordinal), new() { ["REDISLOCK_REDIS"] = server.ConnectionString }, arguments);
+        StartBy(Launcher.Replace("exec ", $"exec {AsFirst} ", StringComparison.Ordinal), new() { ["REDISLOCK_REDIS"] = server.ConnectionString }, arguments);
 
     /// <summary>Starts it with these variables; null takes one away.</summary>
     public static Redislock StartWith(Dictionary<string, string?> environment, params IEnumerable<string> arguments) => StartBy(Launcher, environment, arguments);
 
     private static Redislock StartBy(string launcher, Dictionary<string, string?> environment, IEnumerable<string> arguments)
     {
-        string[] command = ["-c", launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), Assembly, .. arguments];
+        string[] command = ["-c", launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), .. Command, .. arguments];
         var start = new ProcessStartInfo("/bin/sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var inherited in start.Environment.Keys.Where(name => name.StartsWith("REDISLOCK_", StringComparison.Ordinal)).ToList())
             start.Environment.Remove(inherited);

@@ -84,7 +84,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
     {
         // As nohup has it.
         await using var run = Redislock.StartWith(
-            new() { ["REDISLOCK_REDIS"] = redis.Server.ConnectionString }, "run", "--key", "nohup", "--", "sh", "-c", "trap '' HUP; exec dotnet \"$0\" \"$@\"", Redislock.Assembly, "run", "--key", "inside", "--", "sh", "-c", "echo $PPID; read -r line; exit 5");
+            new() { ["REDISLOCK_REDIS"] = redis.Server.ConnectionString }, ["run", "--key", "nohup", "--", "sh", "-c", "trap '' HUP; exec \"$0\" \"$@\"", .. Redislock.Command, "run", "--key", "inside", "--", "sh", "-c", "echo $PPID; read -r line; exit 5"]);
         var inside = Pids.Parse(await run.NextLineAsync());
 
         Redislock.Signal(inside, Redislock.Hup);

@@ -22,4 +22,5 @@ internal sealed record NodeSeen(string Address, string Role, string? Version);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(Diagnosis))]
+[JsonSerializable(typeof(int))]
 internal sealed partial class DiagnosisJson : JsonSerializerContext;
