@@ -79,7 +79,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IKeepsJobs, IDisposabl
     public IElection Election(LockName name, LeaseOptions? options = null) => new InMemoryElection(Lock(name, LockRequest.Leader, options), _table);
 
     /// <inheritdoc/>
-    public IJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _table.Time);
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _table.Time);
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)

@@ -114,7 +114,7 @@ public sealed partial class TestLocks : ILockProvider, IKeepsJobs, IDisposable, 
 
     /// <inheritdoc/>
     /// <remarks>The record of a job has the same delays and outages as its mutex.</remarks>
-    public IJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), JobRecords.Of(this), options, _store.Time);
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), JobRecords.Of(this), options, _store.Time);
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)

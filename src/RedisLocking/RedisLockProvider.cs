@@ -200,7 +200,7 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
     public IElection Election(LockName name, LeaseOptions? options = null) => new RedisElection(Lock(_election, name, options), _election, _messages, _observers);
 
     /// <inheritdoc/>
-    public IJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _host.Clock.Provider);
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _host.Clock.Provider);
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)

@@ -4,6 +4,7 @@ using RedisLocking.Configuration;
 using RedisLocking.Connections;
 using RedisLocking.Contention;
 using RedisLocking.Deadlocks;
+using RedisLocking.Jobs;
 using RedisLocking.Leases;
 using RedisLocking.MultiLocks;
 using RedisLocking.Providers;
@@ -128,7 +129,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
 
     /// <summary>Not available on a quorum.</summary>
     /// <exception cref="NotSupportedException">Always.</exception>
-    public IJob Job(LockName name, JobOptions? options = null) => throw Unsupported("Jobs");
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => throw Unsupported("Jobs");
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)

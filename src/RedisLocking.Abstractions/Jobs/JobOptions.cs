@@ -1,4 +1,4 @@
-namespace RedisLocking;
+namespace RedisLocking.Jobs;
 
 /// <summary>The settings of a job.</summary>
 public sealed record JobOptions

@@ -1,6 +1,6 @@
-namespace RedisLocking;
+namespace RedisLocking.Jobs;
 
-/// <summary>What became of a call of <see cref="IJob.RunOnceAsync"/>. The work ran only if it is <see cref="Completed"/>.</summary>
+/// <summary>What became of a call of <see cref="IDistributedJob.RunOnceAsync"/>. The work ran only if it is <see cref="Completed"/>.</summary>
 public enum JobOutcome
 {
     /// <summary>This call ran the work, and the completion is recorded.</summary>

@@ -1,4 +1,4 @@
-namespace RedisLocking;
+namespace RedisLocking.Jobs;
 
 /// <summary>One attempt to run an occurrence of a job.</summary>
 /// <param name="Occurrence">The time at which the work was due.</param>

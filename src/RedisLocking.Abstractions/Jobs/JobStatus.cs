@@ -1,4 +1,4 @@
-namespace RedisLocking;
+namespace RedisLocking.Jobs;
 
 /// <summary>The progress of a job. The store forgets it 400 days after the last run.</summary>
 /// <param name="Now">The store's clock when it answered.</param>

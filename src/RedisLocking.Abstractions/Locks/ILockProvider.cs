@@ -1,3 +1,5 @@
+using RedisLocking.Jobs;
+
 namespace RedisLocking;
 
 /// <summary>
@@ -80,7 +82,7 @@ public interface ILockProvider
     /// <exception cref="ArgumentException">The name is empty or over 1,024 bytes, or an option is out of its range.</exception>
     /// <exception cref="ObjectDisposedException">The provider is disposed.</exception>
     /// <exception cref="NotSupportedException">The locks are on a quorum of servers, or the provider does not support jobs.</exception>
-    IJob Job(LockName name, JobOptions? options = null) => throw new NotSupportedException($"{GetType().Name} has no jobs.");
+    IDistributedJob Job(LockName name, JobOptions? options = null) => throw new NotSupportedException($"{GetType().Name} has no jobs.");
 
     /// <summary>
     /// Finds a detached lease by its handle. Works for every kind of lock, and in any process. This call sends nothing to

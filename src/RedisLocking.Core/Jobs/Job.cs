@@ -3,7 +3,7 @@ using System.Globalization;
 namespace RedisLocking.Jobs;
 
 /// <summary>A job of any provider: reads the record, waits for the mutex, begins an attempt, works, and records the completion.</summary>
-internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOptions? options, TimeProvider time) : IJob
+internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOptions? options, TimeProvider time) : IDistributedJob
 {
     private readonly JobOptions _options = options ?? new JobOptions();
 

@@ -47,5 +47,5 @@ internal static partial class HostingLog
     public static partial void JobCannotRun(this ILogger logger, LockName job, string why, TimeSpan pause);
 
     [LoggerMessage(17, LogLevel.Warning, "Job '{Job}' skips its missed occurrences from {First:u}, and goes on with {Occurrence:u}, because MissedRuns is {Rule}")]
-    public static partial void JobSkips(this ILogger logger, LockName job, DateTimeOffset first, DateTimeOffset occurrence, MissedRuns rule);
+    public static partial void JobSkips(this ILogger logger, LockName job, DateTimeOffset first, DateTimeOffset occurrence, string rule);
 }

@@ -11,7 +11,7 @@ namespace RedisLocking.Jobs;
 /// for each occurrence: one runs it, and the others wait for its mutex, ready to take over.
 /// </summary>
 internal sealed class CronJobHost(
-    IJob job, CronSchedule schedule, CronJobOptions options, ScopedJob work, JobMetrics metrics, TimeProvider time, ILogger logger) : BackgroundService
+    IDistributedJob job, CronSchedule schedule, CronJobOptions options, ScopedJob work, JobMetrics metrics, TimeProvider time, ILogger logger) : BackgroundService
 {
     /// <summary>The store's clock can be set, and a machine can be suspended, so a long sleep could end late.</summary>
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
@@ -70,7 +70,7 @@ internal sealed class CronJobHost(
         metrics.Report(job.Name, status.LastSuccess);
         var (occurrence, skippedFrom) = _planner.Next(status, time.GetElapsedTime(_started));
         if (skippedFrom is { } first)
-            logger.JobSkips(job.Name, first, occurrence, options.MissedRuns);
+            logger.JobSkips(job.Name, first, occurrence, options.MissedRuns.ToString());
         if (occurrence > status.Now)
             return Sleep(occurrence, occurrence - status.Now);
 

@@ -1,4 +1,4 @@
-namespace RedisLocking;
+namespace RedisLocking.Jobs;
 
 /// <summary>Options for a cron job. They should be the same on all servers.</summary>
 public sealed class CronJobOptions

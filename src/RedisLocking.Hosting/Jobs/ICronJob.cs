@@ -1,4 +1,4 @@
-namespace RedisLocking;
+namespace RedisLocking.Jobs;
 
 /// <summary>Work that runs on a schedule, once for each occurrence, on one of several servers. Add it with <c>AddCronJob</c>.</summary>
 public interface ICronJob

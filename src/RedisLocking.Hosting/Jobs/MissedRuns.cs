@@ -1,4 +1,4 @@
-namespace RedisLocking;
+namespace RedisLocking.Jobs;
 
 /// <summary>
 /// The rule for occurrences that could not start on time: no server ran, the store was away, or the run before had not ended. Runs of

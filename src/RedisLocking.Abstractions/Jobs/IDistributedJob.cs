@@ -1,10 +1,10 @@
-namespace RedisLocking;
+namespace RedisLocking.Jobs;
 
 /// <summary>
 /// Work that several servers are told to do, and that one of them does: once for each occurrence, such as each night. A job is the
 /// mutex of its name, and one record of its progress. The object is cheap to create and safe to share.
 /// </summary>
-public interface IJob
+public interface IDistributedJob
 {
     /// <summary>The name of the job, and of its mutex.</summary>
     LockName Name { get; }
