@@ -3,6 +3,7 @@ using RedisLocking;
 using RedisLocking.TestWorker;
 using RedisLocking.TestWorker.Campaign;
 using RedisLocking.TestWorker.Elections;
+using RedisLocking.TestWorker.Jobs;
 using RedisLocking.TestWorker.Migration;
 using RedisLocking.TestWorker.Starvation;
 using StackExchange.Redis;
@@ -15,6 +16,7 @@ using StackExchange.Redis;
 // which it waits for a line before it writes, then registered, found, or stale; of an election: leads TOKEN, resigned true|false. Ends with its standard input.
 // With "starved" as the second argument it blocks its thread pool while it holds locks: see Starvation/StarvedHolder.cs.
 // With "migrate" as the second argument it takes locks during a migration: see Migration/MigratingWorker.cs.
+// With "job" as the second argument it runs a job each second: see Jobs/JobWorker.cs.
 // With "campaign" as the second argument it is one of a fault campaign's, which takes no commands: see Campaign/CampaignOptions.cs.
 if (args is [var redis, "campaign", .. var campaign])
 {
@@ -31,6 +33,12 @@ if (args is [var shared, "migrate", var deployment])
 if (args is [var old, "migrate", "starved", var expiry])
 {
     await StarvedMigrant.RunAsync(old, Milliseconds(expiry));
+    return;
+}
+
+if (args is [var store, "job", var scheduler, var ahead, var first])
+{
+    await JobWorker.RunAsync(store, scheduler, Milliseconds(ahead), DateTimeOffset.FromUnixTimeSeconds(long.Parse(first, CultureInfo.InvariantCulture)));
     return;
 }
 

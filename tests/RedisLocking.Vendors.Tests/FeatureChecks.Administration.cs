@@ -1,3 +1,4 @@
+using RedisLocking.Jobs;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Vendors.Tests;
@@ -53,5 +54,17 @@ public abstract partial class FeatureChecks
         (await locks.Answers.KeepAsync(new AnswerToKeep(lease.Name, lease.FencingToken, request, answer, Long))).ShouldBeTrue();
 
         (await others.Answers.FindAsync(lease.Name)).ShouldNotBeNull().Answer.ShouldNotBeNull().ToArray().ShouldBe(answer);
+    }
+
+    [Fact]
+    public async Task A_job_runs_once()
+    {
+        var night = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+
+        (await OpenLocks().Job("report").RunOnceAsync(night, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.Completed);
+
+        var other = OpenLocks().Job("report");
+        (await other.RunOnceAsync(night, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.AlreadyCompleted);
+        (await other.GetStatusAsync()).LastSuccess.ShouldNotBeNull().ShouldBe(night, tolerance: Long);
     }
 }

@@ -19,7 +19,21 @@ internal sealed class CronSchedule
     public DateTimeOffset After(DateTimeOffset time) => _expression.GetNextOccurrence(time, _zone)?.ToUniversalTime() ?? DateTimeOffset.MaxValue;
 
     /// <summary>The last occurrence that is not after this time.</summary>
-    public DateTimeOffset AtOrBefore(DateTimeOffset time) => _expression.GetPreviousOccurrence(time, _zone, inclusive: true)?.ToUniversalTime() ?? DateTimeOffset.MinValue;
+    /// <remarks>
+    /// It searches forwards from ever earlier times. Searching backwards, Cronos gives another time to an occurrence that daylight saving
+    /// time skips, and the job would run twice.
+    /// </remarks>
+    public DateTimeOffset AtOrBefore(DateTimeOffset time)
+    {
+        var window = TimeSpan.FromSeconds(1);
+        while (After(time - window) > time)
+            window *= 2;
+
+        var latest = After(time - window);
+        for (var next = latest; next <= time; next = After(next))
+            latest = next;
+        return latest;
+    }
 
     private static CronExpression ParseExpression(string text)
     {

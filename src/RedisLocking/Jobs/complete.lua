@@ -25,6 +25,8 @@ if occurrence > job.started and occurrence * 1000 > now + ARGV[4] then
   return { 'ahead', now }
 end
 local attempts = occurrence == job.started and job.attempts or 1
+-- A full Redis allows this write, and then lets the script finish. Finished work would otherwise run again.
+redis.call('PEXPIRE', KEYS[1], ARGV[5])
 redis.call('HMSET', KEYS[1], 'started', ARGV[3], 'attempts', attempts, 'holder', ARGV[1], 'token', ARGV[2],
   'completed', ARGV[3], 'winner', ARGV[2], 'success', string.format('%.0f', now))
 redis.call('PEXPIRE', KEYS[1], ARGV[5])

@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using RedisLocking.Jobs;
 using RedisLocking.Optimistic;
 
 namespace RedisLocking.Repository.Tests.Docs;
@@ -27,6 +28,7 @@ public sealed class OptionTests
         [typeof(LockedAttribute)] = null,
         [typeof(LockingOptions)] = null,
         [typeof(LeaderElectionOptions)] = null,
+        [typeof(CronJobOptions)] = null,
     };
 
     public static TheoryData<Type> Types => [.. Documented.Keys];

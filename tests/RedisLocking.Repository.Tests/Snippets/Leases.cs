@@ -1,19 +1,8 @@
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code of docs/locks.md, and of the nightly job in docs/recipes.md.</summary>
+/// <summary>The code of docs/locks.md.</summary>
 internal static class Leases
 {
-    public static async Task OneServerOnlyAsync(ILockProvider locks, CancellationToken ct)
-    {
-        #region one-server
-        bool ran = await locks.Mutex("nightly-report").TryRunAsync(async (lease, ct) =>
-        {
-            await WriteReportAsync(lease.FencingToken, ct);   // ct is cancelled when the lease is lost
-        }, ct);
-        #endregion
-        _ = ran;
-    }
-
     public static async Task AcquireAsync(IDistributedLock one, CancellationToken ct)
     {
         #region acquire
@@ -70,9 +59,7 @@ internal static class Leases
 
     private static Task<bool> IsStaleAsync(CancellationToken ct) => Task.FromResult(!ct.IsCancellationRequested && !File.Exists("catalog.txt"));
 
-    private static Task RefreshAsync(FencingToken token, CancellationToken ct) => WriteReportAsync(token, ct);
-
-    private static Task WriteReportAsync(FencingToken token, CancellationToken ct) =>
+    private static Task RefreshAsync(FencingToken token, CancellationToken ct) =>
         File.WriteAllTextAsync("report.txt", token.ToString(), ct);
 
     private static Task ShowAsync(ILockLease lease, CancellationToken ct) => WorkAsync(lease, ct);

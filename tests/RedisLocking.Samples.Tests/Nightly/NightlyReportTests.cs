@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using NightlyJob;
 using RedisLocking.TestSupport;
 
@@ -8,42 +8,27 @@ namespace RedisLocking.Samples.Tests;
 
 public sealed class NightlyReportTests
 {
-    private const int Instances = 5;
-    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+    private const int Instances = 3;
 
     [Fact]
-    public async Task Of_all_instances_one_writes_the_report_of_each_night()
+    public async Task Of_all_instances_one_writes_the_report_of_the_night()
     {
         var time = new ManualTime();
-        await using var locks = new InMemoryLockProvider();
-        var archive = new CountingArchive();
-        var options = Options.Create(new NightlyReportOptions { Every = Day, WritingTakes = TimeSpan.Zero });
-        var instances = Enumerable.Range(0, Instances)
-            .Select(_ => new NightlyReport(locks, archive, time, options, NullLogger<NightlyReport>.Instance))
-            .ToArray();
-        await Task.WhenAll(instances.Select(instance => instance.StartAsync(CancellationToken.None)));
-
-        for (var night = 1; night <= 3; night++)
+        using var log = new RecordedLog(LogLevel.Information);
+        await using var locks = new InMemoryLockProvider(timeProvider: time);
+        var instances = Enumerable.Range(0, Instances).Select(_ =>
         {
-            await time.UntilArmedAsync(Instances);
-            archive.Reports.Count.ShouldBe(night);
-            archive.Reports.Values.ShouldAllBe(written => written == 1);
-            time.Advance(Day);
-        }
+            var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+            builder.Services.AddSingleton<ILockProvider>(locks).AddSingleton<TimeProvider>(time).AddSingleton<ILoggerFactory>(log).AddCronJob<NightlyReport>("nightly-report", "0 2 * * *");
+            return builder.Build();
+        }).ToArray();
+        await Task.WhenAll(instances.Select(instance => instance.StartAsync()));
+        await time.UntilArmedAsync(Instances);
 
-        await Task.WhenAll(instances.Select(instance => instance.StopAsync(CancellationToken.None)));
-    }
+        time.Advance(TimeSpan.FromHours(3));
 
-    private sealed class CountingArchive : IReportArchive
-    {
-        public ConcurrentDictionary<DateTimeOffset, int> Reports { get; } = new();
-
-        public Task<bool> ContainsAsync(DateTimeOffset night) => Task.FromResult(Reports.ContainsKey(night));
-
-        public Task AddAsync(DateTimeOffset night, string report)
-        {
-            Reports.AddOrUpdate(night, 1, (_, written) => written + 1);
-            return Task.CompletedTask;
-        }
+        await Eventually.BecomesTrueAsync(() => log.Count("next due at 2030-01-02 02:00:00Z") == Instances, "all instances wait for the next night");
+        log.Count("Wrote the report of 2030-01-01 02:00:00Z").ShouldBe(1);
+        await Task.WhenAll(instances.Select(instance => instance.StopAsync()));
     }
 }

@@ -138,6 +138,7 @@ public sealed class QuorumTests
 
         Should.Throw<NotSupportedException>(() => locks.ReadLock("catalog")).Message.ShouldContain("only mutexes");
         Should.Throw<NotSupportedException>(() => locks.WriteLock("catalog")).Message.ShouldContain("only mutexes");
+        Should.Throw<NotSupportedException>(() => locks.Job("report")).Message.ShouldContain("only mutexes");
         Should.Throw<NotSupportedException>(() => locks.Semaphore("smtp", 5)).Message.ShouldContain("only mutexes");
         (await Should.ThrowAsync<NotSupportedException>(async () => await locks.OpenSessionAsync(TimeSpan.FromSeconds(5)))).Message.ShouldContain("only mutexes");
         Should.Throw<ArgumentException>(() => locks.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromHours(1) })).Message.ShouldContain("RestartHoldOff");

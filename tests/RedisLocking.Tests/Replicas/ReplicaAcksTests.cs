@@ -1,3 +1,4 @@
+using RedisLocking.Jobs;
 using RedisLocking.Tests.Waiting;
 using RedisLocking.TestSupport;
 
@@ -33,6 +34,25 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
             foreach (var replica in _servers.Replicas)
                 (await replica.CliAsync("GET", $"locks:{{order:{round}}}")).Text.ShouldBe(lease.LeaseId);
         }
+    }
+
+    [Fact]
+    public async Task A_job_is_not_reported_as_complete_until_the_replicas_have_that()
+    {
+        await using var locks = OpenHasty(milliseconds: 500);
+        var waits = 0;
+        var call = locks.Job("report", new() { Lease = new() { Ttl = Long } }).RunOnceAsync(DateTimeOffset.UnixEpoch.AddSeconds(7), async (_, _) =>
+        {
+            _servers.Replicas[1].Pause();
+            Volatile.Write(ref waits, await _servers.CallsAsync("wait"));
+        });
+        await Eventually.BecomesTrueAsync(async () => call.IsCompleted || (Volatile.Read(ref waits) is > 0 and var before && await _servers.CallsAsync("wait") >= before + 2), "it asks again");
+        call.IsCompleted.ShouldBeFalse();
+
+        _servers.Replicas[1].Resume();
+
+        (await call.WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await _servers.Replicas[1].CliAsync("HGET", "locks:{report}:job", "completed")).Text.ShouldBe("7");
     }
 
     [Fact]

@@ -21,6 +21,7 @@ public sealed class FeaturePermissionTests : IAsyncLifetime
     [InlineData("semaphores", "readers-writer locks")]
     [InlineData("joint locks", "readers-writer locks")]
     [InlineData("elections", "elections")]
+    [InlineData("jobs", "idempotent endpoints")]
     [InlineData("administration", "administration")]
     public async Task A_feature_works_with_the_permissions_of_its_row(string feature, string row)
     {
@@ -37,6 +38,7 @@ public sealed class FeaturePermissionTests : IAsyncLifetime
             "semaphores" => HandOverAsync(a.Semaphore("smtp", 1), b.Semaphore("smtp", 1)),
             "joint locks" => HandOverAsync(a.AllOf(a.Mutex("order:42"), a.WriteLock("catalog")), b.AllOf(b.WriteLock("catalog"), b.Mutex("order:43"))),
             "elections" => UseElectionsAsync(a, b),
+            "jobs" => a.Job("report").RunOnceAsync(DateTimeOffset.UnixEpoch, (_, _) => Task.CompletedTask),
             _ => UseAdministrationAsync(a, b),
         });
 

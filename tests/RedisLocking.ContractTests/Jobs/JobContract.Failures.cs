@@ -1,0 +1,90 @@
+using RedisLocking.Jobs;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ContractTests.Jobs;
+
+public abstract partial class JobContract<TFixture>
+{
+    [Fact]
+    public async Task A_waiting_server_takes_over_a_run_that_fails()
+    {
+        var first = await StartAsync(Job, Monday);
+        var takeover = StartAsync(OtherJob, Monday);
+
+        first.End.SetException(new IOException());
+
+        await Should.ThrowAsync<IOException>(first.Call);
+        var second = await takeover;
+        (second.Run.Occurrence, second.Run.Attempt).ShouldBe((Monday, 2));
+        second.End.SetResult();
+        (await second.Call.WithPatience()).ShouldBe(JobOutcome.Completed);
+    }
+
+    [Fact]
+    public async Task A_run_whose_lease_was_lost_records_nothing_and_starts_again_with_a_greater_token()
+    {
+        var first = await StartAsync(Job, Monday);
+        await OtherAdministration.ForceReleaseAsync("report").WithPatience();
+        var second = await StartAsync(OtherJob, Monday);
+
+        first.End.SetResult();
+
+        await Should.ThrowAsync<LockLostException>(first.Call);
+        (await Job.GetStatusAsync().WithPatience()).LastCompleted.ShouldBeNull();
+        second.Run.FencingToken.ShouldBeGreaterThan(first.Run.FencingToken);
+        second.End.SetResult();
+        (await second.Call.WithPatience()).ShouldBe(JobOutcome.Completed);
+    }
+
+    [Fact]
+    public async Task An_occurrence_is_given_up_after_the_attempts_of_all_servers_and_the_next_one_has_new_attempts()
+    {
+        foreach (var job in new[] { Job, OtherJob, Job })
+            await Should.ThrowAsync<IOException>(() => job.RunOnceAsync(Monday, Fail));
+
+        (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.GivenUp);
+
+        var next = await StartAsync(OtherJob, Tuesday);
+        next.Run.Attempt.ShouldBe(1);
+        next.End.SetResult();
+        await next.Call.WithPatience();
+    }
+
+    [Fact]
+    public async Task A_greater_limit_lets_an_occurrence_run_that_was_given_up()
+    {
+        var once = Locks.Job("report", new() { MaxAttempts = 1 });
+        await Should.ThrowAsync<IOException>(() => once.RunOnceAsync(Monday, Fail));
+        (await once.RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.GivenUp);
+
+        (await OtherJob.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+    }
+
+    [Fact]
+    public async Task A_run_that_its_caller_cancels_uses_up_no_attempt()
+    {
+        var once = Locks.Job("report", new() { MaxAttempts = 1 });
+        using var stop = new CancellationTokenSource();
+
+        await Should.ThrowAsync<OperationCanceledException>(() => once.RunOnceAsync(
+            Monday,
+            async (_, cancellationToken) =>
+            {
+                await stop.CancelAsync();
+                await Task.Delay(Timeout.Infinite, cancellationToken);
+            },
+            stop.Token));
+
+        (await once.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+    }
+
+    [Fact]
+    public async Task Work_that_ends_although_its_caller_cancels_is_complete()
+    {
+        using var stop = new CancellationTokenSource();
+
+        (await Job.RunOnceAsync(Monday, (_, _) => stop.CancelAsync(), stop.Token).WithPatience()).ShouldBe(JobOutcome.Completed);
+
+        (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.AlreadyCompleted);
+    }
+}

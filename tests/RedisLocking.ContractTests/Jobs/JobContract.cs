@@ -1,0 +1,116 @@
+using RedisLocking.ContractTests.Providers;
+using RedisLocking.Jobs;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ContractTests.Jobs;
+
+/// <summary>Work that runs once for each occurrence.</summary>
+public abstract partial class JobContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
+    where TFixture : ProviderFixture
+{
+    private static readonly DateTimeOffset Monday = new(2024, 1, 1, 2, 0, 0, TimeSpan.Zero), Tuesday = Monday.AddDays(1);
+
+    private IDistributedJob Job => Locks.Job("report");
+
+    private IDistributedJob OtherJob => OtherLocks.Job("report");
+
+    [Fact]
+    public async Task A_late_server_skips_the_occurrence_and_runs_the_next_one()
+    {
+        (await Job.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+
+        (await OtherJob.RunOnceAsync(Monday.ToOffset(TimeSpan.FromHours(9)), MustNotRun).WithPatience()).ShouldBe(JobOutcome.AlreadyCompleted);
+        (await OtherJob.RunOnceAsync(Tuesday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await Job.RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.Superseded);
+        (await Locks.Job("other").RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+    }
+
+    [Fact]
+    public async Task Of_many_callers_one_runs_each_occurrence()
+    {
+        for (var day = 0; day < 10; day++)
+        {
+            var (occurrence, runs) = (Monday.AddDays(day), 0);
+
+            var outcomes = await Task.WhenAll(Enumerable.Range(0, 8).Select(caller => Task.Run(
+                () => (caller % 2 == 0 ? Job : OtherJob).RunOnceAsync(occurrence, (_, _) => Task.FromResult(Interlocked.Increment(ref runs)))))).WithPatience();
+
+            runs.ShouldBe(1);
+            outcomes.Order().ShouldBe([JobOutcome.Completed, .. Enumerable.Repeat(JobOutcome.AlreadyCompleted, 7)]);
+        }
+    }
+
+    [Fact]
+    public async Task A_run_holds_the_mutex_of_its_name_and_a_call_with_a_limited_wait_is_busy()
+    {
+        var first = await StartAsync(Job, Tuesday);
+
+        (await OtherLocks.Mutex("report").TryAcquireAsync().WithPatience()).ShouldBeNull();
+        (await OtherLocks.Job("report", new() { Wait = TimeSpan.Zero }).RunOnceAsync(Tuesday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.Busy);
+        (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.Superseded);
+
+        first.End.SetResult();
+        (await first.Call.WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await Administration.FindAsync("report").WithPatience()).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task The_status_shows_the_progress()
+    {
+        var before = await OtherJob.GetStatusAsync().WithPatience();
+        before.ShouldBe(new JobStatus(before.Now, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null));
+
+        await Job.RunOnceAsync(Monday, Succeed).WithPatience();
+        await Should.ThrowAsync<IOException>(() => Job.RunOnceAsync(Tuesday, Fail));
+
+        var after = await OtherJob.GetStatusAsync().WithPatience();
+        (after.LastStarted, after.Attempts, after.LastCompleted).ShouldBe((Tuesday, 1, Monday));
+        after.LastSuccess.ShouldNotBeNull().ShouldBeInRange(before.Now, after.Now);
+    }
+
+    [Fact]
+    public async Task The_work_finds_its_lease_through_the_accessor()
+    {
+        (ILockLease? Given, ILockLease? Found) seen = default;
+
+        await Job.RunOnceAsync(Monday, (run, _) => Task.FromResult(seen = (run.Lease, new LockLeaseAccessor().Lease))).WithPatience();
+
+        seen.Found.ShouldNotBeNull().ShouldBeSameAs(seen.Given);
+    }
+
+    [Fact]
+    public async Task The_current_time_and_a_default_are_refused_as_an_occurrence()
+    {
+        foreach (var occurrence in new[] { Monday.AddMilliseconds(1), default })
+            (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(occurrence, MustNotRun))).Message.ShouldContain("the time at which the work was due, in whole seconds");
+    }
+
+    [Fact]
+    public async Task A_server_with_a_wrong_date_cannot_make_the_others_skip()
+    {
+        var now = DateTimeOffset.FromUnixTimeSeconds((await Job.GetStatusAsync().WithPatience()).Now.ToUnixTimeSeconds());
+
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(now.AddHours(1), MustNotRun))).Message.ShouldContain("at most 10 minutes ahead");
+
+        (await OtherJob.RunOnceAsync(now.AddMinutes(9), Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+    }
+
+    private static Task Succeed(JobRun run, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private static Task Fail(JobRun run, CancellationToken cancellationToken) => throw new IOException("The database is away.");
+
+    private static Task MustNotRun(JobRun run, CancellationToken cancellationToken) => throw new InvalidOperationException($"The work ran for {run.Occurrence:u}.");
+
+    /// <summary>Starts a run that ignores its token, and goes on until the test ends it.</summary>
+    private static async Task<(JobRun Run, TaskCompletionSource End, Task<JobOutcome> Call)> StartAsync(IDistributedJob job, DateTimeOffset occurrence)
+    {
+        var started = new TaskCompletionSource<JobRun>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var end = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var call = job.RunOnceAsync(occurrence, (run, _) =>
+        {
+            started.SetResult(run);
+            return end.Task;
+        });
+        return (await started.Task.WithPatience(), end, call);
+    }
+}

@@ -1,0 +1,63 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Hosting.Tests.Jobs;
+
+/// <summary>A mistake stops the start with its reason.</summary>
+public sealed class CronRegistrationTests
+{
+    [Theory]
+    [InlineData("", "UTC", "'' has 0 fields. Write five fields")]
+    [InlineData("0 2 * *", "UTC", "has 4 fields")]
+    [InlineData("0 0 2 * * ? 2030", "UTC", "has 7 fields")]
+    [InlineData("0 25 * * *", "UTC", "'0 25 * * *' is wrong (Hours: ")]
+    [InlineData("H 2 * * *", "UTC", "H is not supported")]
+    [InlineData("@nightly", "UTC", "'@nightly' is wrong")]
+    [InlineData("0 2 30 2 *", "UTC", "names a day that does not exist")]
+    [InlineData("0 2 * * *", "Europe/Berlim", "The time zone 'Europe/Berlim' is unknown here. Use an IANA name")]
+    [InlineData("0 2 * * *", "", "The time zone '' is unknown")]
+    public void A_wrong_expression_or_zone_is_refused(string cron, string zone, string reason)
+    {
+        var refused = Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", cron, options => options.TimeZone = zone));
+
+        refused.Message.ShouldStartWith("Job 'report': ");
+        refused.Message.ShouldContain(reason);
+    }
+
+    [Fact]
+    public void A_wrong_option_is_refused()
+    {
+        Refusal(options => options.MaxAttempts = 0).ShouldContain("MaxAttempts must be 1 or more");
+        Refusal(options => options.RetryDelay = Timeout.InfiniteTimeSpan).ShouldContain("RetryDelay must be between 0 and 24 h");
+        Refusal(options => options.MissedRuns = (MissedRuns)7).ShouldContain("MissedRuns must be");
+
+        static string Refusal(Action<CronJobOptions> configure) => Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", "@daily", configure)).Message;
+    }
+
+    [Fact]
+    public void Two_jobs_cannot_share_a_name() =>
+        Should.Throw<ArgumentException>(() => new ServiceCollection().AddCronJob<Report>("report", "@daily").AddCronJob<Report>("report", "@hourly"))
+            .Message.ShouldContain("There already is a job 'report'");
+
+    [Fact]
+    public async Task A_job_whose_service_is_missing_stops_the_start() =>
+        (await StartAsync(services => services.AddInMemoryLocking().AddCronJob<Report>("report", "@daily"))).ShouldContain(nameof(HttpClient));
+
+    [Fact]
+    public async Task A_missing_provider_stops_the_start() =>
+        (await StartAsync(services => services.AddInMemoryLocking().AddCronJob<Report>("report", "@daily", options => options.ProviderKey = "other"))).ShouldContain(nameof(ILockProvider));
+
+    private static async Task<string> StartAsync(Action<IServiceCollection> add)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        add(builder.Services);
+        using var host = builder.Build();
+        return (await Should.ThrowAsync<InvalidOperationException>(() => host.StartAsync())).Message;
+    }
+
+    private sealed class Report(HttpClient client) : ICronJob
+    {
+        public Task RunAsync(JobRun run, CancellationToken cancellationToken) => Task.FromResult(client);
+    }
+}

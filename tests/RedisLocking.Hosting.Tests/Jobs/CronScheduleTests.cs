@@ -1,0 +1,66 @@
+using System.Globalization;
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Hosting.Tests.Jobs;
+
+/// <summary>In Berlin, 02:00 becomes 03:00 on 31 March 2030, and 03:00 becomes 02:00 on 27 October 2030.</summary>
+public sealed class CronScheduleTests
+{
+    private const string Berlin = "Europe/Berlin";
+
+    [Theory]
+    [InlineData("30 2 * * *", "2030-03-30 00:00Z", "03-30 01:30", "03-31 01:00", "04-01 00:30")]
+    [InlineData("30 2 * * *", "2030-10-26 00:00Z", "10-26 00:30", "10-27 00:30", "10-28 01:30")]
+    [InlineData("30 * * * *", "2030-10-26 23:00Z", "10-26 23:30", "10-27 00:30", "10-27 01:30")]
+    public async Task A_daily_job_runs_once_on_the_days_of_daylight_saving_time_and_an_hourly_job_each_hour(string cron, string start, params string[] expectedInUtc)
+    {
+        var time = new TestSupport.ManualTime(Parse(start));
+        await using var locks = new InMemoryLockProvider(timeProvider: time);
+        var runs = new List<DateTimeOffset>();
+        var planner = new CronPlanner(CronSchedule.Parse(cron, Berlin), MissedRuns.RunLatest);
+        var job = locks.Job("report");
+
+        // It looks each minute, as a host does, so also in the hour that the clocks repeat.
+        for (var minutes = 0; runs.Count < expectedInUtc.Length; minutes++, time.Advance(TimeSpan.FromMinutes(1)))
+        {
+            var (occurrence, skipped) = planner.Next(await job.GetStatusAsync(), TimeSpan.FromMinutes(minutes));
+            skipped.ShouldBeNull();
+            if (occurrence <= time.GetUtcNow())
+                await job.RunOnceAsync(occurrence, (_, _) => Task.Run(() => runs.Add(time.GetUtcNow())));
+        }
+
+        runs.Select(run => run.ToString("MM-dd HH:mm", CultureInfo.InvariantCulture)).ShouldBe(expectedInUtc);
+    }
+
+    [Theory]
+    [InlineData("30 2 * * *")]
+    [InlineData("0 2,3 * * *")]
+    [InlineData("*/20 * * * *")]
+    [InlineData("15 1-3 * * *")]
+    [InlineData("0 */2 * * *")]
+    [InlineData("@daily")]
+    public void The_latest_occurrence_is_one_of_those_that_follow_each_other_across_both_changes(string cron)
+    {
+        foreach (var (zone, day) in new[] { (Berlin, "2030-03-29"), (Berlin, "2030-10-25"), ("America/Santiago", "2030-04-05"), ("America/Santiago", "2030-09-06"), ("Australia/Lord_Howe", "2030-04-04"), ("Australia/Lord_Howe", "2030-10-03") })
+        {
+            var schedule = CronSchedule.Parse(cron, zone);
+            var latest = schedule.After(Parse(day + " 00:00Z"));
+            for (var (now, end) = (latest, latest.AddDays(4)); now < end; now = now.AddSeconds(299.5))
+            {
+                while (schedule.After(latest) <= now)
+                    latest = schedule.After(latest);
+                schedule.AtOrBefore(now).ShouldBe(latest, $"in {zone} at {now:u}");
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("0 2 * * *")]
+    [InlineData("  0\t2  * * * \r\n")]
+    [InlineData("0 0 2 * * ?")]
+    [InlineData("0 2 * jan TUE")]
+    public void Ordinary_spellings_work(string cron) =>
+        CronSchedule.Parse(cron, " UTC ").After(Parse("2030-01-01 00:00Z")).ShouldBe(Parse("2030-01-01 02:00Z"));
+
+    private static DateTimeOffset Parse(string time) => DateTimeOffset.Parse(time, CultureInfo.InvariantCulture);
+}

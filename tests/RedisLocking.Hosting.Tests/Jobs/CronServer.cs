@@ -1,0 +1,57 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Jobs;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Hosting.Tests.Jobs;
+
+/// <summary>One of several servers of an application: a host with the cron job "report", over locks that all of them share.</summary>
+internal sealed class CronServer : IAsyncDisposable
+{
+    private readonly IHost _host;
+
+    private CronServer(IHost host) => _host = host;
+
+    public RecordedLog Log => (RecordedLog)_host.Services.GetRequiredService<ILoggerFactory>();
+
+    public static async Task<CronServer> StartAsync(ILockProvider locks, TimeProvider time, string cron, Func<JobRun, CancellationToken, Task> work, Action<CronJobOptions>? configure = null)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        builder.Services.AddSingleton(locks).AddSingleton(time).AddSingleton(work).AddSingleton<ILoggerFactory>(new RecordedLog(LogLevel.Information));
+        builder.Services.AddCronJob<Report>("report", cron, configure);
+        var host = builder.Build();
+        await host.StartAsync();
+        return new CronServer(host);
+    }
+
+    /// <summary>The metrics of this host, as "name unit tags value".</summary>
+    public IReadOnlyList<string> ReadMetrics()
+    {
+        var (meters, values) = (_host.Services.GetRequiredService<IMeterFactory>(), new List<string>());
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Scope == meters)
+                listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => values.Add($"{instrument.Meter.Name} {instrument.Name} {instrument.Unit} {string.Join(',', tags.ToArray())} {value}"));
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return values;
+    }
+
+    public Task StopAsync() => _host.StopAsync();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _host.StopAsync();
+        _host.Dispose();
+    }
+
+    private sealed class Report(Func<JobRun, CancellationToken, Task> work) : ICronJob
+    {
+        public Task RunAsync(JobRun run, CancellationToken cancellationToken) => work(run, cancellationToken);
+    }
+}

@@ -1,0 +1,116 @@
+using System.Globalization;
+using RedisLocking.TestSupport;
+using RedisLocking.TestWorker;
+
+namespace RedisLocking.Hosting.Tests.Jobs;
+
+/// <summary>Three processes whose clocks are up to 2 minutes apart run 200 occurrences, while winners are killed and stopped.</summary>
+public sealed class ThreeServersTests
+{
+    private const int Count = 200;
+
+    private readonly Lock _gate = new();
+
+    // By the number of the occurrence. The winner of 90 is killed, and the server that takes over is stopped.
+    private readonly List<(long Number, Fault Fault)> _faults = [(20, Fault.Kill), (50, Fault.Stop), (90, Fault.Kill), (90, Fault.Stop), (150, Fault.Stop), (180, Fault.Kill)];
+    private readonly List<long> _runs = [];
+
+    private enum Fault
+    {
+        None,
+        Kill,
+        Stop,
+    }
+
+    /// <param name="scheduler">What makes the calls: a cron job, or the process by its own clock.</param>
+    /// <param name="due">How many occurrences are due at the start by the clock of Redis, which is the slowest.</param>
+    [Theory]
+    [InlineData("cron", 195)]
+    [InlineData("own", 140)]
+    public async Task Each_occurrence_is_recorded_as_complete_exactly_once(string scheduler, int due)
+    {
+        await using var redis = await RedisServer.StartAsync();
+        using var completions = new RecordedCompletions();
+        using var end = new CancellationTokenSource();
+        var first = DateTimeOffset.UtcNow.ToUnixTimeSeconds() - due;
+        await redis.CliAsync("HMSET", "locks:{report}:job", "started", Text(first - 1), "completed", Text(first - 1));
+        await completions.WatchAsync(redis);
+
+        Task[] servers = [.. Enumerable.Range(0, 3).Select(minutes => ServeAsync(() => WorkerProcess.StartAsync(redis, "job", scheduler, Text(minutes * 60_000), Text(first)), first, end.Token))];
+        try
+        {
+            await Eventually.BecomesTrueAsync(() => completions.Occurrences.Contains(first + Count - 1) || servers.Any(server => server.IsFaulted), "the last occurrence is complete", TimeSpan.FromMinutes(3));
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await Task.WhenAll(servers);
+        }
+
+        completions.Occurrences.Select(occurrence => (int)(occurrence - first)).Where(number => number < Count).ShouldBe(Enumerable.Range(0, Count));
+        _faults.ShouldBeEmpty();
+        _runs.Count(number => number == 90).ShouldBeGreaterThanOrEqualTo(3);
+    }
+
+    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+
+    // Starts the process again after each kill.
+    private async Task ServeAsync(Func<Task<WorkerProcess>> start, long first, CancellationToken end)
+    {
+        try
+        {
+            while (true)
+            {
+                await using var worker = await start();
+                await AnswerUntilKilledAsync(worker, first, end);
+            }
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        {
+            // The test is over.
+        }
+    }
+
+    private async Task AnswerUntilKilledAsync(WorkerProcess worker, long first, CancellationToken end)
+    {
+        try
+        {
+            while (true)
+            {
+                var number = long.Parse((await worker.NextLineAsync().WaitAsync(end))["running ".Length..], CultureInfo.InvariantCulture) - first;
+                var (fault, runs) = OnRun(number);
+                if (fault == Fault.Kill)
+                    return;
+                if (fault == Fault.Stop)
+                {
+                    worker.Pause();
+                    await Eventually.BecomesTrueAsync(() => RunsSoFar() > runs, "another server has taken over", TimeSpan.FromMinutes(2));
+                    worker.Resume();
+                }
+
+                await worker.SendAsync("go on");
+            }
+        }
+        finally
+        {
+            await worker.KillAsync();
+        }
+    }
+
+    private (Fault Fault, int Runs) OnRun(long number)
+    {
+        lock (_gate)
+        {
+            _runs.Add(number);
+            var planned = _faults.Find(fault => fault.Number == number);
+            _faults.Remove(planned);
+            return (planned.Fault, _runs.Count);
+        }
+    }
+
+    private int RunsSoFar()
+    {
+        lock (_gate)
+            return _runs.Count;
+    }
+}

@@ -1,0 +1,57 @@
+using Hangfire;
+using Hangfire.InMemory;
+using Hangfire.Server;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.SetUp.Tests.Pipelines;
+
+/// <summary>The recipe of docs/jobs.md on two servers, each with a storage of its own.</summary>
+public sealed class HangfireTests
+{
+    [Fact]
+    public async Task Each_occurrence_runs_once_although_the_second_server_is_late()
+    {
+        await using var locks = new InMemoryLockProvider();
+        var reports = new WrittenReports();
+        using InMemoryStorage early = new(), late = new();
+
+        // Both servers look for due jobs between two occurrences, and so would each give the job another time.
+        foreach (var storage in new[] { early, late })
+            Schedule(new RecurringJobManager(storage), "*/2 * * * * *");
+
+        using (Start(early, new NightlyReport(locks, reports)))
+        {
+            await Eventually.BecomesTrueAsync(() => reports.Occurrences.Count >= 1, "the first server has run the job");
+            await Eventually.BecomesTrueAsync(() => DateTimeOffset.UtcNow.Second % 2 == 1, "no occurrence is due in this second");
+            using (Start(late, new NightlyReport(locks, reports)))
+                await Eventually.BecomesTrueAsync(() => late.GetMonitoringApi().SucceededListCount() >= 2, "the second server has fired twice");
+        }
+
+        reports.Occurrences.ShouldBeUnique();
+        reports.Occurrences.ShouldAllBe(occurrence => occurrence.Second % 2 == 0);
+    }
+
+    private static void Schedule(IRecurringJobManager jobs, string cron)
+    {
+        #region hangfire-schedule
+        jobs.AddOrUpdate<NightlyReport>("nightly-report", job => job.RunAsync(null!, default), cron,
+            new RecurringJobOptions { MisfireHandling = MisfireHandlingMode.Strict });   // by default, "Time" differs on each server
+        #endregion
+    }
+
+    private static BackgroundJobServer Start(JobStorage storage, NightlyReport job) =>
+        new(new BackgroundJobServerOptions { Activator = new OneJob(job), WorkerCount = 1, SchedulePollingInterval = TimeSpan.FromMilliseconds(200) }, storage);
+
+    #region hangfire-job
+    public sealed class NightlyReport(ILockProvider locks, WrittenReports reports)
+    {
+        public Task RunAsync(PerformContext context, CancellationToken stop) => locks.Job("nightly-report").RunOnceAsync(
+            DateTimeOffset.FromUnixTimeSeconds(context.GetJobParameter<long>("Time")), (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), stop);
+    }
+    #endregion
+
+    private sealed class OneJob(object job) : JobActivator
+    {
+        public override object ActivateJob(Type jobType) => job;
+    }
+}

@@ -1,0 +1,72 @@
+using System.Collections.Concurrent;
+using System.Collections.Specialized;
+using Quartz;
+using Quartz.Impl;
+using Quartz.Spi;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.SetUp.Tests.Pipelines;
+
+/// <summary>The recipe of docs/jobs.md on two schedulers that know nothing of each other.</summary>
+public sealed class QuartzTests
+{
+    [Fact]
+    public async Task Each_occurrence_runs_once_although_the_second_scheduler_is_late()
+    {
+        await using var locks = new InMemoryLockProvider();
+        var reports = new WrittenReports();
+        Jobs early = new(new NightlyReport(locks, reports)), late = new(new NightlyReport(locks, reports));
+        IScheduler first = await ScheduleAsync(early), second = await ScheduleAsync(late);
+        try
+        {
+            await first.Start();
+            await Eventually.BecomesTrueAsync(() => reports.Occurrences.Count >= 2, "the first scheduler has run twice");
+            await second.Start();
+            await Eventually.BecomesTrueAsync(() => late.Ended.Intersect(early.Ended).Count() >= 2, "the second scheduler has fired for the same occurrences");
+        }
+        finally
+        {
+            await Task.WhenAll(first.Shutdown(waitForJobsToComplete: true), second.Shutdown(waitForJobsToComplete: true));
+        }
+
+        reports.Occurrences.ShouldBeUnique();
+        reports.Occurrences.ShouldBeSubsetOf(early.Ended.Union(late.Ended));
+    }
+
+    private static async Task<IScheduler> ScheduleAsync(Jobs jobs)
+    {
+        // Each late trigger counts as a misfire.
+        var settings = new NameValueCollection { ["quartz.scheduler.instanceName"] = Guid.NewGuid().ToString(), ["quartz.jobStore.misfireThreshold"] = "1" };
+        var scheduler = await new StdSchedulerFactory(settings).GetScheduler();
+        scheduler.JobFactory = jobs;
+        var trigger = TriggerBuilder.Create().WithCronSchedule("* * * * * ?", cron => cron.WithMisfireHandlingInstructionIgnoreMisfires()).Build();
+        await scheduler.ScheduleJob(JobBuilder.Create<NightlyReport>().Build(), trigger);
+        return scheduler;
+    }
+
+    #region quartz-job
+    public sealed class NightlyReport(ILockProvider locks, WrittenReports reports) : IJob
+    {
+        public Task Execute(IJobExecutionContext context) => locks.Job("nightly-report").RunOnceAsync(
+            context.ScheduledFireTimeUtc!.Value, (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), context.CancellationToken);
+    }
+    #endregion
+
+    /// <summary>Runs the job, and notes the occurrences for which it has ended without an exception.</summary>
+    private sealed class Jobs(IJob job) : IJobFactory, IJob
+    {
+        public ConcurrentQueue<DateTimeOffset> Ended { get; } = new();
+
+        public IJob NewJob(TriggerFiredBundle bundle, IScheduler scheduler) => this;
+
+        public void ReturnJob(IJob job)
+        {
+        }
+
+        public async Task Execute(IJobExecutionContext context)
+        {
+            await job.Execute(context);
+            Ended.Enqueue(context.ScheduledFireTimeUtc!.Value);
+        }
+    }
+}

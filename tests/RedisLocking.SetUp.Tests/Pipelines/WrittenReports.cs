@@ -1,0 +1,17 @@
+using System.Collections.Concurrent;
+
+namespace RedisLocking.SetUp.Tests.Pipelines;
+
+/// <summary>The occurrences for which a scheduler's job has done its work.</summary>
+public sealed class WrittenReports
+{
+    private readonly ConcurrentQueue<DateTimeOffset> _occurrences = new();
+
+    public IReadOnlyList<DateTimeOffset> Occurrences => [.. _occurrences];
+
+    public Task WriteAsync(DateTimeOffset occurrence, FencingToken token, CancellationToken cancellationToken)
+    {
+        _occurrences.Enqueue(occurrence);
+        return Task.CompletedTask;
+    }
+}

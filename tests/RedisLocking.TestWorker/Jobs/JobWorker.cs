@@ -1,0 +1,71 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RedisLocking.Jobs;
+
+namespace RedisLocking.TestWorker.Jobs;
+
+/// <summary>
+/// A server whose clock is ahead, with a job for each second. Each run writes "running OCCURRENCE", and ends when it has read a line, so
+/// the test can kill or stop the winner first.
+/// </summary>
+internal static class JobWorker
+{
+    private const string Name = "report";
+    private const int MaxAttempts = 1_000;
+
+    private static readonly LeaseOptions Lease = new() { Ttl = TimeSpan.FromSeconds(1) };
+
+    /// <param name="redis">The connection string.</param>
+    /// <param name="scheduler">"cron" runs a cron job. "own" calls the job for each second since <paramref name="first"/>, by its own clock.</param>
+    /// <param name="ahead">How far its clock is ahead.</param>
+    /// <param name="first">The first occurrence.</param>
+    public static async Task RunAsync(string redis, string scheduler, TimeSpan ahead, DateTimeOffset first)
+    {
+        var time = new ClockAhead(ahead);
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis, OperationDeadline = TimeSpan.FromSeconds(30) }, time);
+        Console.WriteLine("ready");
+        await (scheduler == "cron" ? RunCronAsync(locks, time) : RunOwnAsync(locks.Job(Name, new() { MaxAttempts = MaxAttempts, Lease = Lease }), time, first));
+    }
+
+    private static Task RunCronAsync(ILockProvider locks, TimeProvider time)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        builder.Services.AddSingleton(locks).AddSingleton(time)
+            .AddCronJob<Report>(Name, "* * * * * *", options => (options.MissedRuns, options.MaxAttempts, options.Lease) = (MissedRuns.RunAll, MaxAttempts, Lease));
+        return builder.Build().RunAsync();
+    }
+
+    private static async Task RunOwnAsync(IDistributedJob job, TimeProvider time, DateTimeOffset occurrence)
+    {
+        while (true)
+        {
+            while (time.GetUtcNow() < occurrence)
+                await Task.Delay(50);
+            try
+            {
+                await job.RunOnceAsync(occurrence, new Report().RunAsync);
+                occurrence = occurrence.AddSeconds(1);
+            }
+            catch (LockException)
+            {
+                // The next call finds out whether the occurrence still has to run.
+            }
+        }
+    }
+
+    private sealed class Report : ICronJob
+    {
+        // It ignores its token, so a run that was stopped goes on to its end.
+        public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
+        {
+            Console.WriteLine($"running {run.Occurrence.ToUnixTimeSeconds()}");
+            if (await Task.Run(Console.ReadLine, CancellationToken.None) is null)
+                Environment.Exit(0);
+        }
+    }
+
+    private sealed class ClockAhead(TimeSpan ahead) : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + ahead;
+    }
+}

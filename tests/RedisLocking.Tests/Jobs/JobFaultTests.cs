@@ -1,0 +1,126 @@
+using RedisLocking.Jobs;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Jobs;
+
+/// <summary>The calls of a job are lost, repeated or late, and its lock is gone without the holder knowing it.</summary>
+public sealed class JobFaultTests : IAsyncLifetime
+{
+    private const string Lock = "locks:{report}", Record = "locks:{report}:job";
+
+    private static readonly DateTimeOffset Monday = new(2024, 1, 1, 2, 0, 0, TimeSpan.Zero);
+
+    private RedisServer _server = null!;
+    private TcpProxy _network = null!;
+    private RedisLockProvider _locks = null!;
+
+    private IJobRecords Records => JobRecords.Of(_locks);
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await RedisServer.StartAsync();
+        _network = TcpProxy.Start(_server.Port);
+        _locks = Providers.Open(_network.Endpoint, options => (options.OperationDeadline, options.Ttl) = (TimeSpan.FromSeconds(8), TimeSpan.FromMinutes(5)));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _locks.Dispose();
+        await _network.DisposeAsync();
+        await _server.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Redis_refuses_the_completion_of_a_holder_that_does_not_know_of_its_loss()
+    {
+        var call = _locks.Job("report").RunOnceAsync(Monday, (_, _) => _server.CliAsync("DEL", Lock));
+
+        (await Should.ThrowAsync<LockLostException>(call)).Message.ShouldBe("The lease of job 'report' was lost before its run for 2024-01-01 02:00:00Z was recorded as complete.");
+        (await StatusAsync()).LastCompleted.ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task A_beginning_and_a_completion_that_lose_their_answers_count_once()
+    {
+        var lease = await AcquireAsync();
+
+        var cut = _network.CutAfterNextRequestContaining(Record);
+        (await Records.BeginAsync(lease, Monday, 1, default).WithPatience()).ShouldBe(JobStart.Of(1));
+        await cut.WithPatience();
+        cut = _network.CutAfterNextRequestContaining(Record);
+        (await Records.CompleteAsync(lease, Monday, default).WithPatience()).ShouldBeTrue();
+        await cut.WithPatience();
+
+        await _server.CliAsync("DEL", Lock);
+        (await Records.CompleteAsync(lease, Monday, default).WithPatience()).ShouldBeTrue();
+        (await StatusAsync()).Attempts.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Late_calls_change_nothing_after_the_lock_has_passed_on_inside_the_process()
+    {
+        var mutex = _locks.Mutex("report");
+        var first = await OutsideOfTheFlow.RunAsync(() => mutex.AcquireAsync(TimeSpan.Zero).AsTask());
+        await Records.BeginAsync(JobLease.Of(first), Monday, 3, default);
+        var waiting = mutex.AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
+        await first.ReleaseAsync();
+        var (late, second) = (JobLease.Of(first), JobLease.Of(await waiting.WithPatience()));
+        second.LeaseId.ShouldBe(late.LeaseId + ".1");
+        (await Records.BeginAsync(second, Monday, 3, default)).ShouldBe(JobStart.Of(2));
+
+        await Should.ThrowAsync<LockLostException>(() => Records.BeginAsync(late, Monday, 3, default).AsTask());
+        (await Records.CompleteAsync(late, Monday, default)).ShouldBeFalse();
+        await Records.CancelAsync(late, 2, default);
+
+        (await StatusAsync()).Attempts.ShouldBe(2);
+        (await Records.CompleteAsync(second, Monday, default)).ShouldBeTrue();
+        (await Records.CompleteAsync(late, Monday, default)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task A_repeated_cancellation_takes_back_one_attempt()
+    {
+        await Should.ThrowAsync<IOException>(() => _locks.Job("report").RunOnceAsync(Monday, (_, _) => throw new IOException()));
+        var lease = await AcquireAsync();
+        await Records.BeginAsync(lease, Monday, 3, default);
+
+        await Records.CancelAsync(lease, 2, default);
+        await Records.CancelAsync(lease, 2, default);
+
+        (await StatusAsync()).Attempts.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_completion_does_not_need_the_beginning_that_a_failover_has_lost()
+    {
+        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => _server.CliAsync("DEL", Record)).WithPatience()).ShouldBe(JobOutcome.Completed);
+
+        var status = await StatusAsync();
+        (status.LastStarted, status.LastCompleted).ShouldBe((Monday, Monday));
+    }
+
+    [Fact]
+    public async Task A_Redis_that_became_full_during_the_run_records_its_completion() =>
+        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => _server.CliAsync("CONFIG", "SET", "maxmemory", "1")).WithPatience()).ShouldBe(JobOutcome.Completed);
+
+    [Fact]
+    public async Task What_a_job_stores_does_not_grow_with_its_runs_and_ends_after_400_days()
+    {
+        var job = _locks.Job("report");
+        await job.RunOnceAsync(Monday, (_, _) => Task.CompletedTask).WithPatience();
+        var afterOne = await StoredAsync();
+
+        for (var hour = 1; hour < 200; hour++)
+            await job.RunOnceAsync(Monday.AddHours(hour), (_, _) => Task.CompletedTask).WithPatience();
+
+        (await StoredAsync()).ShouldBe(afterOne);
+        TimeSpan.FromSeconds((await _server.CliAsync("TTL", Record)).Number).ShouldBe(TimeSpan.FromDays(400), tolerance: TimeSpan.FromHours(1));
+
+        async Task<(long Keys, int Characters)> StoredAsync() =>
+            ((await _server.CliAsync("KEYS", Lock + "*")).Items.Count, (await _server.CliAsync("HGETALL", Record)).Texts.Sum(text => text!.Length));
+    }
+
+    private async Task<JobLease> AcquireAsync() => JobLease.Of(await _locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithPatience());
+
+    private Task<JobStatus> StatusAsync() => Records.ReadAsync("report", default).WithPatience();
+}
