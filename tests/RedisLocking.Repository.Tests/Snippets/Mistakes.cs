@@ -14,45 +14,23 @@ internal static class Mistakes
     public static void Templates(WebApplication app)
     {
         #region rl0001-wrong
-        app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{id|lowercase}");
-        #endregion
-
-        #region rl0001-right
-        app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{id|lower}");
+        app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{id|lowercase}");   // write lower
         #endregion
 
         #region rl0002-wrong
-        app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{route:orderId}");
-        app.MapPost("/users", (NewUser user) => RegisterAsync(user)).RequireLock("register:{userName}");
-        #endregion
-
-        #region rl0002-right
-        app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{route:id}");
-        app.MapPost("/users", (NewUser user) => RegisterAsync(user)).RequireLock("register:{body:userName}");
+        app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{route:orderId}");   // write {route:id}
+        app.MapPost("/users", (NewUser user) => RegisterAsync(user)).RequireLock("register:{userName}");   // write {body:userName}
         #endregion
 
         #region rl0006-wrong
         app.MapGet("/orders/{id}", ShowAsync).RequireLock("order:{id}");
-        #endregion
-
-        #region rl0006-right
-        app.MapGet("/orders/{id}", ShowAsync);
-        app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{id}");
         #endregion
     }
 
     public static async Task LostAsync(IDistributedLock one, CancellationToken ct)
     {
         #region rl0003-wrong
-        var lease = await one.AcquireAsync(TimeSpan.FromSeconds(5), ct);
-        await WorkAsync(lease.FencingToken, ct);
-        #endregion
-    }
-
-    public static async Task ReleasedAsync(IDistributedLock one, CancellationToken ct)
-    {
-        #region rl0003-right
-        await using var lease = await one.AcquireAsync(TimeSpan.FromSeconds(5), ct);
+        var lease = await one.AcquireAsync(TimeSpan.FromSeconds(5), ct);   // write await using var
         await WorkAsync(lease.FencingToken, ct);
         #endregion
     }
@@ -80,17 +58,7 @@ internal static class Mistakes
     {
         #region rl0004-wrong
         await using var lease = await one.TryAcquireAsync(ct);
-        await WorkAsync(ct);                     // with the lock, or without it
-        #endregion
-    }
-
-    public static async Task CheckedAsync(IDistributedLock one, CancellationToken ct)
-    {
-        #region rl0004-right
-        await using var lease = await one.TryAcquireAsync(ct);
-        if (lease is null)
-            return;                              // somebody else is at it
-        await WorkAsync(ct);
+        await WorkAsync(ct);   // with the lock, or without it
         #endregion
     }
 
@@ -102,30 +70,11 @@ internal static class Mistakes
         #endregion
     }
 
-    public static async Task FencedAsync(IDistributedLock one, SqlFence fence, DbTransaction transaction, DbCommand command, CancellationToken ct)
-    {
-        #region rl0005-right
-        await using var lease = await one.AcquireAsync(TimeSpan.FromSeconds(5), ct);
-        await fence.GuardAsync(transaction, lease, ct);
-        await command.ExecuteNonQueryAsync(ct);
-        #endregion
-    }
-
     public static void Unregistered(string[] args)
     {
         #region rl0010-wrong
         var builder = WebApplication.CreateBuilder(args);
-        builder.Services.AddInMemoryLocking();
-        var app = builder.Build();
-        app.MapPost("/orders/{id}/pay", [Locked("order:{id}")] (string id) => Results.Ok(id));
-        #endregion
-    }
-
-    public static void Registered(string[] args)
-    {
-        #region rl0010-right
-        var builder = WebApplication.CreateBuilder(args);
-        builder.Services.AddInMemoryLocking().AddEndpointLocking();
+        builder.Services.AddInMemoryLocking();   // add .AddEndpointLocking()
         var app = builder.Build();
         app.MapPost("/orders/{id}/pay", [Locked("order:{id}")] (string id) => Results.Ok(id));
         #endregion
@@ -145,13 +94,8 @@ internal static class Mistakes
 }
 
 #region rl0002-request-wrong
-[Locked("refund:{orderId}")]
+[Locked("refund:{orderId}")]   // write {OrderId}
 public sealed record Refund(string OrderId) : IRequest;
-#endregion
-
-#region rl0002-request-right
-[Locked("refund:{OrderId}")]
-public sealed record RefundOrder(string OrderId) : IRequest;
 #endregion
 
 #region rl0007-wrong
@@ -162,26 +106,10 @@ public sealed class EditOrderModel : PageModel
 }
 #endregion
 
-#region rl0007-right
-[Locked("order:{id}", Methods = ["POST"])]
-public sealed class PayOrderModel : PageModel
-{
-    public void OnPost(string id) => ViewData["paid"] = id;
-}
-#endregion
-
 #region rl0009-wrong
 public sealed class UnlockedReport(string path)
 {
     [Locked("report")]
     public Task WriteAsync(string text, CancellationToken ct) => File.WriteAllTextAsync(path, text, ct);
-}
-#endregion
-
-#region rl0009-right
-public sealed class LockedReport(ILockProvider locks, string path)
-{
-    public Task WriteAsync(string text, CancellationToken ct) =>
-        locks.Mutex("report").RunAsync((_, token) => File.WriteAllTextAsync(path, text, token), ct);
 }
 #endregion
