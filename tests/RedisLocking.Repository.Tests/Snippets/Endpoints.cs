@@ -33,7 +33,6 @@ internal static class Endpoints
         app.MapPost("/orders/{id}/pay", PayAsync).RequireLock("order:{id}");
 
         var accounts = app.MapGroup("/accounts/{account}").RequireLock("account:{account}");
-        accounts.MapPost("/close", CloseAsync);
         accounts.MapPost("/transfer/{to}", TransferAsync).RequireLock("account:{account}", "account:{to}");   // all or none
         accounts.MapGet("/", ShowAsync).DisableLocking();
         #endregion
@@ -48,36 +47,22 @@ internal static class Endpoints
         app.MapPost("/payouts/{id}", async (string id, ILockLease lease, IPayouts payouts) =>
         {
             if (await payouts.IsPaidAsync(id))
-                return Results.Conflict();                   // the look is inside the lock
-            lease.ThrowIfLost();                             // right before the write that matters
+                return Results.Conflict();   // check under the lock
+            lease.ThrowIfLost();   // right before the write that matters
             await payouts.PayAsync(id, lease.FencingToken);  // a late holder is refused by its token
             return Results.Ok();
         }).RequireLock("payout:{id}");
         #endregion
     }
 
-    public static void MapOthers(WebApplication app)
-    {
-        #region aspnetcore-methods
-        var orders = app.MapGroup("/orders/{id}").RequireLock(new LockedAttribute("order:{id}") { Methods = ["POST", "PUT", "DELETE"] });
-        #endregion
-        orders.MapGet("/", ShowAsync);
-    }
-
     public static void Configure(IServiceCollection services)
     {
         #region aspnetcore-options
-        services.AddEndpointLocking(locking =>
+        services.AddEndpointLocking(locking => locking.OnRejected = (rejected, ct) =>
         {
-            locking.DefaultPolicy = new LockPolicy { Wait = TimeSpan.FromSeconds(2) };
-            locking.AddPolicy("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });
-            locking.OnRejected = (rejected, ct) =>
-            {
-                rejected.ProblemDetails.Type = $"https://errors.example.org/{rejected.Reason}";
-                return ValueTask.CompletedTask;
-            };
+            rejected.ProblemDetails.Type = $"https://errors.example.org/{rejected.Reason}";
+            return ValueTask.CompletedTask;
         });
-        services.AddHealthChecks().AddLocking();
         #endregion
     }
 
@@ -91,8 +76,6 @@ internal static class Endpoints
 
     private static IResult PayAsync(string id) => Results.Ok(id);
 
-    private static IResult CloseAsync(string account) => Results.Ok(account);
-
     private static IResult TransferAsync(string account, string to) => Results.Ok((account, to));
 
     private static IResult ShowAsync(string account) => Results.Ok(account);
@@ -100,7 +83,7 @@ internal static class Endpoints
     #region aspnetcore-controller
     [ApiController]
     [Route("orders/{id}")]
-    [Locked("order:{id}", Policy = "open")]
+    [Locked("order:{id}")]
     public sealed class OrdersController : ControllerBase
     {
         [HttpPost("cancel")]
@@ -113,7 +96,7 @@ internal static class Endpoints
     #endregion
 
     #region aspnetcore-page
-    [Locked("edit:{id}", Methods = ["POST"])]              // opening the page takes no lock
+    [Locked("edit:{id}", Methods = ["POST"])]   // opening the page takes no lock
     public sealed class EditModel : PageModel
     {
         public void OnGet(string id) => ViewData["id"] = id;

@@ -17,7 +17,7 @@ internal static class Requests
         #region mediatr-post-processor
         services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>()
             .AddLocking()
-            .AddOpenBehavior(typeof(RequestPostProcessorBehavior<,>)));       // in place of AddRequestPostProcessor
+            .AddOpenBehavior(typeof(RequestPostProcessorBehavior<,>)));   // in place of AddRequestPostProcessor
         services.AddTransient<IRequestPostProcessor<RegisterUser, Guid?>, SaveUser>();
         #endregion
 
@@ -41,8 +41,8 @@ internal static class Requests
         public async Task<Guid?> Handle(RegisterUser request, CancellationToken ct)
         {
             if (await users.FindAsync(request.UserName, ct) is not null)
-                return null;                  // the look is inside the lock
-            held.Lease!.ThrowIfLost();        // right before the write that matters
+                return null;   // check under the lock
+            held.Lease!.ThrowIfLost();   // right before the write that matters
             return await users.AddAsync(request.UserName, held.Lease.FencingToken, ct);
         }
     }
