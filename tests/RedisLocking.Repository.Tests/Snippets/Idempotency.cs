@@ -33,7 +33,6 @@ internal static class Idempotency
         services.AddEndpointLocking(idempotency: idempotency =>
         {
             idempotency.DefaultPolicy = new IdempotencyPolicy { Wait = TimeSpan.FromSeconds(5) };
-            idempotency.AddPolicy("reports", new IdempotencyPolicy { KeepFor = TimeSpan.FromHours(1), MaxAnswerBytes = 4 * 1024 * 1024 });
             idempotency.AddPolicy("payments", new IdempotencyPolicy { AtMostOnce = true });
         });
         #endregion
@@ -42,7 +41,6 @@ internal static class Idempotency
     public static void WithData(IServiceCollection services)
     {
         #region idempotency-sql-start
-        services.AddRedisLocking("localhost:6379").AddEndpointLocking();
         services.AddSingleton(provider => new SqlAnswerStore(provider.GetRequiredService<DbDataSource>()));
         services.AddSingleton<IAnswerStore>(provider => provider.GetRequiredService<SqlAnswerStore>());
         #endregion
