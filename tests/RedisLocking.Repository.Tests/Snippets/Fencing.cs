@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Transactions;
 using Dapper;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,8 +14,8 @@ internal static class Fencing
         #region fencing-sql
         await using var connection = await database.OpenConnectionAsync(ct);
         await using var transaction = await connection.BeginTransactionAsync(ct);
-        await fence.GuardAsync(transaction, lease, ct);                     // first. LockLostException if a later holder has written
-        if (await IsRegisteredAsync(connection, userName, ct))              // read only after the guard
+        await fence.GuardAsync(transaction, lease, ct);   // LockLostException if a later holder has written
+        if (await IsRegisteredAsync(connection, userName, ct))   // read only after the guard
             return false;
         await AddUserAsync(connection, userName, ct);
         await transaction.CommitAsync(ct);
@@ -27,9 +26,9 @@ internal static class Fencing
     public static async Task CreateAsync(DbDataSource database, CancellationToken ct)
     {
         #region fencing-table
-        var fence = new SqlFence("lock_fence", SqlFenceDialect.MySql);      // new SqlFence() is lock_fence on PostgreSQL
+        var fence = new SqlFence("lock_fence", SqlFenceDialect.MySql);   // new SqlFence() is lock_fence on PostgreSQL
         await using var connection = await database.OpenConnectionAsync(ct);
-        await fence.EnsureTableAsync(connection, ct);                       // at every start, on every server
+        await fence.EnsureTableAsync(connection, ct);   // at every start, on every server
         #endregion
     }
 
@@ -43,31 +42,13 @@ internal static class Fencing
         #endregion
     }
 
-    public static void Cleanup(IServiceCollection services)
-    {
-        #region fencing-cleanup
-        services.AddSqlCleanup(cleanup => cleanup.KeepFencesFor = TimeSpan.FromDays(7));
-        #endregion
-    }
-
-    public static async Task ScopeAsync(SqlFence fence, DbDataSource database, ILockLease lease, string userName, CancellationToken ct)
-    {
-        #region fencing-scope
-        using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
-        await using var connection = await database.OpenConnectionAsync(ct);
-        await fence.GuardAsync(connection, lease, ct);
-        await AddUserAsync(connection, userName, ct);
-        scope.Complete();
-        #endregion
-    }
-
     public static async Task<bool> RedisAsync(IDatabase database, ILockLease lease, int left)
     {
         #region fencing-redis
         var transaction = database.CreateTransaction();
-        await lease.GuardAsync(transaction);                                // LockLostException when it is gone already
+        await lease.GuardAsync(transaction);   // LockLostException when it is gone already
         _ = transaction.StringSetAsync("stock:{order:42}", left);
-        bool done = await transaction.ExecuteAsync();                       // false: nothing was written
+        bool done = await transaction.ExecuteAsync();   // false: nothing was written
         #endregion
         return done;
     }
@@ -79,20 +60,11 @@ internal static class Fencing
         #endregion
     }
 
-    public static async Task SendUnderAsync(HttpClient http, ILockProvider locks, CancellationToken ct)
-    {
-        #region fencing-http-lease
-        await using var lease = await locks.Mutex("ledger").AcquireAsync(TimeSpan.FromSeconds(5), ct);
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/ledger/close").SendUnder(lease);
-        using var response = await http.SendAsync(request, ct);
-        #endregion
-    }
-
     public static void Receive(WebApplication app)
     {
         #region fencing-http-receive
-        app.UseFencingTokens();                                             // 412 for a smaller token than one that was seen
-        app.MapPost("/ledger/close", CloseAsync).RequireFencingToken();     // 428 without a token
+        app.UseFencingTokens();
+        app.MapPost("/ledger/close", CloseAsync).RequireFencingToken();
         #endregion
     }
 
