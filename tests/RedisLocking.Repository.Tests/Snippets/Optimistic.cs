@@ -10,18 +10,18 @@ internal static class Optimistic
     public static void Add(WebApplicationBuilder builder)
     {
         #region optimistic-add
-        builder.Services.AddRedisOptimisticStore("localhost:6379");      // or AddInMemoryOptimisticStore(), for development and tests
+        builder.Services.AddRedisOptimisticStore("localhost:6379");   // or AddInMemoryOptimisticStore(), for development and tests
         #endregion
     }
 
     public static async Task<int> UseValuesAsync(IVersionedStore store, CancellationToken ct)
     {
         #region optimistic-values
-        Entry<Settings>? read = await store.GetAsync<Settings>("settings", ct);           // null: there is none
-        await store.PutAsync("settings", read!.Value with { Limit = 5 }, read.Version, ct);   // VersionConflictException: somebody else was faster
-        await store.PutAsync("settings", new Settings(3), Expected.Absent, ct);           // only where there is none; Expected.Present: only where there is one
+        Entry<Settings>? read = await store.GetAsync<Settings>("settings", ct);   // null: there is none
+        await store.PutAsync("settings", read!.Value with { Limit = 5 }, read.Version, ct);   // or VersionConflictException
+        await store.PutAsync("settings", new Settings(3), Expected.Absent, ct);   // only creates; Expected.Present only replaces
         await store.DeleteAsync("settings", read.Version, ct);
-        int visits = await store.GetValueAsync<int>("visits", ct);                        // the value alone; 0: there is none
+        int visits = await store.GetValueAsync<int>("visits", ct);   // the value alone; 0: there is none
         #endregion
         return visits;
     }
@@ -36,7 +36,7 @@ internal static class Optimistic
             .Else(left)
             .CommitAsync(ct);
         if (!result.Succeeded)
-            Console.WriteLine(result.Of(left)?.Value);          // typed: an Entry<int>?
+            Console.WriteLine(result.Of(left)?.Value);   // typed: an Entry<int>?
         #endregion
     }
 
@@ -56,9 +56,8 @@ internal static class Optimistic
     public static async Task PutForAWhileAsync(IVersionedStore store, ILockSession session, CancellationToken ct)
     {
         #region optimistic-lifetime
-        await store.PutAsync("code:7", 4711, Lifetime.Of(TimeSpan.FromMinutes(5)), ct);                  // ends after five minutes
-        await store.PutAsync("setup", "node 7", Expected.Absent, Lifetime.Of(TimeSpan.FromMinutes(5)), ct);   // only where there is none
-        await store.PutAsync("node:7", "http://10.0.0.7", Lifetime.Of(session), ct);                     // ends with the session; a lease can stand there too
+        await store.PutAsync("code:7", 4711, Lifetime.Of(TimeSpan.FromMinutes(5)), ct);
+        await store.PutAsync("node:7", "http://10.0.0.7", Expected.Absent, Lifetime.Of(session), ct);   // or a lease
         #endregion
     }
 
@@ -79,10 +78,8 @@ internal static class Optimistic
         await store.History.EnableAsync(new HistoryLimits { MaxAge = TimeSpan.FromDays(7), MaxVersions = 100 }, ct);
 
         Entry<Settings>? yesterday = await store.GetAsOfAsync<Settings>("settings", DateTimeOffset.UtcNow.AddDays(-1), ct);
-        var both = await store.GetAllAsOfAsync<int>(["{bank}:ann", "{bank}:bob"], revision, ct);       // at one moment
-        await foreach (Change<Settings> change in store.ListChangesAsync<Settings>(KeyRange.Prefix("settings"), after: revision, cancellationToken: ct))
-            Console.WriteLine($"{change.Revision}: {change.Entry?.Value.Limit}");                       // null: it was deleted
-        await store.History.CompactAsync(revision, ct);                                               // removes what was before
+        var both = await store.GetAllAsOfAsync<int>(["{bank}:ann", "{bank}:bob"], revision, ct);   // at one moment
+        await store.History.CompactAsync(revision, ct);   // removes what was before
         #endregion
     }
 
@@ -90,7 +87,7 @@ internal static class Optimistic
     {
         #region optimistic-watch
         await foreach (Change<Settings> change in store.WatchAsync<Settings>(KeyRange.Key("settings"), cancellationToken: ct))
-            Console.WriteLine($"{change.Revision}: {change.Entry?.Value.Limit}");                       // null: it was deleted
+            Console.WriteLine($"{change.Revision}: {change.Entry?.Value.Limit}");   // null: it was deleted
         #endregion
     }
 
@@ -99,7 +96,7 @@ internal static class Optimistic
         #region optimistic-group
         var order = store.Group("order:42");
         var seen = await order.ReadAsync(["head", "line:1"], ct);
-        await order.ChangeAsync(seen.Version, [EntryChange.Put(order.Key("line:2"), 3)], ct);     // refused if anybody changed any member
+        await order.ChangeAsync(seen.Version, [EntryChange.Put(order.Key("line:2"), 3)], ct);   // refused if any member has changed
         #endregion
     }
 
@@ -116,10 +113,10 @@ internal static class Optimistic
     {
         #region optimistic-sequence
         var invoices = store.Sequence("invoice");
-        SequenceRange numbers = await invoices.NextAsync(10, ct);                    // ten numbers that nobody else gets
-        bool returned = await invoices.TryReturnAsync(numbers, ct);                  // they were not used, and nobody has taken a later one
+        SequenceRange numbers = await invoices.NextAsync(10, ct);   // ten numbers
+        bool returned = await invoices.TryReturnAsync(numbers, ct);   // if they were not used
         await store.Sequence("slot").SetRangeAsync(SequenceOptions.Range(1, 999, cycle: true), ct);
-        var fast = invoices.InBlocksOf(1000);                                        // keep it: a block is taken at once
+        var fast = invoices.InBlocksOf(1000);   // keep this object: it takes a block at a time
         #endregion
         return (returned, fast);
     }
