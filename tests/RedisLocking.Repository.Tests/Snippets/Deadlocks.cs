@@ -18,7 +18,7 @@ internal static class Deadlocks
                 await transferAsync();
                 return;
             }
-            catch (LockConflictException) when (attempt < 10)    // includes LockDeadlockException
+            catch (LockConflictException) when (attempt < 10)   // includes LockDeadlockException
             {
                 // The first lock is released here. All retries use one order, so they cannot deadlock with each other.
                 Array.Sort(names, StringComparer.Ordinal);
@@ -32,8 +32,8 @@ internal static class Deadlocks
         #region deadlock-rules
         services.AddRedisLocking("localhost:6379", options =>
         {
-            options.Deadlocks.Order = ["customer:", "order:"];      // customers first, then orders, then all others
-            options.Deadlocks.Recursion = LockRuleAction.Refuse;    // no flow asks for a lock that it holds
+            options.Deadlocks.Order = ["customer:", "order:"];   // customers first, then orders, then all others
+            options.Deadlocks.Recursion = LockRuleAction.Refuse;   // no flow asks for a lock that it holds
         });
         #endregion
     }

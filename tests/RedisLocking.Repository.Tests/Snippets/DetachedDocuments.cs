@@ -18,8 +18,8 @@ internal static class DetachedDocuments
             var name = LockName.Format($"document:{id}");
             await using var lease = await locks.Mutex(name, new LeaseOptions { Owner = user.Identity?.Name }).TryAcquireAsync(TimeSpan.Zero, ct);
             return lease is null
-                ? Results.Conflict()                                                        // somebody else has it open
-                : Results.Ok(await lease.DetachAsync(TimeSpan.FromMinutes(2), ct));         // a JSON string; disposing does nothing now
+                ? Results.Conflict()   // somebody else has it open
+                : Results.Ok(await lease.DetachAsync(TimeSpan.FromMinutes(2), ct));   // the handle, a JSON string
         });
         #endregion
     }
@@ -30,7 +30,7 @@ internal static class DetachedDocuments
         app.MapPost("/documents/{id}/heartbeat", async (int id, [FromBody] LeaseHandle handle, ILockProvider locks, CancellationToken ct) =>
         {
             var detached = locks.Attach(handle);
-            if (detached.Name != LockName.Format($"document:{id}"))                         // a handle of another document
+            if (detached.Name != LockName.Format($"document:{id}"))   // a handle of another document
                 return Results.BadRequest();
             return await detached.RenewAsync(ct) ? Results.NoContent() : Results.StatusCode(StatusCodes.Status410Gone);
         });
@@ -44,26 +44,19 @@ internal static class DetachedDocuments
         if (detached.Name != LockName.Format($"document:{id}"))
             throw new ArgumentException("The handle is of another document.", nameof(handle));
 
-        await using var lease = await detached.HoldAsync(ct);                               // LockLostException: it has ended
+        await using var lease = await detached.HoldAsync(ct);   // LockLostException: it has ended
         try
         {
             await using var connection = await database.OpenConnectionAsync(ct);
             await using var transaction = await connection.BeginTransactionAsync(ct);
-            await fence.GuardAsync(transaction, lease, ct);                                 // refuses an evicted editor's save
+            await fence.GuardAsync(transaction, lease, ct);   // refuses an evicted editor's save
             await connection.ExecuteAsync("UPDATE documents SET text = @text WHERE id = @id", new { id, text }, transaction);
             await transaction.CommitAsync(ct);
         }
         finally
         {
-            await lease.DetachAsync(cancellationToken: CancellationToken.None);             // goes on editing, saved or not; without it: closes
+            await lease.DetachAsync(cancellationToken: CancellationToken.None);   // the user goes on editing, saved or not
         }
-        #endregion
-    }
-
-    public static async Task CloseAsync(ILockProvider locks, LeaseHandle handle, CancellationToken ct)
-    {
-        #region detached-close
-        await locks.Attach(handle).ReleaseAsync(ct);
         #endregion
     }
 
