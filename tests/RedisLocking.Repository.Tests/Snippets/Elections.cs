@@ -12,18 +12,18 @@ internal static class Elections
         #region election-hosting
         builder.Services.AddRedisLocking("localhost:6379");
         builder.Services.AddLeaderElectedService<BillingService>("billing", options => options.Value = "http://10.0.0.7:8080");
-        builder.Services.AddHealthChecks().AddLeadership("billing");                        // tagged "leader"
+        builder.Services.AddHealthChecks().AddLeadership("billing");   // tagged "leader"
         #endregion
     }
 
     public static async Task CampaignAsync(ILockProvider locks, CancellationToken ct)
     {
         #region election-campaign
-        var election = locks.Election("billing");                                           // one candidate
+        var election = locks.Election("billing");   // one candidate
         await using var leadership = await election.CampaignAsync("http://10.0.0.7:8080", ct);
-        await WorkAsync(leadership, leadership.Lost);                                       // an ILockLease: Lost, ThrowIfLost, FencingToken
-        await leadership.ProclaimAsync("http://10.0.0.7:9090", ct);                         // another value, the same leader
-        await leadership.ResignAsync();                                                     // the next candidate leads three round trips later
+        await WorkAsync(leadership, leadership.Lost);   // an ILockLease: Lost, ThrowIfLost, FencingToken
+        await leadership.ProclaimAsync("http://10.0.0.7:9090", ct);   // another value, the same leader
+        await leadership.ResignAsync();
         #endregion
     }
 
@@ -51,10 +51,10 @@ internal static class Elections
             {
                 await using var connection = await database.OpenConnectionAsync(ct);
                 await using var transaction = await connection.BeginTransactionAsync(ct);
-                await fence.GuardAsync(transaction, leadership, ct);                    // refuses who leads no more
+                await fence.GuardAsync(transaction, leadership, ct);   // refuses a former leader
                 await BillAsync(transaction, ct);
                 await transaction.CommitAsync(ct);
-                await Task.Delay(TimeSpan.FromSeconds(10), ct);                         // ct: the leadership is lost, or the application stops
+                await Task.Delay(TimeSpan.FromSeconds(10), ct);
             }
         }
     }

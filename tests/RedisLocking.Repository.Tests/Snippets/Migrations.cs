@@ -70,15 +70,6 @@ public sealed class Migrations(IDistributedLockProvider old, ILockProvider locks
         #endregion
     }
 
-    public async Task<bool> CloseOrderAsync(CancellationToken ct)
-    {
-        #region from-etcd
-        await using ILockLease lease = await locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan, ct);   // mutex.Lock(ctx)
-        await WriteReportAsync(lease.FencingToken, lease.Lost);                                                    // session.Done()
-        return await lease.ReleaseAsync();                                                                         // mutex.Unlock(ctx)
-        #endregion
-    }
-
     private static Task PayAsync(string id, FencingToken token, CancellationToken ct) => Task.Delay(id.Length + (int)token.Value, ct);
 
     private static Task WriteReportAsync(FencingToken token, CancellationToken lost) => Task.Delay((int)token.Value, lost);

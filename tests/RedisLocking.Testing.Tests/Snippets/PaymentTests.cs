@@ -48,7 +48,6 @@ public sealed class PaymentTests : IDisposable
     }
     #endregion
 
-    #region testing-history
     [Fact]
     public async Task A_payment_is_sent_with_the_token_of_its_lock()
     {
@@ -57,5 +56,4 @@ public sealed class PaymentTests : IDisposable
         Assert.Equal([LockEventKind.Acquired, LockEventKind.Released], _locks.History.Select(happened => happened.Kind));
         Assert.Equal(_locks.History[0].Token, _bank.Payments.Single());
     }
-    #endregion
 }
