@@ -24,6 +24,19 @@ internal sealed class CallBatch
     /// <summary>The first deadline of the calls that still wait. Null if none waits.</summary>
     public TimeSpan? NextDeadline => _calls.Min(call => call.IsCompleted ? default(TimeSpan?) : call.Deadline);
 
+    /// <inheritdoc cref="MeteredCalls.AreLarge"/>
+    public bool IsLarge => _calls.Exists(static call => call.Meter is { AreLarge: true });
+
+    /// <summary>Tells the meters of the calls in a copy when that copy is answered.</summary>
+    public void OnSent(Task answer)
+    {
+        foreach (var call in _calls)
+        {
+            if (!call.IsCompleted)
+                call.Meter?.OnSent(answer);
+        }
+    }
+
     public bool TryAdd(StoreCall call)
     {
         if (_calls.Count == Kind.MaxCalls || _size + call.Arguments.Length > MaxBytes)

@@ -44,7 +44,7 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
     private async Task<PartAnswer[]?> SendAsync(CallBatch batch, string? lane, Action<CallBatch> onSlow)
     {
         RedisValue number = lane is null ? 0 : _lanes.NextNumber();
-        var sending = new ResentCall(_resender, batch.Script, cluster => batch.KeysOf(keys, cluster, lane));
+        var sending = new ResentCall(_resender, batch.Script, cluster => batch.KeysOf(keys, cluster, lane)) { IsLarge = batch.IsLarge, OnSent = batch.OnSent };
         StoreFailure? failure = null;
         while (true)
         {

@@ -20,6 +20,12 @@ internal abstract class StoreCall(CallKind kind, string name)
     /// <summary>The arguments, written with <see cref="PartWriter"/>.</summary>
     public abstract byte[] Arguments { get; }
 
+    /// <summary>What the call may add to the store.</summary>
+    public virtual Growth Growth => default;
+
+    /// <summary>Null unless the caller meters its calls.</summary>
+    public MeteredCalls? Meter { get; } = MeteredCalls.Current;
+
     /// <summary>When the call is abandoned.</summary>
     public TimeSpan Deadline { get; set; }
 

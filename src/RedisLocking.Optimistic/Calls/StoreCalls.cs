@@ -15,7 +15,24 @@ internal sealed class StoreCalls(ScriptRunner runner, StoreKeys keys, StoreMetri
     /// <param name="call">The call. It can be sent only once.</param>
     /// <param name="cancellationToken">Checked before the request is sent.</param>
     /// <exception cref="StoreUnavailableException">Redis did not answer within the timeout, or answered with an error.</exception>
-    public async Task<PartAnswer> RunAsync(StoreCall call, CancellationToken cancellationToken)
+    public Task<PartAnswer> RunAsync(StoreCall call, CancellationToken cancellationToken) =>
+        call is { Meter: { Admit: not null } meter, Growth: { Bytes: > 0 } growth } ? AdmitAndSendAsync(call, meter, growth, cancellationToken) : SendAsync(call, cancellationToken);
+
+    private async Task<PartAnswer> AdmitAndSendAsync(StoreCall call, MeteredCalls meter, Growth growth, CancellationToken cancellationToken)
+    {
+        var admitted = await meter.Admit!(growth, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await SendAsync(call, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (admitted is not null)
+                _ = meter.ReleaseWhenAnsweredAsync(admitted);
+        }
+    }
+
+    private async Task<PartAnswer> SendAsync(StoreCall call, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         call.CancellationToken = cancellationToken;

@@ -19,7 +19,7 @@
 --          tell(value)     adds a number or a string to the answer of the part
 --          clear_answer()  empties the answer of the part
 --          The answer is one flat table, because each nested table in a reply costs Redis more than its content. For each
---          part it contains the number of values, and then the values. For a part that failed with COMPARE, ENDED or
+--          part it contains the number of values, and then the values. For a part that failed with COMPARE, ENDED, LARGE or
 --          LAYOUT, the values are -1 and the error. For an abandoned part, there are none.
 --          If the server refuses an undeclared key, that part and all later ones have this error. The client sends them again,
 --          in a script that may touch such keys.
@@ -53,7 +53,8 @@ local function recorded(lane, number)
 end
 
 local function is_error_of_part(failure)
-  return string.find(failure, '^COMPARE ') or string.find(failure, '^LAYOUT ') or string.find(failure, '^ENDED ') or is_undeclared(failure)
+  local code = string.match(failure, '^(%u+) ')
+  return code == 'COMPARE' or code == 'LAYOUT' or code == 'ENDED' or code == 'LARGE' or is_undeclared(failure)
 end
 
 local function once(lane, shared, run, finish)

@@ -16,6 +16,8 @@ internal sealed class BuildCall(IReadOnlyList<StoreKey> keys, int step, long bui
 
     public override IReadOnlyList<StoreKey> Keys => keys;
 
+    public override Growth Growth => new(keys.Sum(key => Growth.OfKey(key.Name)), IsIndex: true);
+
     public override byte[] Arguments
     {
         get

@@ -21,6 +21,8 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string what, lon
 
     public override byte[] Arguments { get; } = Write(what, amount, first, range);
 
+    public override Growth Growth => Kind.Writes ? new(Growth.OfKey(Name)) : default;
+
     /// <summary>Writes the range that the caller has named, as <c>load_sequence</c> takes it. Null if it has named none.</summary>
     public static void AddRange(PartWriter part, SequenceOptions? range)
     {

@@ -29,6 +29,7 @@ internal sealed class EncodedTransaction
         _keySpace = keySpace;
         _database = database;
         var keys = _part.Reserve();
+        _part.Add(MeteredCalls.Current?.MaxReadBytes ?? 0);
         Add(request);
         _part.Set(keys, _keys.Count);
         Arguments = _part.ToArray();

@@ -9,7 +9,7 @@ namespace RedisLocking.Optimistic.Transactions;
 /// <summary>A call of <c>transact.lua</c>.</summary>
 internal sealed class TransactionCall(TransactionRequest request, EncodedTransaction encoded) : StoreCall(request.Writes ? Writes : Reads, request.FirstKey)
 {
-    private const string NotComparable = "COMPARE ", LeaseHasEnded = "ENDED ";
+    private const string NotComparable = "COMPARE ", LeaseHasEnded = "ENDED ", ReadsTooMuch = "LARGE ";
 
     // Only an index, a history, a lifetime, a sequence or a lease of a session leads to an undeclared key.
     private static readonly RedisScript Transact = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Transactions/transact.lua").Unflagged();
@@ -22,8 +22,12 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
 
     public override byte[] Arguments => encoded.Arguments;
 
+    public override Growth Growth => new(GrowthOf(request));
+
     public override Exception Explain(string error)
     {
+        if (error.StartsWith(ReadsTooMuch, StringComparison.Ordinal))
+            return new ArgumentException($"The transaction reads and compares more than {error[ReadsTooMuch.Length..]} bytes of values. Nothing was changed. Read fewer values at a time.", nameof(request));
         var isEnded = error.StartsWith(LeaseHasEnded, StringComparison.Ordinal);
         if (!isEnded && !error.StartsWith(NotComparable, StringComparison.Ordinal))
             return base.Explain(error);
@@ -33,6 +37,15 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
             return LifetimeRules.Ended(encoded.Keys[place - 1].Name);
         return new InvalidOperationException(EntryNames.NotComparable(encoded.Keys[place - 1].Name, words[2], TargetOf(place)));
     }
+
+    private static long GrowthOf(TransactionRequest transaction) => Math.Max(transaction.Then.Sum(GrowthOf), transaction.Else.Sum(GrowthOf));
+
+    private static long GrowthOf(Operation operation) => operation switch
+    {
+        { Kind: OperationKind.Put } or { Count: > 0 } => Growth.OfKey(operation.Key, operation.Value.Length),
+        { Transaction: { } nested } => GrowthOf(nested),
+        _ => 0,
+    };
 
     private ComparisonTarget TargetOf(int place) => encoded.OrderedAsText.Contains(place) ? ComparisonTarget.Text : ComparisonTarget.Number;
 }

@@ -6,7 +6,8 @@
 -- KEYS[1]  the lane of the call (see Calls/record.lua), or any key if the number of the call is 0
 -- KEYS[2]  the revision
 -- KEYS[i]  the entries, groups, sequences and locks of each part, which refers to them by their position
--- ARGV     the call and its parts (see Calls/parts.lua). A part is a transaction:
+-- ARGV     the call and its parts (see Calls/parts.lua). A part has the most bytes of values that it may read and compare,
+--          or 0 for no limit, and then a transaction:
 --          the number of comparisons, and the comparisons
 --          the number of operations in Then, the number of their arguments, and the operations
 --          the same for Else
@@ -46,10 +47,20 @@
 -- Errors   LAYOUT, as the answer of a part: a key contains data that this version did not write.
 --          COMPARE, as the answer of a part: see Transactions/values.lua.
 --          ENDED and the position of a lock, as the answer of a part: an entry was to end with a lease that has ended.
+--          LARGE and the limit, as the answer of a part: it has read more bytes.
 --          STALE: see Calls/record.lua. Nothing was changed.
 -- Needs    Calls/parts.lua, Calls/record.lua, Transactions/revision.lua, History/keep.lua, Lifetimes/ends.lua, Transactions/entries.lua,
 --          Lifetimes/remove.lua, Transactions/values.lua, Sequences/numbers.lua
-local last, revision, stale, sequences, refused
+local last, revision, stale, sequences, refused, most_read, bytes_read
+
+local function read_value(place)
+  local entry = read(place, true)
+  bytes_read = bytes_read + #(entry.value or '')
+  if most_read > 0 and bytes_read > most_read then
+    error({ err = 'LARGE ' .. most_read })
+  end
+  return entry
+end
 
 local function own_revision()
   revision = revision or next_revision(last)
@@ -117,9 +128,9 @@ local function compare(what, operator, place, operand)
   elseif what == 'l' then
     return operand ~= '' and is_held(operand .. ' ' .. KEYS[place])
   elseif what == 'j' then
-    return holds(operator, has_content(read(place, true), operand) and 0 or 1)
+    return holds(operator, has_content(read_value(place), operand) and 0 or 1)
   end
-  return compare_value(read(place, true), place, what == 't', operator, operand)
+  return compare_value(read_value(place), place, what == 't', operator, operand)
 end
 
 local function compare_all()
@@ -187,7 +198,7 @@ local function operate()
 
   local place = take_place()
   if what == 'r' then
-    tell_entry(read(place, true))
+    tell_entry(read_value(place))
   elseif what == 'p' or what == 'e' then
     local group = take_place()
     local expected = take()
@@ -250,6 +261,7 @@ local function run()
   end
   forget()
   revision, stale, sequences, refused = nil, {}, {}, nil
+  most_read, bytes_read = take(), 0
   execute()
   if #stale > 0 then
     tell_stale()

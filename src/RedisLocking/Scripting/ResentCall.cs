@@ -22,6 +22,12 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     private bool _hasReachedClient;
     private ArgumentException? _invalidKeys;
 
+    /// <summary>Whether a client that still has a copy gets no other, because each copy would cost Redis much memory.</summary>
+    public bool IsLarge { get; init; }
+
+    /// <summary>Called with the answer of each copy that is sent.</summary>
+    public Action<Task>? OnSent { get; init; }
+
     /// <summary>Whether an attempt has ended without an answer, so that a copy may have run, or may still run.</summary>
     public bool MayHaveRun { get; private set; }
 
@@ -97,7 +103,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         // A new client may have a new primary. A refusal by the former one says nothing about the copy that the new one gets.
         _copies.RemoveAll(copy => client != _client || copy.IsFaulted || copy.IsCanceled);
         (_client, _hasReachedClient) = (client, true);
-        if (_copies.Count == 0 || (Now >= _nextCopyAt && !_copies.Exists(copy => copy.IsCompleted)))
+        if (_copies.Count == 0 || (!IsLarge && Now >= _nextCopyAt && !_copies.Exists(copy => copy.IsCompleted)))
             Send(client, arguments, until, isUnknown: false);
         while (true)
         {
@@ -124,6 +130,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         _copies.Add(isUnknown || resender.ClaimFirstUse(script)
             ? database.ExecuteAsync("EVAL", ScriptRunner.Eval(script, keys, arguments), ScriptRunner.OnPrimary)
             : database.ScriptEvaluateAsync(script.Hash, keys, arguments, ScriptRunner.OnPrimary));
+        OnSent?.Invoke(_copies[^1]);
     }
 
     // The runner would take the caller's mistake for a failure of the client.
