@@ -13,12 +13,14 @@ using RedisLocking.Server.Dashboard;
 using RedisLocking.Server.Diagnostics;
 using RedisLocking.Server.Elections;
 using RedisLocking.Server.Events;
+using RedisLocking.Server.Jobs;
 using RedisLocking.Server.Leases;
 using RedisLocking.Server.Limits;
 using RedisLocking.Server.Locks;
 using RedisLocking.Server.Names;
 using RedisLocking.Server.Overview;
 using RedisLocking.Server.Problems;
+using RedisLocking.Server.Reserve;
 using RedisLocking.Server.Sequences;
 using RedisLocking.Server.Shutdown;
 using RedisLocking.Server.Status;
@@ -35,7 +37,9 @@ internal static class LockService
     /// <summary>The time for the remaining requests, after all waits have ended.</summary>
     private static readonly TimeSpan LastRequests = TimeSpan.FromSeconds(30);
 
-    public static WebApplication Create(string[] args)
+    /// <param name="args">The command line.</param>
+    /// <param name="replace">Replaces services, for tests.</param>
+    public static WebApplication Create(string[] args, Action<IServiceCollection>? replace = null)
     {
         // The files are beside the assembly, wherever the service is started.
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
@@ -50,6 +54,7 @@ internal static class LockService
         builder.AddStore();
         AddServices(builder.Services);
         var metricsPort = AddTelemetry(builder);
+        replace?.Invoke(builder.Services);
 
         var app = builder.Build();
         OwnSettings.Validate(app.Services);
@@ -78,6 +83,7 @@ internal static class LockService
         var authorization = services.AddAuthorizationBuilder();
         foreach (var scope in Scopes.All)
             authorization.AddPolicy(scope, policy => policy.RequireClaim(CallerClaims.Scope, scope));
+        authorization.AddPolicy(JobEndpoints.LockOrRead, policy => policy.RequireClaim(CallerClaims.Scope, Scopes.Lock, Scopes.Read));
 
         services.AddSingleton<UnknownQuery>();
         services.AddSingleton<NameNotices>();
@@ -102,12 +108,12 @@ internal static class LockService
         services.AddSingleton<Draining>();
         services.AddHostedService(provider => provider.GetRequiredService<Draining>());
         services.AddSingleton<StoreHealth>();
-        services.AddHealthChecks().AddLocking(tags: [StoreHealth.Store]).AddCheck<StoreHealth>("store", tags: [StatusEndpoints.Ready]).AddCheck<ReadyCheck>("draining", tags: [StatusEndpoints.Ready]);
+        services.AddHealthChecks().AddCheck<StoreHealth>("store", tags: [StatusEndpoints.Ready]).AddCheck<ReadyCheck>("draining", tags: [StatusEndpoints.Ready]);
 
         services.ConfigureHttpJsonOptions(json =>
         {
             json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict; // Bodies are read in the same way, and the OpenAPI document says so.
-            foreach (var known in new IJsonTypeInfoResolver[] { LocksJson.Default, LeasesJson.Default, ElectionsJson.Default, EventsJson.Default, ContentionJson.Default, StatusJson.Default, SequencesJson.Default, TransactionsJson.Default, ValuesJson.Default, ChangesJson.Default })
+            foreach (var known in new IJsonTypeInfoResolver[] { LocksJson.Default, LeasesJson.Default, ElectionsJson.Default, JobsJson.Default, EventsJson.Default, ContentionJson.Default, StatusJson.Default, SequencesJson.Default, TransactionsJson.Default, ValuesJson.Default, ChangesJson.Default })
                 json.SerializerOptions.TypeInfoResolverChain.Insert(0, known);
         });
         services.AddProblemDetails(problems => problems.CustomizeProblemDetails = problem =>
@@ -157,16 +163,18 @@ internal static class LockService
         api.MapLocks();
         api.MapLeases();
         api.MapElections();
+        api.MapJobs();
         api.MapEvents();
         api.MapContention();
         api.MapOverview();
         api.MapWaits();
         api.MapStatus();
-        api.MapValues();
-        api.MapValueListing();
-        api.MapChanges();
-        api.MapTransactions();
-        api.MapSequences();
+        var metered = api.MapMetered();
+        metered.MapValues();
+        metered.MapValueListing();
+        metered.MapChanges();
+        metered.MapTransactions();
+        metered.MapSequences();
         app.MapProbes();
         app.MapOpenApi();
         app.MapDashboard();

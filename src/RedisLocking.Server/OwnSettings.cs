@@ -2,6 +2,7 @@ using Microsoft.Extensions.Options;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Configuration;
+using RedisLocking.Server.Reserve;
 using RedisLocking.Server.Settings;
 using RedisLocking.Server.Telemetry;
 
@@ -21,7 +22,7 @@ internal static class OwnSettings
         var reader = new SettingsReader();
         reader.Read(configuration.GetSection(ServiceOptions.Section), [.. KnownSetting.Of(typeof(ServiceOptions)), .. AccessOptions.Settings]);
         reader.Read(configuration.GetSection("Redis"), KnownSetting.Of(typeof(RedisLockOptions)), isShared: true);
-        reader.Read(configuration.GetSection("Store"), KnownSetting.Of(typeof(RedisStoreOptions)), isShared: true);
+        reader.Read(configuration.GetSection("Store"), [.. KnownSetting.Of(typeof(RedisStoreOptions)), MemoryLimit.Setting], isShared: true);
         reader.Read(configuration.GetSection(MetricsPort.Section), [MetricsPort.Setting], isShared: true);
         if (reader.Mistakes.Count > 0)
             throw Wrong(reader.Mistakes);

@@ -33,7 +33,8 @@ internal static class ResponseDetails
         422 => "`idempotency-mismatch`: the Idempotency-Key was used for another request. `other-kind`: the lock is held as another kind of lock.",
         428 => "`precondition-required`: the header with the expected version is missing.",
         429 => "`too-many-requests`: more requests are sent, or wait, than are allowed.",
-        503 => "`unavailable`: the store did not answer, or the service is stopping. `detail` says whether the request may have been carried out.",
+        503 => "`unavailable`: the store did not answer, or the service is stopping. `detail` says whether the request may have been carried out. `store-full`: Redis has no room for a lock.",
+        507 => "`store-full`: Redis has no room for what the request would add. Nothing was changed. `detail` has the cause and the cure.",
         _ => null,
     };
 

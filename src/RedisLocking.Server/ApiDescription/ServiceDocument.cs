@@ -53,7 +53,7 @@ internal static class ServiceDocument
     private static void AddProbes(OpenApiDocument document)
     {
         Add("/healthz", "isAlive", "Says whether the process is alive.", "It is alive.", failure: null);
-        Add("/readyz", "isReady", "Says whether requests should be sent to this replica.", "Redis grants and releases a lock in time.", "Redis does not, or the service is stopping.");
+        Add("/readyz", "isReady", "Says whether requests should be sent to this replica.", "Redis would renew a lease in time.", "Redis would not, or the service is stopping.");
 
         void Add(string path, string id, string summary, string success, string? failure)
         {

@@ -30,7 +30,7 @@ internal static class ChangeEndpoints
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
         routes.MapPut("/changes", EnableAsync).WithName("keepHistory").RequireAuthorization(Scopes.Admin)
             .WithSummary("Begins the history of the values, or changes its limits.").Accepts<HistoryBody>(isOptional: true, "application/json").Produces(StatusCodes.Status204NoContent)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
+            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status507InsufficientStorage);
         routes.MapDelete("/changes", RemoveAsync).WithName("removeHistory").RequireAuthorization(Scopes.Admin).WithMetadata(new QueryNames("before"))
             .WithSummary("Removes the history before a revision, or ends it.").Produces(StatusCodes.Status204NoContent)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);

@@ -53,4 +53,10 @@ internal static partial class ServiceLog
 
     [LoggerMessage(17, LogLevel.Information, "A stream of changes was ended: {Reason}")]
     public static partial void WatchEnded(this ILogger logger, string reason);
+
+    [LoggerMessage(18, LogLevel.Warning, "{Warning}")]
+    public static partial void NoReserve(this ILogger logger, string warning);
+
+    [LoggerMessage(19, LogLevel.Warning, "A request was refused because Redis is full. {Reason}")]
+    public static partial void StoreFull(this ILogger logger, string reason);
 }

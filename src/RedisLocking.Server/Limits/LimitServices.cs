@@ -25,7 +25,7 @@ internal static class LimitServices
     public static void AddLimits(this IServiceCollection services)
     {
         services.AddSingleton<WaiterLimit>();
-        services.AddSingleton(_ => new BodyMemory());
+        services.AddSingleton(provider => new BodyMemory(provider.GetRequiredService<TimeProvider>()));
         services.AddHostedService<MemoryReturn>();
         services.AddRateLimiter(limiter =>
         {

@@ -20,6 +20,7 @@ internal static class ProblemCodes
     public const string PreconditionRequired = "precondition-required";
     public const string RequestInProgress = "request-in-progress";
     public const string Stale = "stale";
+    public const string StoreFull = "store-full";
     public const string TooManyRequests = "too-many-requests";
     public const string Unauthorized = "unauthorized";
     public const string Unavailable = "unavailable";

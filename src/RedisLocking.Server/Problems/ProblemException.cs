@@ -3,6 +3,9 @@ namespace RedisLocking.Server.Problems;
 /// <summary>The request cannot be served. The client gets the message.</summary>
 internal sealed class ProblemException(int status, string code, string message, (string Name, object? Value)? more = null) : Exception(message)
 {
+    /// <summary>What makes room in Redis. A deleted value stays in the history, if there is one.</summary>
+    public const string CureOfFull = "Delete values and their history, or give Redis more memory.";
+
     public int Status => status;
 
     public string Code => code;
@@ -12,6 +15,14 @@ internal sealed class ProblemException(int status, string code, string message, 
 
     /// <summary>The API key does not allow a name.</summary>
     public static ProblemException OtherPrefix() => new(StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "The API key does not allow this name.");
+
+    /// <summary>Redis has no room for a write.</summary>
+    /// <param name="cause">A sentence.</param>
+    public static ProblemException StoreFull(string cause) => new(
+        StatusCodes.Status507InsufficientStorage, ProblemCodes.StoreFull, $"{cause} Nothing was changed. {CureOfFull}");
+
+    /// <summary>The request was not sent to Redis, because earlier calls have no answer.</summary>
+    public static ProblemException NotSent() => new(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "The store did not answer. Nothing was changed. Try again.");
 
     public static ProblemException BadRequest(string message) => new(StatusCodes.Status400BadRequest, ProblemCodes.BadRequest, message);
 

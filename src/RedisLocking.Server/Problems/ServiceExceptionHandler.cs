@@ -16,12 +16,15 @@ internal sealed class ServiceExceptionHandler(ILogger<ServiceExceptionHandler> l
         return true;
     }
 
+    private static bool IsOutOfMemory(Exception exception) =>
+        exception.InnerException is StoreFailure failure && failure.Message.Contains("OOM command not allowed", StringComparison.Ordinal);
+
     private IResult? Answer(HttpContext context, Exception exception)
     {
         switch (exception)
         {
             case ProblemException problem:
-                if (problem.Status == StatusCodes.Status429TooManyRequests)
+                if (problem.Status is StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable)
                     ServiceProblems.SetRetryAfter(context, ServiceProblems.UsualPause);
                 return problem.More is { } more
                     ? ServiceProblems.Of(problem.Status, problem.Code, title: null, problem.Message, more)
@@ -34,6 +37,14 @@ internal sealed class ServiceExceptionHandler(ILogger<ServiceExceptionHandler> l
                 when exception.InnerException is StoreFailure failure && ServerErrors.IsRefusedCommand(failure.Message):
                 logger.StoreUnavailable(exception.Message);
                 return ServiceProblems.CommandRefused(context);
+
+            case StoreUnavailableException { MayHaveHappened: false } when IsOutOfMemory(exception):
+                logger.StoreFull(exception.Message);
+                return Answer(context, ProblemException.StoreFull("Redis has reached its maxmemory."));
+
+            case LockUnavailableException when IsOutOfMemory(exception):
+                logger.StoreFull(exception.Message);
+                return ServiceProblems.NoRoomForLocks(context);
 
             case LockUnavailableException unavailable:
                 logger.StoreUnavailable(unavailable.Message);

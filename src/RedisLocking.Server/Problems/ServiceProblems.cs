@@ -22,6 +22,11 @@ internal static class ServiceProblems
     public static ProblemHttpResult CommandRefused(HttpContext context) => Later(
         context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "Redis refuses a command", "The request fails until Redis allows a command that it needs. The log of the service has the details.");
 
+    /// <summary>The status is not 507, because clients of locks try again only after a 503, and leases that end make room by themselves.</summary>
+    public static ProblemHttpResult NoRoomForLocks(HttpContext context) => Later(
+        context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.StoreFull, "Redis is full",
+        $"Redis has reached its maxmemory and grants no lock. Leases can still be renewed and released. {ProblemException.CureOfFull}");
+
     public static ProblemHttpResult Stopping(HttpContext context) => Later(
         context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "This server is stopping", "The request was waiting, and has taken nothing. Try again, and another server will answer.");
 

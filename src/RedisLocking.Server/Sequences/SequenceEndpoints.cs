@@ -22,13 +22,13 @@ internal static class SequenceEndpoints
             .WithSummary("Takes the next numbers.")
             .WithDescription("A request that is sent again takes other numbers.")
             .Accepts<NextBody>(isOptional: true, "application/json").Produces<RangeAnswer>()
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
+            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status507InsufficientStorage);
         routes.MapPut("/sequences/{**name}", SetAsync).WithName("setSequence").RequireAuthorization(Scopes.Store)
             .WithSummary("Sets the next number or the range.").Accepts<SetBody>("application/json").Produces<SequenceAnswer>()
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
+            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status507InsufficientStorage);
         routes.MapPatch("/sequences/{**name}", AddAsync).WithName("moveSequence").RequireAuthorization(Scopes.Store)
             .WithSummary("Moves a sequence forwards or backwards, or returns unused numbers.").Accepts<AddBody>("application/json").Produces<SequenceAnswer>()
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
+            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status507InsufficientStorage);
     }
 
     private static async Task<IResult> PeekAsync(HttpContext context, RequestedSequence requested, [AsParameters] RangeQuery range, IVersionedStore store)

@@ -23,19 +23,21 @@ internal static class StatusEndpoints
 
     public static void MapProbes(this IEndpointRouteBuilder routes)
     {
-        routes.MapHealthChecks("/healthz", new HealthCheckOptions { Predicate = _ => false }).DisableRateLimiting();
-        routes.MapHealthChecks("/readyz", new HealthCheckOptions { Predicate = check => check.Tags.Contains(Ready) }).DisableRateLimiting();
+        routes.MapHealthChecks("/healthz", new HealthCheckOptions { Predicate = _ => false }).DisableRateLimiting().DisableHttpMetrics();
+        routes.MapHealthChecks("/readyz", new HealthCheckOptions { Predicate = check => check.Tags.Contains(Ready) }).DisableRateLimiting().DisableHttpMetrics();
     }
 
     private static async Task<Ok<ServiceAnswer>> DescribeAsync(HttpContext context, StoreKind store, StoreHealth health, ApiKeyRing keys, ILockProvider locks, IHostEnvironment environment)
     {
         string[] All(string type) => [.. context.User.Claims.Where(claim => claim.Type == type).Select(claim => claim.Value)];
         var answers = await health.IsAnsweringAsync(context.RequestAborted);
+        var eviction = answers && locks is IWarnsOfUnsafeStore redis ? await redis.GetWarningAsync(context.RequestAborted) : null;
+        var warnings = $"{eviction} {context.RequestServices.GetService<RedisMonitor>()?.Warning}".Trim();
         return TypedResults.Ok(new ServiceAnswer(
             Version, store.IsRedis ? "redis" : "memory", Environment.MachineName, new CallerAnswer(context.User.Identity?.Name ?? "", All(CallerClaims.Scope), All(CallerClaims.Prefix)), environment.IsDevelopment())
         {
             StoreAnswers = answers,
-            StoreWarning = answers && locks is IWarnsOfUnsafeStore redis ? await redis.GetWarningAsync(context.RequestAborted) : null,
+            StoreWarning = warnings.Length > 0 ? warnings : null,
             ApiKeysMistake = context.User.HasClaim(CallerClaims.Scope, Scopes.Admin) ? keys.Mistake : null,
         });
     }
@@ -49,10 +51,10 @@ internal static class StatusEndpoints
 /// <param name="Development">Whether the service runs in Development.</param>
 internal sealed record ServiceAnswer(string Version, [property: AllowedValues("redis", "memory")] string Store, string Instance, CallerAnswer Caller, bool Development)
 {
-    /// <summary>Whether the store grants and releases a lock within a second.</summary>
+    /// <summary>Whether the store would renew a lease within a second.</summary>
     public bool StoreAnswers { get; init; }
 
-    /// <summary>A setting of Redis that endangers locks, such as a policy that evicts keys, with its cure. Null if none is known.</summary>
+    /// <summary>Settings that endanger locks, such as a policy of Redis that evicts keys, with their cure. Null if none is known.</summary>
     public string? StoreWarning { get; init; }
 
     /// <summary>The mistake in the file of API keys, because of which the previous keys stay in use. Null if there is none, or if the caller is not an administrator.</summary>

@@ -1,31 +1,36 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using RedisLocking.Scripting;
+using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Status;
 
-/// <summary>Checks whether the store grants and releases a lock. Only one check runs at a time, and its result is used for a second.</summary>
-internal sealed class StoreHealth(IServiceProvider services, TimeProvider time) : IHealthCheck
+/// <summary>
+/// Checks whether the store would renew a lease. It takes no lock, because a Redis that grants none, such as a full one, must stay in
+/// reach of the holders. Only one check runs at a time, and its result is used for a second.
+/// </summary>
+/// <param name="locks">The locks.</param>
+/// <param name="time">The clock.</param>
+/// <param name="connection">Null if the locks are in this process.</param>
+internal sealed class StoreHealth(ILockAdministration locks, TimeProvider time, StoreConnection? connection = null) : IHealthCheck
 {
-    /// <summary>The tag of the check that uses the store.</summary>
-    public const string Store = "store";
-
     private static readonly TimeSpan Counts = TimeSpan.FromSeconds(1);
+    private static readonly RedisScript Probe = RedisScript.LoadFrom(typeof(StoreHealth).Assembly, "Status/probe.lua");
 
+    // Each replica has its own hash slot, so that a Cluster that lacks one shard does not take all of them away.
+    private readonly string _name = $"probe:{Guid.NewGuid():N}";
     private readonly Lock _gate = new();
-    private Task<HealthReport>? _last;
+    private Task<string?>? _last;
     private long _began;
 
-    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
-    {
-        var report = await AskAsync().WaitAsync(cancellationToken);
-        return new HealthCheckResult(report.Status, report.Entries.Values.Select(entry => entry.Description).FirstOrDefault());
-    }
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        await FindFaultAsync().WaitAsync(cancellationToken) is { } fault ? HealthCheckResult.Unhealthy($"The store would not renew a lease: {fault}") : HealthCheckResult.Healthy();
 
     /// <summary>Whether the store answers within a second.</summary>
     public async Task<bool> IsAnsweringAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return (await AskAsync().WaitAsync(Counts, time, cancellationToken)).Status != HealthStatus.Unhealthy;
+            return await FindFaultAsync().WaitAsync(Counts, time, cancellationToken) is null;
         }
         catch (TimeoutException)
         {
@@ -33,14 +38,44 @@ internal sealed class StoreHealth(IServiceProvider services, TimeProvider time) 
         }
     }
 
-    private Task<HealthReport> AskAsync()
+    /// <summary>Why a renewal would fail. Null if it would not.</summary>
+    public Task<string?> FindFaultAsync()
     {
         lock (_gate)
         {
             if (_last is { IsCompleted: false } || (_last is not null && time.GetElapsedTime(_began) < Counts))
                 return _last;
             _began = time.GetTimestamp();
-            return _last = services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Tags.Contains(Store), CancellationToken.None);
+            return _last = Task.Run(ProbeAsync);
+        }
+    }
+
+    private async Task<string?> ProbeAsync()
+    {
+        if (connection is null)
+            return null;
+        try
+        {
+            var writes = connection.Scripts.CreateCall(Probe, $"{connection.KeyPrefix}:service:{{{_name}}}").RunAsync([], CancellationToken.None);
+            await Task.WhenAll(writes, ReachLocksAsync()).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            return null;
+        }
+        catch (Exception failure) when (failure is StoreFailure or LockUnavailableException)
+        {
+            return failure.Message;
+        }
+    }
+
+    /// <summary>The locks have another connection than the service.</summary>
+    private async Task ReachLocksAsync()
+    {
+        try
+        {
+            await locks.FindAsync(_name);
+        }
+        catch (LockUnavailableException refused) when (refused.InnerException is StoreFailure failure && ServerErrors.IsRefusedCommand(failure.Message))
+        {
+            // That is an answer too. A Redis user may renew locks without the right to administer them.
         }
     }
 }

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Server.Stores;
 
-/// <summary>The service's own connection to the Redis of the locks. It is used for the messages between replicas, and for recorded answers.</summary>
+/// <summary>The service's own connection to the Redis of the locks. It is used for the messages between replicas, for recorded answers, and for probes.</summary>
 internal sealed class StoreConnection : IAsyncDisposable
 {
     private readonly RedisConnection _connection;
@@ -62,6 +62,10 @@ internal sealed class StoreConnection : IAsyncDisposable
         // The client has no timeout of its own, and continues on its reader thread.
         return await ask(redis).WaitAsync(_deadline, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
+
+    /// <summary>Asks one server. Returns its answer within the operation deadline, or the failure.</summary>
+    public async Task<(T? Answer, Exception? Failure)> AskServerAsync<T>(Func<Task<T>> ask, CancellationToken cancellationToken) =>
+        await ServerQuestion.AskAsync(ask, _deadline, Scripts.Runner.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     public async ValueTask DisposeAsync()
     {

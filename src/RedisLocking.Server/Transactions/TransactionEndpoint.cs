@@ -3,6 +3,7 @@ using RedisLocking.Optimistic;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Problems;
+using RedisLocking.Server.Reserve;
 using RedisLocking.Server.Values;
 
 namespace RedisLocking.Server.Transactions;
@@ -23,13 +24,15 @@ internal static class TransactionEndpoint
             .WithDescription("If all comparisons are true, `then` is executed, otherwise `else`.")
             .WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText, NotComparable)
             .Accepts<TransactionBody>("application/json").Produces<TransactionAnswer>()
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
+            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity, StatusCodes.Status507InsufficientStorage);
 
-    private static async Task<IResult> ExecuteAsync(HttpContext context, IVersionedStore store)
+    private static async Task<IResult> ExecuteAsync(HttpContext context, IVersionedStore store, BodyMemory memory)
     {
         var transaction = new TransactionReading(context).Read(await JsonRequestBody.RequireAsync(context, TransactionsJson.Default.TransactionBody, Allowed));
         if (!context.User.MayExecute(transaction))
             return ServiceProblems.OtherPrefix();
+        if (GetsOf(transaction) is > 0 and var gets)
+            await memory.EnterAnswerAsync(context, Math.Min((long)gets * StoreLimits.MaxValueBytes, MeteredRoutes.MaxReadBytes));
         try
         {
             var reply = await CommitAsync(store, transaction, context.RequestAborted);
@@ -40,6 +43,11 @@ internal static class TransactionEndpoint
             return ServiceProblems.Exhausted(exhausted.Left);
         }
     }
+
+    /// <summary>The most values in the answer.</summary>
+    private static int GetsOf(TransactionRequest transaction) => Math.Max(transaction.Then.Sum(GetsOf), transaction.Else.Sum(GetsOf));
+
+    private static int GetsOf(Operation operation) => operation.Transaction is { } nested ? GetsOf(nested) : operation.Kind == OperationKind.Get ? 1 : 0;
 
     private static async Task<TransactionReply> CommitAsync(IVersionedStore store, TransactionRequest transaction, CancellationToken cancellationToken)
     {

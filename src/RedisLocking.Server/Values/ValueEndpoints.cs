@@ -32,7 +32,7 @@ internal static class ValueEndpoints
             .WithMetadata(IfMatchHeader, IfNoneMatchHeader, LeaseHeader, ETagWith(StatusCodes.Status201Created, StatusCodes.Status204NoContent, StatusCodes.Status412PreconditionFailed))
             .Accepts<JsonElement>("application/json")
             .Produces(StatusCodes.Status201Created).Produces(StatusCodes.Status204NoContent)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone, StatusCodes.Status412PreconditionFailed, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status428PreconditionRequired);
+            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone, StatusCodes.Status412PreconditionFailed, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status428PreconditionRequired, StatusCodes.Status507InsufficientStorage);
         routes.MapDelete("/kv/{**key}", DeleteAsync).WithName("deleteValue").RequireAuthorization(Scopes.Store)
             .WithSummary("Deletes a value, if it has not changed since it was read.")
             .WithDescription("It needs the header `If-Match`.")
@@ -63,7 +63,7 @@ internal static class ValueEndpoints
         ? (await HistoryProblems.ReadAsync(() => store.History.ReadAsync([key], revision, cancellationToken)))[0]
         : throw ProblemException.BadRequest("revision must be the revision of a change, or a time in microseconds since 1970.");
 
-    private static async Task<IResult> PutAsync(HttpContext context, RequestedKey requested, IVersionedStore store, string? ttl = null)
+    private static async Task<IResult> PutAsync(HttpContext context, RequestedKey requested, IVersionedStore store, BodyMemory memory, string? ttl = null)
     {
         var key = requested.Key;
         if (!context.User.MayUseValue(key))
@@ -71,29 +71,32 @@ internal static class ValueEndpoints
         var condition = await Precondition.OfAnyAsync(context, key);
         var lifetime = RequestedLifetime.Read(context, ttl);
         var value = await JsonRequestBody.ReadTextAsync(context) ?? throw ProblemException.BadRequest("The body must be JSON, but it is empty.");
-        var (put, refusal) = await ChangeAsync(context, store, condition, PutOf(key, StoredJson.Of(value), lifetime));
+        var (put, refusal) = await ChangeAsync(context, store, memory, condition, PutOf(key, StoredJson.Of(value), lifetime));
         if (put?.Entry is not { } entry)
             return refusal!;
         context.Response.GetTypedHeaders().ETag = TagOf(entry.Version);
         return entry.Version == entry.CreateRevision ? TypedResults.Created() : TypedResults.NoContent();
     }
 
-    private static async Task<IResult> DeleteAsync(HttpContext context, RequestedKey requested, IVersionedStore store)
+    private static async Task<IResult> DeleteAsync(HttpContext context, RequestedKey requested, IVersionedStore store, BodyMemory memory)
     {
         if (!context.User.MayUseValue(requested.Key))
             return ServiceProblems.OtherPrefix();
         var condition = await Precondition.OfPresentAsync(context, requested.Key);
-        var (_, refusal) = await ChangeAsync(context, store, condition, Operation.Delete(requested.Key));
+        var (_, refusal) = await ChangeAsync(context, store, memory, condition, Operation.Delete(requested.Key));
         return refusal ?? TypedResults.NoContent();
     }
 
     /// <summary>Changes a value. If the condition is false, returns the response with the current version instead.</summary>
-    private static async Task<(OperationReply? Done, IResult? Refusal)> ChangeAsync(HttpContext context, IVersionedStore store, Comparison condition, Operation change)
+    private static async Task<(OperationReply? Done, IResult? Refusal)> ChangeAsync(HttpContext context, IVersionedStore store, BodyMemory memory, Comparison condition, Operation change)
     {
-        var reply = await RequestedLifetime.CommitAsync(() => store.ExecuteAsync(new TransactionRequest([condition], [change], [Operation.Get(change.Key)]), context.RequestAborted));
+        var reply = await RequestedLifetime.CommitAsync(() => store.ExecuteAsync(new TransactionRequest([condition], [change], []), context.RequestAborted));
         if (reply.Succeeded)
             return (reply.Replies[0], null);
-        var version = reply.Replies[0].Entry?.Version ?? 0;
+
+        // The version comes with the whole value. As a part of the write, that would be an answer without a budget, and Redis would keep it in the record of the call.
+        using var taken = await memory.EnterAnswerAsync(context, StoreLimits.MaxValueBytes);
+        var version = (await ReadAsync(store, change.Key, context.RequestAborted))?.Version ?? 0;
         if (version > 0)
             context.Response.GetTypedHeaders().ETag = TagOf(version);
         return (null, ServiceProblems.Stale(version));

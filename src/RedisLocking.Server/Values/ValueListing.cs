@@ -16,7 +16,7 @@ internal static class ValueListing
         api.MapGet("/kv", ListAsync).WithName("listValues").WithTags("Values").RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("prefix", "group", "key", "after", "size"))
             .WithSummary("Lists the values with a prefix, or those of a group.")
             .WithDescription("The values come in the order of the bytes of their keys. The first listing builds an index, which takes longer the more keys the store has.")
-            .Produces<ValuePageAnswer>().Problems(StatusCodes.Status400BadRequest);
+            .Produces<ValuePageAnswer>().Problems(StatusCodes.Status400BadRequest, StatusCodes.Status507InsufficientStorage);
 
     private static async Task<IResult> ListAsync(HttpContext context, [AsParameters] RangeOfValues values, IVersionedStore store, BodyMemory memory, string? after = null, int size = 100)
     {

@@ -16,7 +16,7 @@ public sealed class MeteredWatchTests
         await store.History.EnableAsync(new HistoryLimits());
         var began = ChangePosition.EndOf((await store.PutAsync("a", "")).ModifyRevision);
         await store.PutAsync("a", new string('a', 100_000));
-        using var memory = new BodyMemory(Limit);
+        using var memory = new BodyMemory(Limit, TimeProvider.System);
         var others = await memory.EnterMessageAsync(Limit, CancellationToken.None);
         var pages = new MeteredWatch((IRangeHistory)store.History, KeyRange.All, memory, time).WatchAsync(began, CancellationToken.None).GetAsyncEnumerator();
         var waiting = pages.MoveNextAsync().AsTask();

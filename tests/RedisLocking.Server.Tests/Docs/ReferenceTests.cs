@@ -25,7 +25,7 @@ public sealed partial class ReferenceTests
         var routes = service.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>().SelectMany(Describe).Order(StringComparer.Ordinal).ToList();
 
         routes.Count.ShouldBeGreaterThan(20);
-        Route().Matches(Calling).Select(row => $"{row.Groups["route"].Value} {row.Groups["scope"].Value.Trim('`')}").Order(StringComparer.Ordinal).ShouldBe(routes);
+        Route().Matches(Calling).Select(row => $"{row.Groups["route"].Value} {row.Groups["scope"].Value.Replace("`", "", StringComparison.Ordinal)}").Order(StringComparer.Ordinal).ShouldBe(routes);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Hosting;
@@ -31,9 +32,9 @@ internal sealed class TestService : IAsyncDisposable
     public static Task<TestService> StartAsync(string store, RedisServerFixture redis, params string[] settings) =>
         store == "redis" ? StartAsync(redis.Server, settings) : StartAsync(settings);
 
-    public static async Task<TestService> StartAsync(string environment, string[] settings)
+    public static async Task<TestService> StartAsync(string environment, string[] settings, Action<IServiceCollection>? replace = null)
     {
-        var app = LockService.Create(["--environment", environment, "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default=None", .. settings.Select(setting => $"--{setting}")]);
+        var app = LockService.Create(["--environment", environment, "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default=None", .. settings.Select(setting => $"--{setting}")], replace);
         await app.StartAsync().WithPatience();
         return new TestService(app);
     }

@@ -16,7 +16,7 @@ public sealed class MemoryTests
     public async Task Large_bodies_wait_for_their_turn_and_too_many_are_refused()
     {
         const int megabyte = 1024 * 1024;
-        using var memory = new BodyMemory(limit: 8 * megabyte);
+        using var memory = new BodyMemory(limit: 8 * megabyte, TimeProvider.System);
         using var first = await memory.EnterAsync(new DefaultHttpContext(), 8 * megabyte);
         var waiting = Enumerable.Range(0, 32).Select(_ => memory.EnterAsync(new DefaultHttpContext(), megabyte).AsTask()).ToList();
 

@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.Tests.Hosting;
@@ -66,7 +65,7 @@ public sealed class ManagedRedisTests
     }
 
     [Fact]
-    public async Task A_policy_that_evicts_is_in_the_status_and_in_the_health_check_and_the_service_is_ready()
+    public async Task A_policy_that_evicts_is_in_the_status_and_the_service_is_ready()
     {
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "volatile-lru"] });
         await using var service = await TestService.StartAsync(redis, LongDeadlines);
@@ -74,9 +73,6 @@ public sealed class ManagedRedisTests
         await Eventually.BecomesTrueAsync(
             async () => (await service.Http.GetAsync("/v1/service"))["storeWarning"].Contains("maxmemory-policy volatile-lru", StringComparison.Ordinal), "the status has the warning");
 
-        var entry = (await service.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == "locking")).Entries["locking"];
-        entry.Status.ShouldNotBe(HealthStatus.Unhealthy);
-        entry.Description!.ShouldEndWith("Set maxmemory-policy to noeviction.");
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
     }
 

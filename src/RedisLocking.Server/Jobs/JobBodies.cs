@@ -1,0 +1,45 @@
+using System.ComponentModel.DataAnnotations;
+using System.Globalization;
+using System.Text.Json.Serialization;
+using RedisLocking.Server.Problems;
+
+namespace RedisLocking.Server.Jobs;
+
+/// <summary>Names an occurrence of a job.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal record OccurrenceBody
+{
+    public const string Form = "a time in ISO 8601 with its offset, such as \"2030-01-31T03:00:00Z\"";
+
+    // Without an offset, the time would depend on the time zone of the server.
+    private static readonly string[] Formats =
+        [.. from separator in "T " from seconds in (string[])[":ss.FFFFFFF", ""] from offset in (string[])["'Z'", "zzz", "zz"] select $"yyyy-MM-dd'{separator}'HH:mm{seconds}{offset}"];
+
+    /// <summary>When the work was due, in whole seconds and with an offset. All callers must send the same time.</summary>
+    /// <example>"2030-01-31T03:00:00Z"</example>
+    public required string Occurrence { get; init; }
+
+    /// <exception cref="ProblemException">The text is not such a time.</exception>
+    public DateTimeOffset ReadOccurrence() =>
+        DateTimeOffset.TryParseExact(Occurrence?.Trim().ToUpperInvariant(), Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time
+            : throw ProblemException.BadRequest($"occurrence must be {Form}.");
+}
+
+/// <summary>The request to run an occurrence.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record BeginJobBody : OccurrenceBody
+{
+    /// <summary>After how many attempts the occurrence is given up. Default: 3.</summary>
+    [Range(1, int.MaxValue)]
+    public int? MaxAttempts { get; init; }
+}
+
+/// <summary>The request to take an attempt back.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record CancelJobBody
+{
+    /// <summary>The number of the attempt that this lease has begun.</summary>
+    [Range(1, int.MaxValue)]
+    public required int Attempt { get; init; }
+}

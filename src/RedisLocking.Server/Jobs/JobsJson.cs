@@ -1,0 +1,13 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace RedisLocking.Server.Jobs;
+
+/// <summary>The JSON types for jobs. Duplicate fields in a request are a mistake.</summary>
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, AllowDuplicateProperties = false, NumberHandling = JsonNumberHandling.Strict)]
+[JsonSerializable(typeof(OccurrenceBody))]
+[JsonSerializable(typeof(BeginJobBody))]
+[JsonSerializable(typeof(CancelJobBody))]
+[JsonSerializable(typeof(JobAnswer))]
+[JsonSerializable(typeof(JobStartAnswer))]
+internal sealed partial class JobsJson : JsonSerializerContext;

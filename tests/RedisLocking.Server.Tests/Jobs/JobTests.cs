@@ -1,0 +1,114 @@
+using System.Net;
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Jobs;
+using RedisLocking.Server.ApiKeys;
+using RedisLocking.Server.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Server.Tests.Jobs;
+
+/// <summary>Jobs that run once for each occurrence.</summary>
+public sealed class JobTests(RedisServerFixture redis)
+{
+    private const string Monday = "2024-01-01T03:00:00Z", Tuesday = "2024-01-02T03:00:00Z";
+
+    [Theory]
+    [InlineData("memory")]
+    [InlineData("redis")]
+    public async Task An_occurrence_runs_once_for_clients_and_for_the_library(string store)
+    {
+        await using var service = await TestService.StartAsync(store, redis);
+        (await service.Http.GetAsync("/v1/jobs/night/report"))["lastStarted"].ShouldBeEmpty();
+        var first = await service.Http.PostAsync("/v1/locks/night/report");
+
+        for (var copy = 0; copy < 2; copy++)
+            (await SendAsync(service, first, "begin", new { occurrence = Tuesday })).Text.ShouldBe("""{"attempt":1}""");
+        for (var copy = 0; copy < 2; copy++)
+            (await SendAsync(service, first, "complete", new { occurrence = Tuesday })).Status.ShouldBe(HttpStatusCode.NoContent);
+        await service.Http.DeleteAsync(first.Lease);
+
+        var status = (await service.Http.GetAsync("/v1/jobs/night/report")).Json;
+        var completed = status.GetProperty("lastCompleted").GetDateTimeOffset();
+        completed.ShouldBe(new DateTimeOffset(2024, 1, 2, 3, 0, 0, TimeSpan.Zero));
+        status.GetProperty("lastSuccess").GetDateTimeOffset().ShouldBeInRange(completed, status.GetProperty("now").GetDateTimeOffset());
+        (await service.Services.GetRequiredService<ILockProvider>().Job("night/report").RunOnceAsync(completed, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.AlreadyCompleted);
+        var late = await service.Http.PostAsync("/v1/locks/night/report");
+        foreach (var same in new[] { Tuesday, "2024-01-02T04:00:00+01:00", "2024-01-02 03:00:00.000z", "2024-01-01T22:00-05:00", "2024-01-02T05:00:00+0200" })
+            (await SendAsync(service, late, "begin", new { occurrence = same })).Text.ShouldBe("""{"outcome":"already-completed"}""", same);
+        (await SendAsync(service, late, "begin", new { occurrence = Monday }))["outcome"].ShouldBe("superseded");
+    }
+
+    [Theory]
+    [InlineData("memory")]
+    [InlineData("redis")]
+    public async Task A_lost_lease_completes_nothing_and_its_attempt_counts_unless_it_was_cancelled(string store)
+    {
+        await using var service = await TestService.StartAsync(store, redis);
+        var twice = new { occurrence = Monday, maxAttempts = 2 };
+        var lost = await service.Http.PostAsync("/v1/locks/report");
+        await SendAsync(service, lost, "begin", twice);
+        await service.Http.DeleteAsync("/v1/locks/report");
+
+        (await SendAsync(service, lost, "complete", new { occurrence = Monday })).Problem.ShouldBe("lease-gone");
+        (await SendAsync(service, lost, "begin", twice)).Problem.ShouldBe("lease-gone");
+
+        var stopped = await service.Http.PostAsync("/v1/locks/report");
+        (await SendAsync(service, stopped, "begin", twice))["attempt"].ShouldBe("2");
+        (await SendAsync(service, stopped, "cancel", new { attempt = 2 })).Status.ShouldBe(HttpStatusCode.NoContent);
+        await service.Http.DeleteAsync(stopped.Lease);
+        var failed = await service.Http.PostAsync("/v1/locks/report");
+        (await SendAsync(service, failed, "begin", twice))["attempt"].ShouldBe("2");
+        await service.Http.DeleteAsync(failed.Lease);
+        (await SendAsync(service, await service.Http.PostAsync("/v1/locks/report"), "begin", twice))["outcome"].ShouldBe("given-up");
+    }
+
+    [Fact]
+    public async Task A_wrong_request_is_told_what_is_allowed_and_begins_nothing()
+    {
+        await using var service = await TestService.StartAsync();
+        var mutex = await service.Http.PostAsync("/v1/locks/report");
+        var (permit, leader) = (await service.Http.PostAsync("/v1/locks/pool", new { permits = 2 }), await service.Http.PostAsync("/v1/elections/billing", new { value = "" }));
+
+        foreach (var (lease, step, body, expected) in new (Answer, string, object?, string)[]
+        {
+            (mutex, "begin", null, "a JSON object with occurrence"),
+            (mutex, "begin", new { occurrence = (string?)null }, "with its offset"),
+            (mutex, "begin", new { occurrence = "2024-01-01T03:00:00" }, "with its offset"),
+            (mutex, "begin", new { occurrence = "2024-01-01T03:00:00.5Z" }, "in whole seconds"),
+            (mutex, "begin", new { occurrence = "9999-01-01T03:00:00Z" }, "at most 10 minutes ahead"),
+            (mutex, "complete", new { occurrence = "9999-01-01T03:00:00Z" }, "at most 10 minutes ahead"),
+            (mutex, "begin", new { occurrence = Monday, maxAttempts = 0 }, "maxAttempts must be 1 or more"),
+            (mutex, "cancel", new { attempt = 0 }, "attempt must be 1 or more"),
+            (permit, "begin", new { occurrence = Monday }, "one mutex"),
+            (leader, "begin", new { occurrence = Monday }, "one mutex"),
+        })
+        {
+            var answer = await SendAsync(service, lease, step, body);
+            answer.Status.ShouldBe(HttpStatusCode.BadRequest, expected);
+            answer["detail"].ShouldContain(expected);
+        }
+
+        (await service.Http.GetAsync("/v1/jobs/report"))["attempts"].ShouldBe("0");
+    }
+
+    [Theory]
+    [InlineData("lock", "rep", HttpStatusCode.OK, HttpStatusCode.OK)]
+    [InlineData("read", "rep", HttpStatusCode.OK, HttpStatusCode.Forbidden)]
+    [InlineData("store", "rep", HttpStatusCode.Forbidden, HttpStatusCode.Forbidden)]
+    [InlineData("lock", "order:", HttpStatusCode.Forbidden, HttpStatusCode.Forbidden)]
+    public async Task A_key_reads_and_runs_jobs_as_its_scope_and_prefix_say(string scope, string prefix, HttpStatusCode reads, HttpStatusCode begins)
+    {
+        var key = NewApiKey.Create();
+        await using var service = await TestService.StartAsync(
+            "Service:ApiKeys:0:Name=cron", $"Service:ApiKeys:0:Hash={key.Hash}", $"Service:ApiKeys:0:Scopes:0={scope}", $"Service:ApiKeys:0:Prefixes:0={prefix}");
+        using var client = service.Http.With(key.Key);
+        var lease = await service.Services.GetRequiredService<ILockProvider>().Mutex("report").TryAcquireDetachedAsync(TimeSpan.Zero);
+        var handle = JsonSerializer.SerializeToElement(lease).GetString();
+
+        (await client.GetAsync("/v1/jobs/report")).Status.ShouldBe(reads);
+        (await client.PostAsync($"/v1/leases/{handle}/job/begin", new { occurrence = Monday })).Status.ShouldBe(begins);
+    }
+
+    private static Task<Answer> SendAsync(TestService service, Answer granted, string step, object? body) => service.Http.PostAsync($"{granted.Lease}/job/{step}", body);
+}

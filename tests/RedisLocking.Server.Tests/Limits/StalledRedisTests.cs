@@ -1,0 +1,60 @@
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Server.Bodies;
+using RedisLocking.Server.Tests.Hosting;
+using RedisLocking.Server.Tests.Reserve;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Server.Tests.Limits;
+
+/// <summary>What a Redis that stalls has to answer when it goes on.</summary>
+public sealed class StalledRedisTests
+{
+    private const int Budget = 8;
+
+    [Fact]
+    public async Task Reads_that_have_timed_out_count_until_Redis_has_answered_them()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await StartAsync(redis);
+        await redis.CliAsync("CONFIG", "RESETSTAT");
+        redis.Pause();
+
+        var answers = await Task.WhenAll(Enumerable.Range(0, 150).Select(number => number % 2 == 0
+            ? service.Http.GetAsync("/v1/kv/a")
+            : service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "a" } } })));
+
+        answers.ShouldAllBe(answer => answer.Status == HttpStatusCode.ServiceUnavailable && answer.Headers.ContainsKey("Retry-After"));
+        redis.Resume();
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.PostAsync("/v1/sequences/last")).Status == HttpStatusCode.OK, "Redis has answered all earlier calls");
+        var reads = RedisInfo.Fields(await redis.CliAsync("INFO", "commandstats"))["cmdstat_hmget"].Split(',')[0];
+        reads.ShouldBeOneOf([.. Enumerable.Range(1, Budget).Select(count => $"calls={count}")]);
+        await UntilFreeAsync(service);
+    }
+
+    [Fact]
+    public async Task They_count_no_longer_when_the_connection_is_gone()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await StartAsync(redis);
+        redis.Pause();
+        await Task.WhenAll(Enumerable.Range(0, Budget).Select(_ => service.Http.GetAsync("/v1/kv/a")));
+
+        await redis.KillAsync();
+
+        await UntilFreeAsync(service);
+    }
+
+    private static async Task<TestService> StartAsync(RedisServer redis)
+    {
+        var service = await TestService.StartAsync(
+            "Development",
+            [$"Redis:ConnectionString={redis.ConnectionString}", "Store:OperationDeadline=1s"],
+            services => services.AddSingleton(_ => new BodyMemory(Budget * Filling.Megabyte, TimeProvider.System)));
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/kv/a")).Status == HttpStatusCode.NotFound, "it is connected");
+        return service;
+    }
+
+    private static async Task UntilFreeAsync(TestService service) =>
+        (await service.Services.GetRequiredService<BodyMemory>().EnterMessageAsync(Budget * Filling.Megabyte, CancellationToken.None).WithPatience()).Dispose();
+}

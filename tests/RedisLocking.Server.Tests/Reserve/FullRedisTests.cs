@@ -1,0 +1,163 @@
+using System.Net;
+using RedisLocking.Server.Tests.Hosting;
+using RedisLocking.TestSupport;
+using static RedisLocking.Server.Tests.Reserve.Filling;
+
+namespace RedisLocking.Server.Tests.Reserve;
+
+/// <summary>Values cannot take locks down.</summary>
+public sealed class FullRedisTests
+{
+    private static readonly object Occurrence = new { occurrence = "2024-01-01T03:00:00Z" };
+
+    [Fact]
+    public async Task A_Redis_at_its_maxmemory_says_so_and_holders_go_on()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await TestService.StartAsync(redis, LongDeadlines);
+        var held = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
+        await service.CreateAsync("old");
+
+        await redis.LimitAsync(1);
+
+        await ShouldRefuseWritesAsync(service, "maxmemory");
+        foreach (var refused in await Task.WhenAll(
+                     service.Http.PostAsync("/v1/locks/a"),
+                     service.Http.PostAsync("/v1/locks/b", new { permits = 2, wait = "30s" }),
+                     service.Http.PostAsync("/v1/locks/c", body: null, ("Idempotency-Key", "c")),
+                     service.Http.PostAsync("/v1/elections/d", new { value = "" })))
+        {
+            (refused.Status, refused.Problem, refused.Headers["Retry-After"]).ShouldBe((HttpStatusCode.ServiceUnavailable, "store-full", "1"));
+            refused["detail"].ShouldContain("maxmemory");
+        }
+
+        (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
+        (await service.Http.PutAsync(held.Lease)).Status.ShouldBe(HttpStatusCode.OK);
+        (await service.RemoveAsync("old")).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await service.Http.DeleteAsync(held.Lease, ("Idempotency-Key", "release"))).Status.ShouldBe(HttpStatusCode.NoContent);
+    }
+
+    [Fact]
+    public async Task At_the_limit_nothing_is_added_but_locks_jobs_reads_and_deletes_go_on()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await TestService.StartAsync(redis, ["Store:MemoryLimit=50%", .. LongDeadlines]);
+        var job = await service.Http.PostAsync("/v1/locks/job", new { ttl = "10m" });
+        await service.Http.PostAsync($"{job.Lease}/job/begin", Occurrence);
+        await service.CreateAsync("old");
+        await service.Http.GetAsync("/v1/kv");
+        await redis.CliAsync("SETRANGE", "of-another-program", "20000000", "x");
+
+        await redis.LimitAsync(await redis.UsedAsync() * 3 / 2);
+
+        await UntilRefusedAsync(service);
+        await ShouldRefuseWritesAsync(service, "Store:MemoryLimit");
+        var granted = await service.Http.PostAsync("/v1/locks/new", body: null, ("Idempotency-Key", "new"));
+        (await service.Http.PostAsync($"{granted.Lease}/job/begin", Occurrence)).Status.ShouldBe(HttpStatusCode.InsufficientStorage);
+        (await service.Http.PostAsync($"{job.Lease}/job/complete", Occurrence)).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await service.Http.PostAsync("/v1/elections/billing", new { value = "a" })).Status.ShouldBe(HttpStatusCode.Created);
+        (await service.Http.DeleteAsync("/v1/locks/new")).Status.ShouldBe(HttpStatusCode.OK);
+        (await service.Http.GetAsync("/v1/kv?prefix=old"))["count"].ShouldBe("1");
+        (await service.Http.GetAsync("/v1/sequences/invoice")).Status.ShouldBe(HttpStatusCode.OK);
+        (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "old" }, new { op = "delete", key = "old" } } })).Status.ShouldBe(HttpStatusCode.OK);
+
+        await redis.CliAsync("DEL", "of-another-program");
+        (await service.CreateAsync("fits")).Status.ShouldBe(HttpStatusCode.Created);
+    }
+
+    [Fact]
+    public async Task A_burst_of_large_values_on_several_replicas_leaves_room_for_locks()
+    {
+        const int maxMemory = 40 * Megabyte;
+        await using var redis = await RedisServer.StartAsync();
+        await redis.LimitAsync(maxMemory);
+        await using var one = await TestService.StartAsync(redis, ["Store:MemoryLimit=75%", .. LongDeadlines]);
+        await using var other = await TestService.StartAsync(redis, ["Store:MemoryLimit=75%", .. LongDeadlines]);
+
+        var answers = await Task.WhenAll(Enumerable.Range(0, 60).Select(number => (number % 2 == 0 ? one : other).CreateAsync($"v{number}", Megabyte)));
+
+        answers.Select(answer => answer.Status).Distinct().ShouldBe([HttpStatusCode.Created, HttpStatusCode.InsufficientStorage], ignoreOrder: true);
+        answers.Where(answer => answer.Status != HttpStatusCode.Created).ShouldAllBe(answer => answer["detail"].Contains("Store:MemoryLimit"));
+        (await redis.UsedAsync()).ShouldBeInRange(maxMemory / 2, maxMemory * 9 / 10);
+        (await one.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
+    }
+
+    [Fact]
+    public async Task In_a_Cluster_one_full_primary_is_enough()
+    {
+        await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromSeconds(30));
+        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={cluster.ConnectionString}", "Store:MemoryLimit=10mb", .. LongDeadlines]);
+        (await service.CreateAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
+
+        await (await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("large"))).CliAsync("SETRANGE", "large", "12000000", "x");
+
+        await UntilRefusedAsync(service);
+        (await service.RemoveAsync("old")).Status.ShouldBe(HttpStatusCode.NoContent);
+    }
+
+    [Fact]
+    public async Task A_size_works_on_a_rented_Redis_without_maxmemory_and_also_stops_a_new_index()
+    {
+        await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloud);
+        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={redis.ConnectionString}", "Store:MemoryLimit=10mb", .. LongDeadlines]);
+        (await service.CreateAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
+
+        await redis.Primaries[0].CliAsync("SETRANGE", "large", "12000000", "x");
+
+        await UntilRefusedAsync(service);
+        (await service.Http.GetAsync("/v1/kv")).Problem.ShouldBe("store-full");
+    }
+
+    [Theory]
+    [InlineData("+info", "75%", "shows no maxmemory")]
+    [InlineData("-info", "1mb", "Allow its user +info")]
+    public async Task A_limit_without_effect_is_reported_and_refuses_nothing(string permission, string limit, string expected)
+    {
+        await using var redis = await RestrictedRedis.StartAsync();
+        await redis.AllowOnlyAsync(["~*", "&*", "+@all", permission]);
+        await using var service = await TestService.StartAsync(redis.Server, [$"Store:MemoryLimit={limit}", .. LongDeadlines]);
+
+        (await service.CreateAsync("a", Megabyte)).Status.ShouldBe(HttpStatusCode.Created);
+
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/service"))["storeWarning"].Contains(expected, StringComparison.Ordinal), "the status has the warning");
+    }
+
+    [Theory]
+    [InlineData("", HttpStatusCode.OK)]
+    [InlineData("1gb", HttpStatusCode.BadRequest)]
+    public async Task With_a_limit_a_transaction_reads_at_most_8_MB(string limit, HttpStatusCode expected)
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await TestService.StartAsync(redis, [$"Store:MemoryLimit={limit}", .. LongDeadlines]);
+        await service.CreateAsync("large", Megabyte);
+        Task<Answer> ReadAndDeleteAsync(int reads, string key) =>
+            service.Http.PostAsync("/v1/kv", new { then = Enumerable.Repeat(new { op = "get", key = "large" }, reads).Append(new { op = "delete", key }) });
+
+        (await ReadAndDeleteAsync(8, "missing")).Status.ShouldBe(HttpStatusCode.OK);
+        (await ReadAndDeleteAsync(9, "large")).Status.ShouldBe(expected);
+
+        (await service.Http.GetAsync("/v1/kv/large")).Status.ShouldBe(expected == HttpStatusCode.OK ? HttpStatusCode.NotFound : HttpStatusCode.OK);
+    }
+
+    // The service may use a reading of the memory for a second.
+    private static Task UntilRefusedAsync(TestService service) =>
+        Eventually.BecomesTrueAsync(async () => (await service.Http.PostAsync("/v1/sequences/until")).Status == HttpStatusCode.InsufficientStorage, "writes are refused");
+
+    private static async Task ShouldRefuseWritesAsync(TestService service, string cause)
+    {
+        foreach (var refused in await Task.WhenAll(
+                     service.CreateAsync("new"),
+                     service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "transaction", transaction = new { then = new[] { new { op = "put", key = "new", value = 1 } } } } } }),
+                     service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "next", key = "invoice" } } }),
+                     service.Http.PostAsync("/v1/sequences/invoice"),
+                     service.Http.PutAsync("/v1/sequences/invoice", new { next = 7 }),
+                     service.Http.PatchAsync("/v1/sequences/invoice", new { add = 7 })))
+        {
+            (refused.Status, refused.Problem).ShouldBe((HttpStatusCode.InsufficientStorage, "store-full"), refused.Text);
+            refused["detail"].ShouldContain(cause);
+            refused["detail"].ShouldContain("Delete values");
+        }
+
+        (await service.Http.GetAsync("/v1/kv/new")).Status.ShouldBe(HttpStatusCode.NotFound);
+    }
+}

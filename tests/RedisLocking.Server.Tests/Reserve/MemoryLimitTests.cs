@@ -1,0 +1,51 @@
+using Microsoft.Extensions.Options;
+using RedisLocking.Server.Reserve;
+using RedisLocking.Server.Stores;
+using RedisLocking.Server.Tests.Hosting;
+
+namespace RedisLocking.Server.Tests.Reserve;
+
+/// <summary>The setting <c>Store:MemoryLimit</c>.</summary>
+public sealed class MemoryLimitTests
+{
+    private static readonly ServerMemory Server = new("redis:6379", Used: 0, Max: 200_000_000);
+
+    [Theory]
+    [InlineData("75%", 150_000_000)]
+    [InlineData(" 62.5 % ", 125_000_000)]
+    [InlineData("150m", 150_000_000)]
+    [InlineData("150mb", 157_286_400)]
+    [InlineData("150 MB", 157_286_400)]
+    [InlineData("150Mi", 157_286_400)]
+    [InlineData("1,5 GiB", 1_610_612_736)]
+    [InlineData("2048kb", 2_097_152)]
+    public void Parse_AShareOrASize_GivesItsBytes(string text, long bytes) => MemoryLimit.Parse(text).ShouldNotBeNull().On(Server).ShouldBe(bytes);
+
+    [Theory]
+    [InlineData("75")]
+    [InlineData("0.75")]
+    [InlineData("0%")]
+    [InlineData("100%")]
+    [InlineData("-5%")]
+    [InlineData("0mb")]
+    [InlineData("1,500mb")]
+    [InlineData("99999999999999999999gb")]
+    public void Parse_AnythingElse_IsRefused(string text) => MemoryLimit.Parse(text).ShouldBeNull();
+
+    [Fact]
+    public void A_size_must_be_below_maxmemory()
+    {
+        MemoryLimit.Parse("199m")!.WhyIneffective(Server).ShouldBeNull();
+        MemoryLimit.Parse("200m")!.WhyIneffective(Server).ShouldNotBeNull().ShouldContain("not below the maxmemory");
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1:1", "75", "such as 75%, or a size such as 150mb or 2gb; it is '75'.")]
+    [InlineData("", "75%", "Store:MemoryLimit is set, but Redis:ConnectionString is not.")]
+    public async Task A_limit_that_cannot_work_stops_the_start(string connectionString, string limit, string expected)
+    {
+        var refused = await Should.ThrowAsync<OptionsValidationException>(() => TestService.StartAsync($"Redis:ConnectionString={connectionString}", $"Store:MemoryLimit={limit}"));
+
+        refused.Message.ShouldContain(expected);
+    }
+}

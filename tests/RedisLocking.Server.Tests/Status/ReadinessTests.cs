@@ -1,0 +1,58 @@
+using System.Net;
+using RedisLocking.Server.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Server.Tests.Status;
+
+/// <summary>The service is ready exactly when renewals work, and tells Prometheus how Redis is.</summary>
+public sealed class ReadinessTests
+{
+    [Theory]
+    [InlineData("Redis:RestartHoldOff=10m")]
+    [InlineData("Redis:ReplicaAcks=1")]
+    public async Task It_is_ready_while_Redis_grants_nothing(string setting)
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await TestService.StartAsync(redis, setting);
+
+        (await service.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "it is ready");
+    }
+
+    [Fact]
+    public async Task It_is_not_ready_if_Redis_answers_but_refuses_renewals()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var service = await TestService.StartAsync(redis);
+        var held = await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
+
+        await redis.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
+
+        var (renewal, probe) = (service.Http.PutAsync(held.Lease), service.Http.GetAsync("/readyz"));
+        (await probe).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await renewal).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+    }
+
+    [Fact]
+    public async Task The_gauges_follow_Redis_and_probes_take_no_lock()
+    {
+        var port = LoopbackPort.Pick();
+        await using var redis = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100m"] });
+        await using var service = await TestService.StartAsync(redis, $"Metrics:Port={port}");
+        using var metrics = new ServiceClient(new Uri($"http://127.0.0.1:{port}"));
+        string[] lines = [];
+        Task UntilAsync(string line) => Eventually.BecomesTrueAsync(async () => (lines = (await metrics.GetAsync("/metrics")).Text.Split('\n')).Contains(line), line);
+        await service.Http.GetAsync("/readyz");
+
+        await UntilAsync("redislocking_service_redis_up 1");
+        await UntilAsync($"redislocking_service_redis_memory_max_bytes{{server_address=\"{redis.Endpoint}\"}} 100000000");
+        lines.ShouldContain(line => line.StartsWith($"redislocking_service_redis_memory_used_bytes{{server_address=\"{redis.Endpoint}\"}} ", StringComparison.Ordinal));
+        lines.ShouldContain("redislocking_service_writes_refused_total 0");
+        lines.ShouldNotContain(line => line.Contains("/readyz", StringComparison.Ordinal));
+        lines.Where(line => line.StartsWith("redislocking_acquisitions_total", StringComparison.Ordinal)).ShouldAllBe(line => line.EndsWith(" 0"));
+
+        await redis.KillAsync();
+        await UntilAsync("redislocking_service_redis_up 0");
+    }
+}
