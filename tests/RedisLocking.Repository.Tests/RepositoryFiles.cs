@@ -11,7 +11,7 @@ internal static class RepositoryFiles
 
     public static string Read(string path) => File.ReadAllText(FullPath(path));
 
-    /// <summary>The files under a folder, sorted, without what a build wrote. A folder that does not exist has none.</summary>
+    /// <summary>The files under a folder, sorted, without what a build or npm wrote. A folder that does not exist has none.</summary>
     public static IReadOnlyList<string> Find(string folder, string pattern)
     {
         if (!Directory.Exists(FullPath(folder)))
@@ -20,7 +20,7 @@ internal static class RepositoryFiles
         [
             .. Directory.EnumerateFiles(FullPath(folder), pattern, SearchOption.AllDirectories)
                 .Select(file => Path.GetRelativePath(Root, file).Replace('\\', '/'))
-                .Where(file => !file.Split('/').Any(part => part is "bin" or "obj"))
+                .Where(file => !file.Split('/').Any(part => part is "bin" or "obj" or "node_modules"))
                 .Order(StringComparer.Ordinal),
         ];
     }

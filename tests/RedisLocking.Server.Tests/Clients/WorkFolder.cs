@@ -15,13 +15,11 @@ internal sealed class WorkFolder : IDisposable
     /// <param name="program">Its name or path.</param>
     /// <param name="arguments">Its arguments.</param>
     /// <param name="service">What it finds in <c>LOCKS_URL</c>.</param>
-    /// <param name="key">What it finds in <c>LOCKS_KEY</c>.</param>
-    public async Task<Run> RunAsync(string program, IEnumerable<string> arguments, Uri? service = null, string? key = null)
+    public async Task<Run> RunAsync(string program, IEnumerable<string> arguments, Uri? service = null)
     {
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = Path, RedirectStandardOutput = true, RedirectStandardError = true };
         if (service is not null)
             start.Environment["LOCKS_URL"] = service.ToString().TrimEnd('/');
-        start.Environment["LOCKS_KEY"] = key;
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1"; // A build server that stays would keep the output open.
         start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
         start.Environment["KIOTA_CLI_TELEMETRY_OPTOUT"] = "1";

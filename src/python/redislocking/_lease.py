@@ -1,0 +1,128 @@
+"""A held lock, and the thread that renews it."""
+
+import threading
+import time
+from collections.abc import Callable
+from concurrent import futures
+from dataclasses import dataclass, field
+
+from ._errors import LockLostError, LockUsageError, TransientError
+from ._expiry import LONGEST_SLEEP, Expiry
+from ._service import Service
+from ._threads import Stop, StoppedError, in_thread, sleep
+
+_TAKEN_AWAY = "it was taken away, or its TTL has passed"
+_NO_ATTEMPT = "the process was paused or too busy"
+
+# Less than the smallest margin of an expiry.
+_SHORTEST_ATTEMPT = 0.005
+
+
+@dataclass(frozen=True)
+class Grant:
+    handle: str = field(repr=False)
+    token: int
+    expiry: Expiry
+
+
+class Lease:
+    """A held lock. It is renewed in the background until its block ends. Any thread may use it."""
+
+    def __init__(self, service: Service, name: str, grant: Grant) -> None:
+        self._service = service
+        self._name = name
+        self._grant = grant
+        self._expiry = grant.expiry
+        self._last_failure = _NO_ATTEMPT
+        self._gate = threading.Lock()
+        self._why_ended: str | None = None
+        self._ended = Stop()
+
+    def __repr__(self) -> str:
+        return f"Lease(name={self._name!r}, token={self.token})"
+
+    @property
+    def name(self) -> str:
+        """The name of the lock."""
+        return self._name
+
+    @property
+    def token(self) -> int:
+        """The fencing token, which is greater than that of every earlier grant. Send it with your writes."""
+        return self._grant.token
+
+    @property
+    def is_held(self) -> bool:
+        """Whether the lease can still be relied on. It reads the clock and sends no request. False is final."""
+        if self._expiry.left() <= 0:
+            self._end(f"it was not renewed within its TTL: {self._last_failure}")
+        return self._why_ended is None
+
+    def raise_if_lost(self) -> None:
+        """Raises LockLostError unless the lease is held. Call it before each step that needs the lock."""
+        if not self.is_held:
+            raise self._loss(self._why_ended)
+
+    def sleep(self, seconds: float) -> None:
+        """Like time.sleep, but raises LockLostError as soon as the lease is lost."""
+        deadline = time.monotonic() + seconds
+        while self.is_held and (left := deadline - time.monotonic()) > 0:
+            futures.wait([self._ended], min(left, LONGEST_SLEEP))
+        self.raise_if_lost()
+
+    def _start(self) -> None:
+        in_thread(self._keep)
+
+    def _on_end(self, callback: Callable[[], object]) -> None:
+        self._ended.add_done_callback(lambda _: callback())
+
+    def _release(self) -> LockLostError | None:
+        """Returns the loss, if the lease ended before this call."""
+        was_held = self.is_held and self._end("its block has ended")
+        # Repetitions end before the lease does, so that its expiry is not mistaken for a loss.
+        patience = min(self._expiry.left(), 2 * self._service.timeout)
+        was_there = self._service.release(self._name, self._grant.handle, patience)
+        if not was_held:
+            return self._loss(self._why_ended)
+        return None if was_there else self._loss(_TAKEN_AWAY)
+
+    def _keep(self) -> None:
+        try:
+            while self.is_held:
+                if (due_in := self._expiry.until_renewal()) > 0:
+                    sleep(min(due_in, LONGEST_SLEEP), self._ended)
+                else:
+                    self._renew()
+        except StoppedError:
+            return
+        except Exception as error:
+            self._end(f"its renewal failed with {type(error).__name__}")
+
+    def _renew(self) -> None:
+        ttl = self._expiry.ttl
+        # A request that hangs must leave time for another one, and must not delay the news of a loss.
+        timeout = max(min(self._service.timeout, ttl / 3, self._expiry.left()), _SHORTEST_ATTEMPT)
+        try:
+            expiry = self._service.renew(self._grant.handle, ttl, timeout, self._ended)
+        except (TransientError, LockUsageError) as failure:
+            # A refusal may pass too, for example while the servers get a new file of API keys.
+            self._last_failure = str(failure).rstrip(".")
+            pause = failure.pause if isinstance(failure, TransientError) else LONGEST_SLEEP
+            sleep(max(min(pause, self._expiry.left() / 2), _SHORTEST_ATTEMPT), self._ended)
+            return
+        if expiry is None:
+            self._end(_TAKEN_AWAY)
+        else:
+            self._expiry, self._last_failure = expiry, _NO_ATTEMPT
+
+    def _end(self, why: str) -> bool:
+        """Returns False if the lease had already ended."""
+        with self._gate:
+            if self._why_ended is not None:
+                return False
+            self._why_ended = why
+        self._ended.set_result(None)
+        return True
+
+    def _loss(self, why: str | None) -> LockLostError:
+        return LockLostError(f"Lock {self._name!r} is lost: {why}.")

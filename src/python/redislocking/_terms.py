@@ -1,0 +1,62 @@
+"""What a caller asks for. The service checks the ranges and names them in its answer."""
+
+import os
+import socket
+from dataclasses import dataclass
+from datetime import timedelta
+from urllib.parse import quote
+
+from ._errors import LockUsageError
+
+_LONGEST_NAME = 1024
+
+
+@dataclass(frozen=True)
+class Terms:
+    name: str
+    ttl: float
+    wait: float
+    owner: str
+    mode: str | None
+    permits: int | None
+    min_hold: float | None
+
+    def __post_init__(self) -> None:
+        try:
+            is_valid = isinstance(self.name, str) and 1 <= len(self.name.encode()) <= _LONGEST_NAME
+        except UnicodeEncodeError:
+            is_valid = False
+        if not is_valid:
+            raise LockUsageError("The name of a lock must be a str of 1 to 1,024 bytes of UTF-8.")
+        if self.name in (".", "..") or "\0" in self.name:
+            raise LockUsageError("A URL cannot carry the name '.' or '..', or a name with the character NUL.")
+
+    @property
+    def path(self) -> str:
+        return "/v1/locks/" + quote(self.name, safe="")
+
+    def body(self, wait: float) -> dict[str, object]:
+        members = {
+            "ttl": _duration(self.ttl),
+            "wait": _duration(wait),
+            "owner": self.owner,
+            "mode": self.mode,
+            "permits": self.permits,
+            "minHold": None if self.min_hold is None else _duration(self.min_hold),
+        }
+        return {member: value for member, value in members.items() if value is not None}
+
+
+def seconds(option: str, value: float | timedelta) -> float:
+    number = value.total_seconds() if isinstance(value, timedelta) else value
+    if isinstance(number, bool) or not isinstance(number, int | float) or not number >= 0:
+        raise LockUsageError(f"{option} must be a timedelta or a number of seconds, 0 or more; it is {value!r}.")
+    return number
+
+
+def default_owner() -> str:
+    return f"{socket.gethostname()[:100]}/{os.getpid()}"
+
+
+def _duration(length: float) -> str:
+    return f"{length * 1000:.0f}ms"

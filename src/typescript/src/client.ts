@@ -1,0 +1,64 @@
+import { Acquisition } from "./acquisition.js";
+import { Endpoint } from "./endpoint.js";
+import { LockLostError, LockUsageError } from "./errors.js";
+import { type Lease, RenewedLease } from "./lease.js";
+import { Service } from "./service.js";
+import { checkOptions, type LockOptions, milliseconds, Terms } from "./terms.js";
+
+/** Where the lock service is. */
+export interface LockClientOptions {
+  /** The address of the service. Default: the variable REDISLOCK_SERVER. */
+  readonly url?: string | undefined;
+  /** Default: the variable REDISLOCK_API_KEY, or none. */
+  readonly apiKey?: string | undefined;
+  /** How long a request may take in addition to its wait. Default: 5,000. */
+  readonly timeoutMs?: number | undefined;
+}
+
+type Work<T> = (lease: Lease) => T | PromiseLike<T>;
+
+const longestTimeoutMs = 600_000;
+
+/** A client of the lock service. The whole program can share it, and it needs no closing. */
+export class LockClient {
+  readonly #service: Service;
+
+  /** Checks the options, and sends no request. */
+  constructor(options: LockClientOptions = {}) {
+    checkOptions(options, ["url", "apiKey", "timeoutMs"]);
+    const url = (options.url ?? process.env.REDISLOCK_SERVER ?? "").trim();
+    const apiKey = (options.apiKey ?? process.env.REDISLOCK_API_KEY ?? "").trim();
+    const timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 5000);
+    if (!url) throw new LockUsageError("Pass the address of the lock service as url, or set REDISLOCK_SERVER.");
+    if (timeoutMs === 0 || timeoutMs > longestTimeoutMs) {
+      throw new LockUsageError(`timeoutMs must be more than 0 and at most ${longestTimeoutMs}.`);
+    }
+    this.#service = new Service(new Endpoint(url, apiKey), timeoutMs);
+  }
+
+  /**
+   * Holds the lock while the work runs, and returns the result of the work. Locks are not reentrant.
+   *
+   * @param name 1 to 1,024 bytes of UTF-8.
+   * @throws LockConflictError, LockUnavailableError or LockUsageError if the work did not run.
+   * @throws LockLostError if the lease ended before the work did. An error of the work is then its `cause`.
+   */
+  async withLock<T>(name: string, ...rest: [work: Work<T>] | [options: LockOptions, work: Work<T>]): Promise<T> {
+    const [options, work] = rest.length === 1 ? [{}, rest[0]] : rest;
+    if (typeof work !== "function") throw new LockUsageError("The last argument of withLock must be a function.");
+    const terms = new Terms(name, options);
+    const grant = await new Acquisition(this.#service, terms, options.signal).run();
+    const lease = new RenewedLease(this.#service, terms, grant);
+
+    let result: T;
+    try {
+      result = await work(lease);
+    } catch (error) {
+      const loss = await lease.release();
+      throw loss && loss !== error ? new LockLostError(loss.message, { cause: error }) : error;
+    }
+    const loss = await lease.release();
+    if (loss) throw loss;
+    return result;
+  }
+}

@@ -1,0 +1,72 @@
+import { Answer } from "./answer.js";
+import { LockUsageError, TransientError } from "./errors.js";
+import { Stopwatch } from "./expiry.js";
+
+export interface Call {
+  readonly method: "POST" | "PUT" | "DELETE";
+  readonly path: string;
+  readonly idempotencyKey?: string;
+  readonly body?: object;
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The address of the service. Requests follow no redirect, because its target would get the API key or a handle. */
+export class Endpoint {
+  readonly url: string;
+  readonly #apiKey: string;
+
+  constructor(url: string, apiKey: string) {
+    // The messages do not repeat the values, which may be secrets in the wrong place.
+    if (!/^https?:\/\/[^@?#\s]+$/i.test(url) || !URL.canParse(url)) {
+      throw new LockUsageError(
+        "The address of the lock service must look like http://locks:8080, without a user, password or query.",
+      );
+    }
+    if (!/^[ -~]*$/.test(apiKey)) throw new LockUsageError("The API key must be one line of ASCII characters.");
+    this.url = url.replace(/\/+$/, "");
+    this.#apiKey = apiKey;
+  }
+
+  /** Throws a TransientError if there is no answer, and the reason of the signal if that aborts. */
+  async send({ method, path, idempotencyKey, body, timeoutMs, signal }: Call): Promise<Answer> {
+    signal?.throwIfAborted();
+    const headers = new Headers();
+    if (this.#apiKey) headers.set("Authorization", `Bearer ${this.#apiKey}`);
+    if (idempotencyKey) headers.set("Idempotency-Key", idempotencyKey);
+    if (body) headers.set("Content-Type", "application/json");
+
+    // AbortSignal.any would keep memory for as long as the caller's signal lives, in Node.js 20.
+    const request = new AbortController();
+    const hangUp = (): void => {
+      request.abort();
+    };
+    const timer = setTimeout(hangUp, timeoutMs);
+    signal?.addEventListener("abort", hangUp);
+    try {
+      const sent = new Stopwatch();
+      const response = await fetch(this.url + path, {
+        method,
+        headers,
+        body: body ? JSON.stringify(body) : null,
+        redirect: "manual",
+        signal: request.signal,
+      });
+      return new Answer(response, await response.text(), sent);
+    } catch (error) {
+      signal?.throwIfAborted();
+      const how = request.signal.aborted ? `within ${Math.round(timeoutMs)} ms` : `(${codeOf(error)})`;
+      throw new TransientError(`${this.url} did not answer ${how}`);
+    } finally {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", hangUp);
+    }
+  }
+}
+
+/** Prefers the code, because the rest of an error of fetch can quote the request. */
+function codeOf(error: unknown): string {
+  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : undefined;
+  if (cause && "code" in cause && typeof cause.code === "string") return cause.code;
+  return cause?.message === "bad port" ? "fetch does not allow this port" : "fetch failed";
+}

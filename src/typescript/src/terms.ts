@@ -1,0 +1,85 @@
+import { hostname } from "node:os";
+import { LockUsageError } from "./errors.js";
+
+/** How to take a lock. */
+export interface LockOptions {
+  /** How long the lock outlives a crash, 100 ms to 24 h. It does not limit the work. Default: 30,000. */
+  readonly ttlMs?: number | undefined;
+  /** How long to wait while somebody else holds the lock or the service is away. May be `Infinity`. Default: 0. */
+  readonly waitMs?: number | undefined;
+  /** A label for people who look at the lock. Default: machine/pid. */
+  readonly owner?: string | undefined;
+  /** `read` or `write` for a readers-writer lock. Default: a mutex. */
+  readonly mode?: "exclusive" | "read" | "write" | undefined;
+  /** How many may hold the lock at the same time. This makes it a semaphore, which has no mode. */
+  readonly permits?: number | undefined;
+  /** How long after its grant the lock stays taken, even if the work ends earlier. */
+  readonly minHoldMs?: number | undefined;
+  /** Ends the wait, and `withLock` rejects with its reason. It has no effect once the work has begun. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const longestName = 1024;
+
+/** What a caller asks for. The service checks the ranges and names them in its answer. */
+export class Terms {
+  readonly path: string;
+  readonly ttlMs: number;
+  readonly waitMs: number;
+  readonly #members: object;
+
+  constructor(
+    readonly name: string,
+    options: LockOptions,
+  ) {
+    checkOptions(options, ["ttlMs", "waitMs", "owner", "mode", "permits", "minHoldMs", "signal"]);
+    const { ttlMs = 30_000, waitMs = 0, owner = defaultOwner(), mode, permits, minHoldMs } = options;
+    // JSON would write NaN as null, and the semaphore would become a mutex.
+    if (permits !== undefined && !Number.isInteger(permits)) throw new LockUsageError("permits must be a whole number.");
+    this.path = `/v1/locks/${encodeURIComponent(checkedName(name))}`;
+    this.ttlMs = milliseconds("ttlMs", ttlMs);
+    this.waitMs = milliseconds("waitMs", waitMs);
+    const minHold = minHoldMs === undefined ? undefined : duration(milliseconds("minHoldMs", minHoldMs));
+    this.#members = { ttl: duration(ttlMs), owner, mode, permits, minHold };
+  }
+
+  /** The lock, for messages. */
+  get label(): string {
+    return JSON.stringify(this.name);
+  }
+
+  body(waitMs: number): object {
+    return { ...this.#members, wait: duration(waitMs) };
+  }
+}
+
+/** In JavaScript, nothing else would point out a misspelled option. */
+export function checkOptions(options: unknown, known: readonly string[]): void {
+  const allowed = `The options must be an object with any of ${known.join(", ")}`;
+  if (typeof options !== "object" || options === null) throw new LockUsageError(`${allowed}.`);
+  const unknown = Object.keys(options).find((option) => !known.includes(option));
+  if (unknown !== undefined) throw new LockUsageError(`${allowed}; ${unknown} is unknown.`);
+}
+
+export function milliseconds(option: string, value: unknown): number {
+  if (typeof value === "number" && value >= 0) return value;
+  throw new LockUsageError(`${option} must be a number of milliseconds, 0 or more; it is ${String(value)}.`);
+}
+
+function checkedName(name: unknown): string {
+  if (typeof name !== "string" || !name || /\p{Surrogate}/u.test(name) || Buffer.byteLength(name) > longestName) {
+    throw new LockUsageError("The name of a lock must be a string of 1 to 1,024 bytes of UTF-8.");
+  }
+  if (name === "." || name === ".." || name.includes("\0")) {
+    throw new LockUsageError("A URL cannot carry the name '.' or '..', or a name with the character NUL.");
+  }
+  return name;
+}
+
+function defaultOwner(): string {
+  return `${hostname().slice(0, 100)}/${process.pid}`;
+}
+
+function duration(ms: number): string {
+  return `${Math.round(ms)}ms`;
+}
