@@ -1,4 +1,4 @@
-# What tests/servers.sh and tests/databases.sh share. They source this file in the root of the repository, and set the array "options" for xunit.
+# What the commands beside tests/run.sh share. They source this file in the root of the repository, and set the array "options" for xunit.
 
 results=$(mktemp -d)
 trap 'rm -rf "$results"' EXIT
@@ -8,12 +8,13 @@ stop() {
   exit 1
 }
 
-# Installs a package of conda-forge, unless its program is there: install_conda FOLDER PACKAGE PROGRAM OTHER_WAY
+# Installs packages of conda-forge, unless the program is there: install_conda FOLDER "PACKAGE..." PROGRAM OTHER_WAY
 install_conda() {
-  local said
+  local said packages
+  read -ra packages <<<"$2"
   [ -x "$1/bin/$3" ] && return
   command -v micromamba >/dev/null || stop "$2 is installed with the program micromamba, which was not found. Install it, or $4."
-  said=$(micromamba create --yes --prefix "$1" --override-channels --channel conda-forge "$2" 2>&1) &&
+  said=$(micromamba create --yes --prefix "$1" --override-channels --channel conda-forge "${packages[@]}" 2>&1) &&
     [ -x "$1/bin/$3" ] || stop "micromamba could not install $2 from conda-forge. It said: $said"
 }
 
