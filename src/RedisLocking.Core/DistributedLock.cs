@@ -1,6 +1,7 @@
 using RedisLocking.Development;
 using RedisLocking.Flows;
 using RedisLocking.Leases;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.Locks;
 
@@ -21,6 +22,12 @@ internal abstract class DistributedLock : IDistributedLock
     /// <summary>Whether a holder of this lock may have to wait for itself if it requests the lock again. False for a semaphore.</summary>
     public virtual bool ExcludesItself => true;
 
+    /// <summary>What a caller of this single lock asks for.</summary>
+    public virtual LockAccess Access => new(LockMode.Exclusive, Permits: 1, MinHold: null);
+
+    /// <inheritdoc cref="LeaseOptions.ShareHeld"/>
+    public bool SharesHeld { get; init; }
+
     public ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
         Acquire(wait, OnConflict.ReturnNull, cancellationToken);
 
@@ -29,7 +36,8 @@ internal abstract class DistributedLock : IDistributedLock
 
     public ValueTask<LeaseHandle?> TryAcquireDetachedAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
-        ThrowIfRefused(wait);
+        ThrowIfNegative(wait);
+        ThrowIfAgainstRules(wait);
         return cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<LeaseHandle?>(cancellationToken)
             : AcquireDetachedCoreAsync(wait, cancellationToken);
@@ -53,6 +61,25 @@ internal abstract class DistributedLock : IDistributedLock
             Rules.CheckRecursion(this, wait);
     }
 
+    /// <summary>Checks the request against the locks that the current async flow holds.</summary>
+    public void ThrowIfAgainstRules(TimeSpan wait)
+    {
+        CheckRecursion(wait);
+        Rules.CheckOrder(this, wait);
+    }
+
+    /// <summary>Shares the lease of this single lock that the current async flow runs under. Null if there is none, or if the options do not say so.</summary>
+    /// <inheritdoc cref="SharedLease.Of" path="/exception"/>
+    public ILockLease? FindShared() => SharesHeld && FlowLeases.FindScoped(this) is { } held ? SharedLease.Of(held, Access, "This call") : null;
+
+    /// <summary>Acquires the lock with the leases that it shares. Null if it shares none. This method and its callers must not be async.</summary>
+    public virtual ValueTask<ILockLease?>? TryShare(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        if (FindShared() is not { } shared)
+            return null;
+        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : new ValueTask<ILockLease?>(shared);
+    }
+
     /// <summary>Acquires the lock, and adds the lease to the caller's flow. This method and its callers must not be async.</summary>
     protected virtual ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         Rules.AddEntry(this, wait).CompleteAsync(AcquireCoreAsync(wait, onConflict, cancellationToken));
@@ -65,24 +92,30 @@ internal abstract class DistributedLock : IDistributedLock
     {
         if (await AcquireUnchecked(wait, OnConflict.ReturnNull, cancellationToken).ConfigureAwait(false) is not { } lease)
             return null;
-        await using (lease.ConfigureAwait(false))
+        try
         {
             cancellationToken.ThrowIfCancellationRequested();
             return await lease.DetachAsync(cancellationToken: CancellationToken.None).ConfigureAwait(false);
         }
+        finally
+        {
+            await LockLease.GiveBackAsync(lease).ConfigureAwait(false); // Does nothing if the handle has the lock.
+        }
     }
 
-    private void ThrowIfRefused(TimeSpan wait)
+    private void ThrowIfNegative(TimeSpan wait)
     {
         if (wait < TimeSpan.Zero && wait != Timeout.InfiniteTimeSpan)
             throw new ArgumentOutOfRangeException(nameof(wait), wait, $"The wait for lock '{Name}' must be 0 or more, or Timeout.InfiniteTimeSpan.");
-        CheckRecursion(wait);
-        Rules.CheckOrder(this, wait);
     }
 
     private ValueTask<ILockLease?> Acquire(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        ThrowIfRefused(wait);
+        ThrowIfNegative(wait);
+        if (TryShare(wait, onConflict, cancellationToken) is { } shared)
+            return shared;
+
+        ThrowIfAgainstRules(wait);
         if (Rules.Watch is not { } watch)
             return AcquireUnchecked(wait, onConflict, cancellationToken);
 

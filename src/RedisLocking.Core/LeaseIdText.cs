@@ -22,6 +22,12 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     /// <summary>Escapes a label, so that none of its characters has a meaning in an id, a message or a script.</summary>
     public static string Escape(string owner) => Uri.EscapeDataString(owner);
 
+    /// <summary>
+    /// The id under which the store keeps a released lease for the rest of its MinHold. No process and no handle has it. It keeps the
+    /// holder and the kind, so all versions read it.
+    /// </summary>
+    public static string Released(string leaseId) => leaseId.Insert(leaseId.LastIndexOf('/', leaseId.LastIndexOf('/') - 1) + 1, "released-");
+
     /// <summary>Parses an id. Parts that cannot be read are null.</summary>
     public static LeaseIdText Read(string leaseId)
     {

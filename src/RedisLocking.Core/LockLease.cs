@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Flows;
+using RedisLocking.MultiLocks;
 
 namespace RedisLocking.Leases;
 
@@ -31,6 +32,9 @@ internal abstract class LockLease : ILockLease, IDetachable
 
     public FencingToken FencingToken { get; }
 
+    /// <summary>What the lease gives.</summary>
+    public abstract LockAccess Access { get; }
+
     public CancellationToken Lost
     {
         get
@@ -55,6 +59,9 @@ internal abstract class LockLease : ILockLease, IDetachable
 
     /// <summary>Whether a writer's lease has replaced this lease.</summary>
     protected bool WasUpgraded => Volatile.Read(ref _state) == IsUpgraded;
+
+    /// <summary>Whether <see cref="GiveBackAsync"/> has ended the lease.</summary>
+    protected bool IsGivenBack { get; private set; }
 
     /// <summary>Why the lease was lost, as the end of a sentence.</summary>
     protected abstract string WhyLost { get; }
@@ -116,6 +123,14 @@ internal abstract class LockLease : ILockLease, IDetachable
             // The provider has logged the failure, and makes sure that the lock is freed. An exception here would hide one that the holder's
             // block may have thrown.
         }
+    }
+
+    /// <summary>Disposes a lease that no caller has used. Its lock is free at once, whatever its <see cref="LeaseOptions.MinHold"/>.</summary>
+    public static ValueTask GiveBackAsync(ILockLease unused)
+    {
+        foreach (var single in unused is JointLease joint ? joint.Parts : [unused])
+            (single as LockLease)?.IsGivenBack = true;
+        return unused.DisposeAsync();
     }
 
     public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default)

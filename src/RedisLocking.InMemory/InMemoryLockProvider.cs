@@ -76,7 +76,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IKeepsJobs, IDisposabl
     }
 
     /// <inheritdoc/>
-    public IElection Election(LockName name, LeaseOptions? options = null) => new InMemoryElection(Lock(name, LockRequest.Leader, options), _table);
+    public IElection Election(LockName name, LeaseOptions? options = null) => new InMemoryElection(Lock(name, LockRequest.Leader, ElectionOptions.Checked(name, options)), _table);
 
     /// <inheritdoc/>
     public IDistributedJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _table.Time);
@@ -130,6 +130,6 @@ public sealed class InMemoryLockProvider : ILockProvider, IKeepsJobs, IDisposabl
     {
         ArgumentNullException.ThrowIfNull(name);
         ObjectDisposedException.ThrowIf(_table.IsClosed, this);
-        return new InMemoryLock(name, request, _defaults.Override(options), _table);
+        return new InMemoryLock(name, request, _defaults.Override(options), _table) { SharesHeld = options is { ShareHeld: true } };
     }
 }

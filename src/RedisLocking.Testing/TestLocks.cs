@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.DetachedLeases;
+using RedisLocking.Elections;
 using RedisLocking.Flows;
 using RedisLocking.Jobs;
 using RedisLocking.MultiLocks;
@@ -87,19 +88,19 @@ public sealed partial class TestLocks : ILockProvider, IKeepsJobs, IDisposable, 
 
     /// <inheritdoc/>
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) =>
-        Lock(Inside.Mutex(name, WithoutMaxHold(options)), null, options);
+        Lock(Inside.Mutex(name, ForInside(options)), null, options);
 
     /// <inheritdoc/>
     public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) =>
-        Lock(Inside.ReadLock(name, WithoutMaxHold(options)), Inside.WriteLock(name), options);
+        Lock(Inside.ReadLock(name, ForInside(options)), Inside.WriteLock(name), options);
 
     /// <inheritdoc/>
     public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) =>
-        Lock(Inside.WriteLock(name, WithoutMaxHold(options)), null, options);
+        Lock(Inside.WriteLock(name, ForInside(options)), null, options);
 
     /// <inheritdoc/>
     public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) =>
-        Lock(Inside.Semaphore(name, permits, WithoutMaxHold(options)), null, options, isSemaphore: true);
+        Lock(Inside.Semaphore(name, permits, ForInside(options)), null, options, isSemaphore: true);
 
     /// <inheritdoc/>
     /// <remarks>
@@ -108,7 +109,7 @@ public sealed partial class TestLocks : ILockProvider, IKeepsJobs, IDisposable, 
     /// </remarks>
     public IElection Election(LockName name, LeaseOptions? options = null)
     {
-        var (inside, provider) = (WithoutMaxHold(options), Inside);
+        var (inside, provider) = (ForInside(ElectionOptions.Checked(name, options)), Inside);
         return new TestElection(provider.Election(name, inside).Name, () => provider.Election(name, inside), options?.MaxHold, _store);
     }
 
@@ -159,15 +160,15 @@ public sealed partial class TestLocks : ILockProvider, IKeepsJobs, IDisposable, 
     private TestDetachedLease Attach(DetachedGrant grant) => grant.IsLeadership ? new TestDetachedLeadership(grant, _store) : new TestDetachedLease(grant, _store);
 
     private TestLock Lock(IDistributedLock inside, IDistributedLock? excluding, LeaseOptions? options, bool isSemaphore = false) =>
-        new(inside, excluding ?? inside, options?.MaxHold, isSemaphore, _store);
+        new(inside, excluding ?? inside, options?.MaxHold, isSemaphore, _store) { SharesHeld = options is { ShareHeld: true } };
 
-    // The TTL is still reduced to MaxHold.
-    private static LeaseOptions? WithoutMaxHold(LeaseOptions? options)
+    // The leases and locks of this provider apply MaxHold and ShareHeld. The TTL is still reduced to MaxHold.
+    private static LeaseOptions? ForInside(LeaseOptions? options)
     {
         if (options?.MaxHold is not { } maxHold)
-            return options;
+            return options is { ShareHeld: true } ? options with { ShareHeld = false } : options;
 
         var ttl = options.Ttl ?? LeaseOptions.DefaultTtl;
-        return options with { Ttl = maxHold < ttl ? maxHold : ttl, MaxHold = null };
+        return options with { Ttl = maxHold < ttl ? maxHold : ttl, MaxHold = null, ShareHeld = false };
     }
 }

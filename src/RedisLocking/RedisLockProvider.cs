@@ -197,7 +197,7 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
     }
 
     /// <inheritdoc/>
-    public IElection Election(LockName name, LeaseOptions? options = null) => new RedisElection(Lock(_election, name, options), _election, _messages, _observers);
+    public IElection Election(LockName name, LeaseOptions? options = null) => new RedisElection(Lock(_election, name, ElectionOptions.Checked(name, options)), _election, _messages, _observers);
 
     /// <inheritdoc/>
     public IDistributedJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _host.Clock.Provider);
@@ -277,7 +277,7 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         var terms = _defaults.Override(options);
         ThrowIfTooLong(terms.Ttl, name, nameof(options));
-        return new RedisLock(kind, _keys.Of(name), terms, _table);
+        return new RedisLock(kind, _keys.Of(name), terms, _table) { SharesHeld = options is { ShareHeld: true } };
     }
 
     private Func<LockName, IElection> ElectionsOf(RedisSession session, SessionElectionKind kind) =>

@@ -108,7 +108,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         var terms = _defaults.Override(options);
         LongestTtl.ThrowIfExceeded(_options.HoldOff, terms.Ttl, "lock", name, nameof(options));
-        return new RedisLock(_mutex, _keys.Of(name), terms, _table);
+        return new RedisLock(_mutex, _keys.Of(name), terms, _table) { SharesHeld = options is { ShareHeld: true } };
     }
 
     /// <summary>Not available on a quorum.</summary>

@@ -36,6 +36,33 @@ public sealed record LeaseOptions
     }
 
     /// <summary>
+    /// How long the lock stays taken after its grant, even if the lease is released sooner. The release returns at once and ends the
+    /// lease. The store keeps the lock, or the permit, for the rest of the time, also if this process exits.
+    /// </summary>
+    /// <value>0 to 24 h. Default: null, which frees the lock at its release, like 0.</value>
+    /// <remarks>
+    /// Only a release keeps the lock. A crash frees it after <see cref="Ttl"/>, a loss such as that of <see cref="MaxHold"/> frees it as
+    /// usual, and a forced release ends the rest of the time. Elections, upgrades and downgrades throw <see cref="NotSupportedException"/>.
+    /// </remarks>
+    /// <exception cref="ArgumentOutOfRangeException">The value is outside that range.</exception>
+    public TimeSpan? MinHold
+    {
+        get;
+        init => field = Within(value, TimeSpan.Zero, MaxTtl, nameof(MinHold), "between 0 and 24 h");
+    }
+
+    /// <summary>
+    /// Whether a caller that already runs under this lock (in <c>RunAsync</c> or <c>[Locked]</c>) shares that lease, in place of a
+    /// <see cref="LockHeldByFlowException"/>. Only the outer call releases it, and its options apply. Other callers take the lock as usual.
+    /// </summary>
+    /// <value>Default: false.</value>
+    /// <remarks>
+    /// A reader can share the lease of a writer, but a writer never that of a reader. A semaphore shares the permit. The outer lease must
+    /// have at least the <see cref="MinHold"/> of these options. Elections throw <see cref="NotSupportedException"/>.
+    /// </remarks>
+    public bool ShareHeld { get; init; }
+
+    /// <summary>
     /// The owner of the lease in the application's terms, for example a user or a job. The store keeps it with the lease,
     /// and <see cref="ILockAdministration"/> shows it. The lock does not depend on it.
     /// </summary>

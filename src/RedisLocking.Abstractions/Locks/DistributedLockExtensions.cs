@@ -25,7 +25,7 @@ public static class DistributedLockExtensions
     /// <exception cref="LockConflictException">Another caller holds the lock. The body did not run.</exception>
     /// <exception cref="LockLostException">The lease was lost while the body ran.</exception>
     /// <exception cref="LockUnavailableException">The store did not answer. The body did not run.</exception>
-    /// <exception cref="LockHeldByFlowException">The current async flow already holds this lock.</exception>
+    /// <exception cref="LockHeldByFlowException">The current async flow already holds this lock, and does not share it (<see cref="LeaseOptions.ShareHeld"/>).</exception>
     public static Task RunAsync(this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
         distributedLock.RunAsync(TimeSpan.Zero, body, cancellationToken);
 

@@ -59,6 +59,18 @@ public sealed record LockPolicy
     }
 
     /// <summary>
+    /// How long the lock stays taken after its grant, even if the request ends sooner or fails. This refuses a double click. The
+    /// response is not delayed. See <see cref="LeaseOptions.MinHold"/>.
+    /// </summary>
+    /// <value>0 to 24 h. Default: null, which frees the lock when the request ends, like 0.</value>
+    /// <exception cref="ArgumentOutOfRangeException">The value is outside that range.</exception>
+    public TimeSpan? MinHold
+    {
+        get => Lease.MinHold;
+        init => Lease = Lease with { MinHold = value };
+    }
+
+    /// <summary>
     /// Whether the request ends without waiting for the answer to its release, which saves a round trip. A next request that reaches
     /// another server at once may then be refused, unless it has a <see cref="Wait"/>.
     /// </summary>
@@ -101,7 +113,7 @@ public sealed record LockPolicy
         init => field = Known(value, nameof(WhenLost));
     }
 
-    /// <summary><see cref="Ttl"/>, <see cref="MaxHold"/> and <see cref="ReleaseInBackground"/> as options of a lease.</summary>
+    /// <summary><see cref="Ttl"/>, <see cref="MaxHold"/>, <see cref="MinHold"/> and <see cref="ReleaseInBackground"/> as options of a lease.</summary>
     public LeaseOptions Lease { get; private init; } = new();
 
     private void ThrowIfBothKinds()

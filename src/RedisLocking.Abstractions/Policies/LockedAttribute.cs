@@ -64,6 +64,14 @@ public sealed class LockedAttribute : Attribute
         set => Ttl = TimeSpan.FromMilliseconds(value);
     }
 
+    /// <summary>How long the locks stay taken after their grant, in milliseconds. Overrides the policy's <see cref="LockPolicy.MinHold"/>.</summary>
+    /// <value>0 to 86,400,000 (24 h). Default: not set, the policy's value applies.</value>
+    public int MinHoldMilliseconds
+    {
+        get => (int)(OwnMinHold?.TotalMilliseconds ?? 0);
+        set => OwnMinHold = TimeSpan.FromMilliseconds(value);
+    }
+
     /// <summary>The HTTP methods whose requests take the lock, on an endpoint that serves several: <c>Methods = ["POST"]</c>.</summary>
     /// <value>
     /// Default: null, every method. Exceptions are a Razor Page and a Blazor page whose lock needs the form, which a GET does not have, and a SignalR
@@ -84,6 +92,8 @@ public sealed class LockedAttribute : Attribute
     internal LockMode? OwnMode { get; private set; }
 
     internal int? OwnPermits { get; private set; }
+
+    internal TimeSpan? OwnMinHold { get; private set; }
 
     /// <summary>The value of <see cref="WaitMilliseconds"/>, or null if it was not set.</summary>
     public TimeSpan? Wait { get; private set; }

@@ -10,17 +10,22 @@ namespace RedisLocking.DetachedLeases;
 /// handle from a handle whose lease has ended. It is not a signature: a forged handle can be read, but no lease is found
 /// for it.
 /// </summary>
+/// <remarks>
+/// Version 2 adds the MinHold in ticks to each lock. It is written only if a lock has one. The first two releases refuse it, so they cannot
+/// free such a lock too soon.
+/// </remarks>
 internal static class HandleText
 {
-    private const byte Version = 1;
+    private const byte Version = 1, VersionWithMinHold = 2;
     private const int ChecksumBytes = 4;
 
-    public static LeaseHandle Write(IEnumerable<DetachedGrant> grants)
+    public static LeaseHandle Write(IReadOnlyList<DetachedGrant> grants)
     {
+        var hasMinHold = grants.Any(static grant => grant.MinHold is not null);
         using var bytes = new MemoryStream();
         using (var writer = new BinaryWriter(bytes, Encoding.UTF8, leaveOpen: true))
         {
-            writer.Write(Version);
+            writer.Write(hasMinHold ? VersionWithMinHold : Version);
             foreach (var grant in grants)
             {
                 writer.Write(grant.Kind);
@@ -29,6 +34,8 @@ internal static class HandleText
                 writer.Write7BitEncodedInt64(grant.Token.Value);
                 writer.Write(grant.Name.Value);
                 writer.Write(grant.Owner ?? "");
+                if (hasMinHold)
+                    writer.Write7BitEncodedInt64(grant.MinHold?.Ticks ?? 0);
             }
         }
 
@@ -57,25 +64,31 @@ internal static class HandleText
     private static List<DetachedGrant> Read(ReadOnlyMemory<byte> bytes)
     {
         using var reader = new BinaryReader(new MemoryStream(bytes.ToArray(), writable: false), Encoding.UTF8);
-        if (reader.ReadByte() != Version)
+        var version = reader.ReadByte();
+        if (version is not (Version or VersionWithMinHold))
             throw new FormatException("The handle has another version.");
 
         var grants = new List<DetachedGrant>();
         while (reader.BaseStream.Position < reader.BaseStream.Length)
-            grants.Add(ReadGrant(reader));
+            grants.Add(ReadGrant(reader, version));
         return grants.Count is > 0 and <= ILockProvider.MaxLocks ? grants : throw new FormatException("The handle contains no lock or too many.");
     }
 
-    private static DetachedGrant ReadGrant(BinaryReader reader)
+    private static DetachedGrant ReadGrant(BinaryReader reader, byte version)
     {
         var kind = reader.ReadString();
         var secret = reader.ReadBytes(DetachedGrant.SecretBytes);
         var ttl = TimeSpan.FromTicks(reader.Read7BitEncodedInt64());
         var token = new FencingToken(reader.Read7BitEncodedInt64());
         var name = new LockName(reader.ReadString());
-        var owner = new LeaseOptions { Ttl = ttl, Owner = reader.ReadString() is { Length: > 0 } label ? label : null }.Owner;
+        var options = new LeaseOptions
+        {
+            Ttl = ttl,
+            Owner = reader.ReadString() is { Length: > 0 } label ? label : null,
+            MinHold = version == VersionWithMinHold && reader.Read7BitEncodedInt64() is not 0 and var ticks ? TimeSpan.FromTicks(ticks) : null,
+        };
         return secret.Length == DetachedGrant.SecretBytes && KindSuffix.IsValid(kind)
-            ? new DetachedGrant(name, kind, owner, ttl, token, secret)
+            ? new DetachedGrant(name, kind, options.Owner, ttl, token, secret, options.MinHold)
             : throw new FormatException("The handle contains an unknown kind of lock.");
     }
 

@@ -46,11 +46,16 @@ internal static class KindSuffix
         _ => null,
     };
 
-    // The first character after the digits of the sequence.
-    private static ReadOnlySpan<char> LetterOf(string leaseId)
+    /// <summary>The number of permits that the holder of a lease id asked for. 1 for other kinds than a semaphore.</summary>
+    public static int PermitsOfId(string leaseId) => PermitsOf(SuffixOf(leaseId).ToString()) ?? 1;
+
+    private static ReadOnlySpan<char> LetterOf(string leaseId) => SuffixOf(leaseId) is { IsEmpty: false } suffix ? suffix[..1] : "";
+
+    // What follows the digits of the sequence.
+    private static ReadOnlySpan<char> SuffixOf(string leaseId)
     {
         var sequence = leaseId.AsSpan(leaseId.LastIndexOf('/') + 1);
         var letter = sequence.IndexOfAnyExceptInRange('0', '9');
-        return letter < 0 ? "" : sequence.Slice(letter, 1);
+        return letter < 0 ? "" : sequence[letter..];
     }
 }

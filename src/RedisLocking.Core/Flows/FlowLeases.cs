@@ -1,4 +1,6 @@
 using RedisLocking.Leases;
+using RedisLocking.Locks;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.Flows;
 
@@ -22,8 +24,8 @@ internal static class FlowLeases
         return leases;
     }
 
-    /// <summary>The lease of this lock that the current flow runs under. Null if there is none.</summary>
-    public static LockLease? FindScoped(LockName name) => Scopes.Find(name) as LockLease;
+    /// <summary>The lease of this single lock that the current flow runs under. Null if there is none.</summary>
+    public static LockLease? FindScoped(DistributedLock wanted) => Scopes.Find(wanted.Name) is null ? null : FindAmongScopes(wanted);
 
     /// <summary>Lets the flow hold the lease until the calling <c>async</c> method returns.</summary>
     public static void Lend(ILockLease lease) => Scopes.Enter(lease);
@@ -38,4 +40,8 @@ internal static class FlowLeases
         foreach (var lease in Of(rules))
             Lend(inner((TLease)lease));
     }
+
+    // The innermost lease of that name may be a shared one, or belong to another provider.
+    private static LockLease? FindAmongScopes(DistributedLock wanted) =>
+        Scopes.Leases.SelectMany(HeldLeaseExtensions.Singles).OfType<LockLease>().FirstOrDefault(wanted.IsLockOf);
 }

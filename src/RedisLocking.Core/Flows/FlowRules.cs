@@ -57,7 +57,7 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     /// <exception cref="LockHeldByFlowException">The flow would wait for itself.</exception>
     public void CheckRecursion(DistributedLock requested, TimeSpan wait)
     {
-        if (FlowLeases.FindScoped(requested.Name) is { } scoped && requested.IsLockOf(scoped) && scoped.IsLive)
+        if (FlowLeases.FindScoped(requested) is { IsLive: true } scoped)
             throw HeldByFlow(scoped);
         if (_recursion == LockRuleAction.Allow || !FlowEntry.HasLeases || Array.Find(FlowLeases.Of(this), requested.IsLockOf) is not { IsLive: true } held)
             return;

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Leases;
 using RedisLocking.MultiLocks;
 using RedisLocking.Policies;
 using RedisLocking.Transactions;
@@ -55,10 +56,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
                 throw new LockHeldByFlowException(name, $"With {nameof(LockedAttribute.ShareHeld)} = true in its [Locked], request {settings.Type.FullName} runs under that lease.");
             }
 
-            if (!lease.Serves(Policy))
-                throw new LockHeldByFlowException(name, $"Request {settings.Type.FullName} cannot share that lease, because it needs the writer's lock. Let the first request take the writer's lock.");
-            lease.ThrowIfLost();
-            (held ??= []).Add(new SharedLease(lease));
+            (held ??= []).Add(SharedLease.Of(lease, LockAccess.Of(Policy), $"Request {settings.Type.FullName}"));
         }
 
         return held;

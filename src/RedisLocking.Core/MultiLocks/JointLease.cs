@@ -96,7 +96,7 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
         var parts = _parts.Select(part => ((IDetachable)part).DetachPartAsync(ttl).AsTask()).ToArray();
         try
         {
-            return HandleText.Write((await Task.WhenAll(parts).ConfigureAwait(false)).Select(part => part.Grant));
+            return HandleText.Write(Array.ConvertAll(await Task.WhenAll(parts).ConfigureAwait(false), part => part.Grant));
         }
         catch (LockException)
         {

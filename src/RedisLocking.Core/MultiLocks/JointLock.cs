@@ -45,6 +45,21 @@ internal abstract class JointLock : DistributedLock
             part.CheckRecursion(wait);
     }
 
+    public override ValueTask<ILockLease?>? TryShare(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        if (!Array.Exists(Locks, static part => part.SharesHeld))
+            return null;
+        var shared = Array.ConvertAll(Locks, static part => part.FindShared());
+        if (Array.TrueForAll(shared, static lease => lease is null))
+            return null;
+
+        DistributedLock[] others = [.. Locks.Where((_, index) => shared[index] is null)];
+        foreach (var part in others)
+            part.ThrowIfAgainstRules(wait);
+        var all = AcquireOthersAsync(shared, wait, onConflict, cancellationToken);
+        return Rules.TracksLeases ? FlowEntry.Add().CompleteAsync(all) : all;
+    }
+
     /// <summary>
     /// Releases locks after a conflict, a cancellation or a failure. Callers wait for the release, so that no other
     /// caller waits for unused locks.
@@ -56,7 +71,7 @@ internal abstract class JointLock : DistributedLock
     {
         var released = new Task[taken];
         for (var index = 0; index < taken; index++)
-            released[index] = leases[order[index]].DisposeAsync().AsTask();
+            released[index] = LockLease.GiveBackAsync(leases[order[index]]).AsTask();
         return Task.WhenAll(released);
     }
 
@@ -89,7 +104,14 @@ internal abstract class JointLock : DistributedLock
     protected ValueTask<JointAttempt> TakeInOrderAsync(CancellationToken cancellationToken) =>
         TakeInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
 
-    private async ValueTask<JointAttempt> TakeInOrderAsync(WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken)
+    private async ValueTask<ILockLease?> AcquireOthersAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var attempt = await TakeInOrderAsync(new WaitBudget(_time, wait), onConflict, cancellationToken, shared).ConfigureAwait(false);
+        return attempt.ToLease(Order, wait, onConflict);
+    }
+
+    private async ValueTask<JointAttempt> TakeInOrderAsync(WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken, ILockLease?[]? shared = null)
     {
         var leases = new ILockLease[Order.Length];
         var taken = 0;
@@ -98,7 +120,7 @@ internal abstract class JointLock : DistributedLock
             for (; taken < Order.Length; taken++)
             {
                 var index = Order[taken];
-                if (await Locks[index].AcquirePartAsync(wait.Left, onConflict, cancellationToken).ConfigureAwait(false) is not { } lease)
+                if ((shared?[index] ?? await Locks[index].AcquirePartAsync(wait.Left, onConflict, cancellationToken).ConfigureAwait(false)) is not { } lease)
                     return JointAttempt.Conflict(Locks[index].Name, null);
                 leases[index] = lease;
                 FlowLeases.Lend(lease);

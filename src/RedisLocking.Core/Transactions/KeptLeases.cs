@@ -1,4 +1,5 @@
 using RedisLocking.Flows;
+using RedisLocking.Leases;
 
 namespace RedisLocking.Transactions;
 
@@ -19,8 +20,15 @@ internal sealed class KeptLeases
     }
 
     /// <summary>Returns null if no lease of this lock is free and serves the policy.</summary>
-    public ILockLease? TryBorrow(LockName name, LockPolicy policy) =>
-        _kept.Find(kept => kept.IsFree && kept.Lease.Name == name && kept.Permits == policy.Permits && kept.Lease.Serves(policy))?.Lend();
+    /// <exception cref="LockHeldByFlowException">The lease would free the lock too soon.</exception>
+    public ILockLease? TryBorrow(LockName name, LockPolicy policy)
+    {
+        var wanted = LockAccess.Of(policy);
+        if (_kept.Find(kept => kept.IsFree && kept.Lease.Name == name && kept.Permits == policy.Permits && LockAccess.Of(kept.Lease).Excludes(wanted)) is not { } free)
+            return null;
+        SharedLease.ThrowIfLess(free.Lease, wanted, "A later request of its transaction");
+        return free.Lend();
+    }
 
     /// <summary>Shows the leases to the rules against deadlocks, until the calling <c>async</c> method returns.</summary>
     public void LendToFlow() => _kept.ForEach(static kept => FlowLeases.Lend(kept.Lease));

@@ -1,7 +1,9 @@
+using RedisLocking.Leases;
+
 namespace RedisLocking.Transactions;
 
 /// <summary>
-/// A lease of the surrounding flow or transaction, which a request shares. It is the same lease, except that the request cannot release it.
+/// A lease of the surrounding flow or transaction, which a nested call shares. It is the same lease, except that the call cannot release it.
 /// </summary>
 /// <param name="owned">The lease.</param>
 /// <param name="giveBack">Called once, in place of the release.</param>
@@ -21,6 +23,26 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = 
 
     public IReadOnlyList<ILockLease> Parts { get; } = [owned];
 
+    /// <summary>Shares a lease that the flow runs under.</summary>
+    /// <inheritdoc cref="ThrowIfLess"/>
+    /// <exception cref="LockLostException">The lease has ended.</exception>
+    public static SharedLease Of(ILockLease held, LockAccess wanted, string caller)
+    {
+        ThrowIfLess(held, wanted, caller);
+        held.ThrowIfLost();
+        return new SharedLease(held);
+    }
+
+    /// <param name="held">The lease of a single lock.</param>
+    /// <param name="wanted">What the nested call asks for.</param>
+    /// <param name="caller">The nested call, as the subject of a sentence.</param>
+    /// <exception cref="LockHeldByFlowException">The lease gives less than the call asks for.</exception>
+    public static void ThrowIfLess(ILockLease held, LockAccess wanted, string caller)
+    {
+        if (LockAccess.Of(held.Singles()[0]).WhyLessThan(wanted) is { } why)
+            throw new LockHeldByFlowException(held.Name, $"{caller} cannot share that lease, because {why}");
+    }
+
     public void ThrowIfLost() => owned.ThrowIfLost();
 
     public async ValueTask<bool> ReleaseAsync()
@@ -32,5 +54,5 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = 
     public ValueTask DisposeAsync() => Interlocked.Exchange(ref _giveBack, null)?.Invoke() ?? ValueTask.CompletedTask;
 
     public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        throw new InvalidOperationException($"The lease of lock '{Name}' is shared with the surrounding flow or transaction, so this request cannot detach it.");
+        throw new InvalidOperationException($"The lease of lock '{Name}' is shared with the surrounding flow or transaction, so this call cannot detach it.");
 }

@@ -17,6 +17,8 @@ internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerm
 
     public override bool ExcludesItself => request.Kind != LockKind.Semaphore;
 
+    public override LockAccess Access => new(request.Mode, request.Permits, terms.MinHold);
+
     protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         try

@@ -70,34 +70,42 @@ internal sealed partial class LockTable
         var now = _leases.Now();
         var grants = default(PendingGrants);
         DetachedHold? hold;
+        ReleasedHold? kept;
         lock (_gate)
         {
             hold = FindDetached(leaseId, now);
             if (hold is null)
                 return false;
 
+            kept = KeepPlace_NeedsGate(hold, hold.MinHoldLeftAt(now), now);
             Remove(hold, now, ref grants);
         }
 
+        if (kept is not null)
+            FreeLater(kept);
         hold.Revoke(WhyEnded);
         grants.Notify();
         return true;
     }
 
     // One of the attached leases was released or lost. This ends the detached lease for all of them.
-    private bool EndHold(AttachedLease lease)
+    private bool EndHold(AttachedLease lease, bool keepsMinHold)
     {
         var now = _leases.Now();
         var grants = default(PendingGrants);
         var hold = lease.Hold;
+        ReleasedHold? kept;
         lock (_gate)
         {
             if (hold.Place.List is null || !hold.Attached.Remove(lease))
                 return false;
 
+            kept = KeepPlace_NeedsGate(hold, keepsMinHold ? hold.MinHoldLeftAt(now) : null, now);
             Remove(hold, now, ref grants);
         }
 
+        if (kept is not null)
+            FreeLater(kept);
         hold.Revoke(WhyEnded);
         grants.Notify();
         return true;
@@ -117,7 +125,7 @@ internal sealed partial class LockTable
                 return null;
 
             var held = _held[lease.Name];
-            hold = new DetachedHold(new DetachedGrant(lease.Name, held.Suffix(lease.Mode), lease.Terms.Owner, ttl, _leases.NextToken(now), secret), lease.Mode, Time, now);
+            hold = new DetachedHold(new DetachedGrant(lease.Name, held.Suffix(lease.Mode), lease.Terms.Owner, ttl, _leases.NextToken(now), secret, lease.MinHoldLeftAt(now)), lease.Mode, Time, now);
             holders.AddBefore(lease.Place, hold.Place);
             holders.Remove(lease.Place);
             _detached.Add(hold.LeaseId, hold);

@@ -72,6 +72,7 @@ internal sealed partial class LockTable : ILeaseTable
     {
         List<LockWaiter> waiters = [];
         List<InMemoryLease> holders = [];
+        List<ReleasedHold> released = [];
         DetachedHold[] detached;
         Action[] sessions;
         lock (_gate)
@@ -83,6 +84,7 @@ internal sealed partial class LockTable : ILeaseTable
             foreach (var held in _held.Values)
             {
                 holders.AddRange(held.Holders.OfType<InMemoryLease>());
+                released.AddRange(held.Holders.OfType<ReleasedHold>());
                 waiters.AddRange(held.Waiters);
                 held.Waiters.Clear();
             }
@@ -98,6 +100,8 @@ internal sealed partial class LockTable : ILeaseTable
         foreach (var holder in holders)
             holder.LoseWithProvider();
         foreach (var hold in detached)
+            hold.StopAlarm();
+        foreach (var hold in released)
             hold.StopAlarm();
         foreach (var lose in sessions)
             lose();
@@ -163,7 +167,7 @@ internal sealed partial class LockTable : ILeaseTable
         {
             LockKind.ReadWrite => new InMemoryReadWriteLease(request.Mode, grant, this),
             LockKind.Election => new InMemoryLeadership(grant, this),
-            _ => new InMemoryLease(grant, this),
+            _ => new InMemoryLease(grant, this) { Permits = request.Permits },
         };
         held.Holders.AddLast(lease.Place);
         return lease;
@@ -186,22 +190,27 @@ internal sealed partial class LockTable : ILeaseTable
         return held.HasRoomFor(next.Request) ? Hold(held, next.Name, next.Request, next.Terms, now) : null;
     }
 
-    public bool EndHold(InMemoryLease lease)
+    public bool EndHold(InMemoryLease lease, bool keepsMinHold)
     {
         if (lease is AttachedLease attached)
-            return EndHold(attached);
+            return EndHold(attached, keepsMinHold);
 
         var now = _leases.Now();
+        var rest = keepsMinHold ? lease.MinHoldLeftAt(now) : null;
         var grants = default(PendingGrants);
+        ReleasedHold? kept;
         LockWaiter? upgrader;
         lock (_gate)
         {
             if (lease.Place.List is null)
                 return false;
 
+            kept = KeepPlace_NeedsGate(lease, rest, now);
             upgrader = Remove(lease, now, ref grants);
         }
 
+        if (kept is not null)
+            FreeLater(kept);
         upgrader?.Refuse(Ended(lease));
         grants.Notify();
         return true;

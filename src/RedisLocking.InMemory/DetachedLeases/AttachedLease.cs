@@ -7,9 +7,9 @@ namespace RedisLocking.DetachedLeases;
 /// lease. The first that releases it ends it for all.
 /// </summary>
 internal sealed class AttachedLease(DetachedHold hold, GrantMoment now, TimeProvider time, ILeaseTable table)
-    : InMemoryLease(
-        new LeaseGrant(hold.Name, hold.LeaseId, hold.Grant.Token, new LeaseTerms(hold.Grant.Ttl, MaxHold: null, hold.Grant.Owner), now.Timestamp, time),
-        table)
+    : InMemoryLease(new LeaseGrant(hold.Name, hold.LeaseId, hold.Grant.Token, hold.Grant.Terms, now.Timestamp, time), table)
 {
     public DetachedHold Hold => hold;
+
+    public override LockAccess Access => new(hold.Mode, hold.Grant.Permits, hold.Grant.MinHold);
 }

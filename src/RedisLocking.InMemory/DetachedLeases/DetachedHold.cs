@@ -6,6 +6,7 @@ namespace RedisLocking.DetachedLeases;
 internal sealed class DetachedHold : IHolder, IEnding
 {
     private readonly TimeProvider _time;
+    private readonly long _grantedAt;
     private long _renewedAt;
     private Alarm? _alarm;
     private Action? _whenEnded;
@@ -14,7 +15,7 @@ internal sealed class DetachedHold : IHolder, IEnding
     public DetachedHold(DetachedGrant grant, LockMode mode, TimeProvider time, GrantMoment now)
     {
         _time = time;
-        _renewedAt = now.Timestamp;
+        _grantedAt = _renewedAt = now.Timestamp;
         Grant = grant;
         LeaseId = grant.LeaseId;
         Mode = mode;
@@ -39,6 +40,9 @@ internal sealed class DetachedHold : IHolder, IEnding
     public List<AttachedLease> Attached { get; } = [];
 
     public TimeSpan ExpiresIn => Attached.Count > 0 ? Grant.Ttl : TimeSpan.FromTicks(Math.Max(0, (Grant.Ttl - _time.GetElapsedTime(Volatile.Read(ref _renewedAt))).Ticks));
+
+    /// <summary>The rest of its MinHold. Null if there is none.</summary>
+    public TimeSpan? MinHoldLeftAt(GrantMoment now) => Grant.Terms.MinHoldLeftAfter(_time.GetElapsedTime(_grantedAt, now.Timestamp));
 
     public void Renew_NeedsGate(GrantMoment now) => Volatile.Write(ref _renewedAt, Math.Max(_renewedAt, now.Timestamp));
 

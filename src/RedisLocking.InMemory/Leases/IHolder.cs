@@ -1,6 +1,6 @@
 namespace RedisLocking.Leases;
 
-/// <summary>A holder of a lock: a lease of this process or a detached lease.</summary>
+/// <summary>A holder of a lock: a lease of this process, a detached lease, or the rest of a released one.</summary>
 internal interface IHolder
 {
     LockName Name { get; }

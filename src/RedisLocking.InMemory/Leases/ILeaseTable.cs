@@ -9,7 +9,9 @@ internal interface ILeaseTable
     FlowRules Rules { get; }
 
     /// <summary>Releases the lock. Returns false if the lease no longer holds it.</summary>
-    bool EndHold(InMemoryLease lease);
+    /// <param name="lease">The lease.</param>
+    /// <param name="keepsMinHold">Whether the lock stays taken for the rest of the lease's MinHold.</param>
+    bool EndHold(InMemoryLease lease, bool keepsMinHold);
 
     /// <summary>Turns the lease into a detached lease.</summary>
     /// <exception cref="LockLostException">The lease no longer holds its lock.</exception>

@@ -44,6 +44,11 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
 
     public override TimeSpan? Ttl => Terms.Ttl;
 
+    /// <summary>The number of permits that its caller asked for. 1 for other locks than a semaphore.</summary>
+    public int Permits { get; init; } = 1;
+
+    public override LockAccess Access => new(Mode, Permits, Terms.MinHold);
+
     public virtual LockMode Mode => LockMode.Exclusive;
 
     public LinkedListNode<IHolder> Place { get; }
@@ -59,6 +64,9 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
     public ILeaseTable Table => _table;
 
     public override FlowRules Rules => _table.Rules;
+
+    /// <summary>The rest of its MinHold. Null if there is none.</summary>
+    public TimeSpan? MinHoldLeftAt(GrantMoment now) => Terms.MinHoldLeftAfter(_time.GetElapsedTime(_grantedAt, now.Timestamp));
 
     /// <summary>Ends the lease after an upgrade or a downgrade.</summary>
     public void EndReplaced(InMemoryLease next)
@@ -104,7 +112,7 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
     {
         // The alarm may be late. By the clock, the lease had already expired.
         var expired = !_providerDisposed && IsExpired();
-        answer.SetResult(_table.EndHold(this) && !expired);
+        answer.SetResult(_table.EndHold(this, keepsMinHold: !expired && !IsGivenBack) && !expired);
     }
 
     protected override void OnEnded(bool lost)
@@ -113,7 +121,7 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
         if (!WasUpgraded)
             RunEndActions();
         if (lost && !_providerDisposed)
-            _table.EndHold(this);
+            _table.EndHold(this, keepsMinHold: false);
     }
 
     private void RunEndActions() => Volatile.Read(ref _whenEnded)?.Invoke();

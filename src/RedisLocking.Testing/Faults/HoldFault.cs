@@ -1,3 +1,5 @@
+using RedisLocking.Leases;
+
 namespace RedisLocking.Testing.Faults;
 
 /// <summary>
@@ -28,7 +30,7 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
         {
             if (!TryKeep(lease))
             {
-                await lease.DisposeAsync().ConfigureAwait(false);
+                await LockLease.GiveBackAsync(lease).ConfigureAwait(false);
                 return;
             }
         }
@@ -53,7 +55,7 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
         }
 
         foreach (var lease in leases)
-            _ = lease.ReleaseAsync().AsTask(); // In memory, this completes synchronously.
+            _ = LockLease.GiveBackAsync(lease).AsTask(); // Without the MinHold of the code under test. In memory, this completes synchronously.
     }
 
     private bool TryKeep(ILockLease lease)

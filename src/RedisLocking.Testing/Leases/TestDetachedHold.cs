@@ -1,4 +1,5 @@
 using RedisLocking.DetachedLeases;
+using RedisLocking.Leases;
 
 namespace RedisLocking.Testing.Leases;
 
@@ -18,7 +19,9 @@ internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : I
 
     public bool LoseBecause(string why)
     {
-        _ = _inside.ReleaseAsync().AsTask();
+        // A release by the handle would keep the lock for its MinHold.
+        if (_inside.HoldAsync().AsTask() is { IsCompletedSuccessfully: true } attached)
+            _ = LockLease.GiveBackAsync(attached.Result).AsTask();
         return store.EndDetached(LeaseId, LockEventKind.Lost);
     }
 }

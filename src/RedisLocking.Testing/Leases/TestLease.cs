@@ -31,6 +31,8 @@ internal class TestLease : LockLease, ITestHold
 
     public override TimeSpan? Ttl => _granted.Ttl;
 
+    public override LockAccess Access => LockAccess.Of(_granted);
+
     protected TimeSpan? MaxHold { get; }
 
     protected override string WhyLost => _whyLost!;
@@ -97,7 +99,7 @@ internal class TestLease : LockLease, ITestHold
 
         _store.History.Add(LockEventKind.Lost, Name, FencingToken);
         if (!_providerDisposed)
-            ReleaseInside();
+            ReleaseInside(keepsMinHold: false);
     }
 
     private void LoseToMaxHold() => LoseBecause(WasHeldFor(MaxHold!.Value));
@@ -123,22 +125,23 @@ internal class TestLease : LockLease, ITestHold
 
         // The alarm may be late. By the clock, the lease may already have expired.
         var expired = IsExpired();
+        var keepsMinHold = !expired && !IsGivenBack;
         if (await _store.ReachAsync([Name], CancellationToken.None).ConfigureAwait(false) is { } failure)
         {
             _store.History.Add(LockEventKind.Unavailable, Name, FencingToken);
-            failure.Outage.RunWhenOver(ReleaseInside);
+            failure.Outage.RunWhenOver(() => ReleaseInside(keepsMinHold));
             throw TestStore.Unavailable(Name);
         }
 
         _store.History.Add(expired ? LockEventKind.Lost : LockEventKind.Released, Name, FencingToken);
-        ReleaseInside();
+        ReleaseInside(keepsMinHold);
         return !expired;
     }
 
     // The in-memory provider never refuses a release, and completes it synchronously.
-    private void ReleaseInside()
+    private void ReleaseInside(bool keepsMinHold)
     {
-        _ = _granted.ReleaseAsync().AsTask();
+        _ = (keepsMinHold ? _granted.DisposeAsync() : GiveBackAsync(_granted)).AsTask();
         if (LeaseId.StartsWith(LeaseIdText.Detached, StringComparison.Ordinal))
             _store.LoseOthersAttached(LeaseId, except: this);
     }

@@ -1,4 +1,5 @@
 using RedisLocking.Flows;
+using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.Testing.Faults;
 using RedisLocking.Testing.Leases;
@@ -40,6 +41,8 @@ internal sealed class TestLock(IDistributedLock inside, IDistributedLock excludi
     public override FlowRules Rules => store.Rules;
 
     public override bool ExcludesItself => !isSemaphore;
+
+    public override LockAccess Access => (inside as DistributedLock)?.Access ?? base.Access;
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {

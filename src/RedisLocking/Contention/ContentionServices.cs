@@ -21,6 +21,7 @@ internal sealed class ContentionServices
     public ContentionServices(LeaseHost host, LeaseIds ids, IWakeChannel wake, Sweeper sweeper, TimeSpan localPassBudget)
     {
         _sweeper = sweeper;
+        MinHolds = new MinHoldReleases(sweeper);
         Host = host;
         Ids = ids;
         Wake = wake;
@@ -34,6 +35,8 @@ internal sealed class ContentionServices
     public IWakeChannel Wake { get; }
 
     public TimeSpan LocalPassBudget { get; }
+
+    public MinHoldReleases MinHolds { get; }
 
     /// <inheritdoc cref="RedisLockOptions.MaxOutage"/>
     public required TimeSpan MaxOutage { get; init; }
@@ -50,6 +53,10 @@ internal sealed class ContentionServices
 
     public async Task LeaveAsync(ILockStore store, LockKeys keys, string leaseId)
     {
+        // A late message or answer about its grant may come after the release.
+        if (MinHolds.IsUnconfirmed(leaseId))
+            return;
+
         Interlocked.Increment(ref _leaving);
         Wake.Remove(leaseId);
         try

@@ -1,3 +1,4 @@
+using RedisLocking.Leases;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
@@ -34,4 +35,7 @@ internal interface ILockStore
 
     /// <summary>Removes an id from the lock and its queue, whatever its state. Returns true if it held the lock.</summary>
     Task<bool> LeaveAsync(LockKeys keys, string leaseId);
+
+    /// <summary>Ends a lease now, and frees its lock when its MinHold ends. Returns true if it held the lock.</summary>
+    Task<bool> LeaveAtAsync(LockKeys keys, string leaseId, MinHoldEnd end);
 }

@@ -27,7 +27,8 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     {
         LongestTtl.ThrowIfExceeded(longestTtl, ttl, "a handle of lock", hold.Keys.Name, nameof(ttl));
         var secret = DetachedGrant.NewSecret();
-        var before = DetachedGrant.IdBeforeToken(hold.Keys.Name, hold.For.Owner, ttl, secret);
+        var minHold = hold.For.MinHoldLeftAfter(host.Clock.Now - hold.Lease!.GrantedAt);
+        var before = DetachedGrant.IdBeforeToken(hold.Keys.Name, hold.For.Owner, ttl, minHold, secret);
         var token = await LeaseReplacement.RunAsync(
             hold,
             deadline => DetachAsync(kind, hold, before, ttl, deadline),
@@ -37,7 +38,7 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
         if (token is not { } granted)
             throw new LockLostException(hold.Keys.Name, $"The lease of lock '{hold.Keys.Name}' is lost: {LossCause.Refused.Why}. Somebody else may hold it now.");
 
-        var grant = new DetachedGrant(hold.Keys.Name, kind.DetachedSuffix, hold.For.Owner, ttl, granted, secret);
+        var grant = new DetachedGrant(hold.Keys.Name, kind.DetachedSuffix, hold.For.Owner, ttl, granted, secret, minHold);
         return new Detachment(grant, attach(grant));
     }
 
@@ -51,7 +52,7 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     public async Task<Detachment?> TakeAsync(ScriptedKind kind, LockKeys keys, LeaseTerms terms)
     {
         var secret = DetachedGrant.NewSecret();
-        var call = new HandleGrantCall(keys, DetachedGrant.IdBeforeToken(keys.Name, terms.Owner, terms.Ttl, secret), terms.Ttl);
+        var call = new HandleGrantCall(keys, DetachedGrant.IdBeforeToken(keys.Name, terms.Owner, terms.Ttl, terms.MinHold, secret), terms.Ttl);
         kind.Store.Acquires.Send(call);
         long token;
         try
@@ -70,7 +71,7 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
 
         if (token <= 0)
             return null;
-        var grant = new DetachedGrant(keys.Name, kind.DetachedSuffix, terms.Owner, terms.Ttl, new FencingToken(token), secret);
+        var grant = new DetachedGrant(keys.Name, kind.DetachedSuffix, terms.Owner, terms.Ttl, new FencingToken(token), secret, terms.MinHold);
         return new Detachment(grant, attach(grant));
     }
 

@@ -141,7 +141,7 @@ internal partial class LockCoordinator : IHoldOwner
         var refused = TakeOverdue_NeedsGate(failure: null);
 
         // If the holds are short, fetch tokens for the next callers while the first one holds the lock.
-        if (Waiters.Count > 0 && _grants.PassedOnInLastTurn && hold.Tokens.Left == 0)
+        if (Waiters.Count > 0 && _grants.PassedOnInLastTurn && hold.Tokens.Left == 0 && !hold.IsPinned)
             step = step with { Tokens = ExpectTokens_NeedsGate(hold) };
         return Refuse_NeedsGate(step, refused, failure: null);
     }

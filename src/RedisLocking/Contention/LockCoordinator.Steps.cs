@@ -121,7 +121,7 @@ internal partial class LockCoordinator
                 break;
             case Step.Kind.Release:
                 step.Hold!.End();
-                _kind.Store.Releases.Send(new ReleaseCall(this, step.Hold, step.Answer));
+                new ReleaseCall(this, step.Hold, step.Answer).Send(_kind);
                 break;
         }
 

@@ -50,6 +50,9 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <summary>Whether a holder may have the lock beside others: a reader, or one of a semaphore.</summary>
     public virtual bool HasSeveralHolders => !ExcludesItself;
 
+    /// <summary>The mode of its leases. <see cref="LockMode.Exclusive"/> for a semaphore too.</summary>
+    public virtual LockMode Mode => LockMode.Exclusive;
+
     /// <summary>Whether any number of callers can hold the lock together.</summary>
     public bool IsReader => HasSeveralHolders && ExcludesItself;
 
@@ -113,6 +116,12 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
 
     /// <summary>Turns a hold into a detached lease.</summary>
     public abstract Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl);
+
+    /// <summary>When the MinHold of a lease ends. Null if this process knows that it has passed.</summary>
+    public virtual MinHoldEnd? FindMinHoldEnd(RedisLease lease) => lease.GrantedAt + lease.MinHold is { } end && end > Host.Clock.Now ? new MinHoldEnd(end) : null;
+
+    /// <inheritdoc cref="MinHoldReleases.ReleaseAsync"/>
+    public Task<bool> ReleaseAtAsync(LockKeys keys, string leaseId, MinHoldEnd end) => services.MinHolds.ReleaseAsync(store, keys, leaseId, end);
 
     /// <summary>Removes an id that has no holder in this process, whatever happened to the call that it was sent in.</summary>
     public void Sweep(LockKeys keys, string leaseId) => services.Sweep(store, keys, leaseId);

@@ -14,6 +14,7 @@ namespace RedisLocking.Contention;
 /// <param name="Ask">Joins the queue, and later returns its state.</param>
 /// <param name="Stay">Keeps places in their queues, many in one call.</param>
 /// <param name="Leave">Removes an id from the lock and its queue, whatever its state.</param>
+/// <param name="LeaveAt">Releases a lease, and keeps its lock for the rest of its MinHold.</param>
 /// <param name="Detach">Turns a lease into a detached lease.</param>
 /// <param name="Check">Returns the remaining TTL of a lease.</param>
 /// <param name="Force">Takes the lock away from its holders.</param>
@@ -30,6 +31,7 @@ internal sealed record LockScripts(
     RedisScript Ask,
     RedisScript Stay,
     RedisScript Leave,
+    RedisScript LeaveAt,
     RedisScript Detach,
     RedisScript Check,
     RedisScript Force,

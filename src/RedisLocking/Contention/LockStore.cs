@@ -73,6 +73,10 @@ internal sealed class LockStore : ILockStore
     public async Task<bool> LeaveAsync(LockKeys keys, string leaseId) =>
         (long)await RunOnLockAsync(_scripts.Leave, keys, [leaseId, _claim, _channels]).ConfigureAwait(false) == 1;
 
+    public async Task<bool> LeaveAtAsync(LockKeys keys, string leaseId, MinHoldEnd end) =>
+        (long)await RunOnLockAsync(
+            _scripts.LeaveAt, keys, [leaseId, _claim, _channels, LeaseIdText.Released(leaseId), end.MostLeftAt(_runner.Clock.Now), end.Token]).ConfigureAwait(false) == 1;
+
     /// <summary>
     /// Turns a lease into a detached lease. Returns its token, or 0 if the lease has ended. The call can be repeated, and
     /// then reports the outcome of its first run.

@@ -36,6 +36,8 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     public override bool ExcludesItself => kind.ExcludesItself;
 
+    public override LockAccess Access => new(kind.Mode, kind.Permits, terms.MinHold);
+
     public override bool WaitsOut(LockUnavailableException failure) => failure.InnerException is StoreFailure inner && kind.WaitsOut(inner, outage: TimeSpan.Zero);
 
     // If no other code stands between the table and the caller, the waiter completes the flow's entry. That saves an async frame.
@@ -136,11 +138,11 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
     }
 
-    private static async Task<LeaseHandle> HandleAsync(Detachment taken, CancellationToken cancellationToken)
+    private async Task<LeaseHandle> HandleAsync(Detachment taken, CancellationToken cancellationToken)
     {
         if (!cancellationToken.IsCancellationRequested)
             return HandleText.Write([taken.Grant]);
-        await taken.Lease.ReleaseAsync(CancellationToken.None).ConfigureAwait(false);
+        await kind.LeaveAsync(keys, taken.Lease.LeaseId).ConfigureAwait(false); // A release would keep the lock for its MinHold.
         throw new OperationCanceledException(cancellationToken);
     }
 

@@ -15,6 +15,14 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, Hold hold, TaskCo
 
     public override bool IsProbablyUnmarked => !hold.IsPinned && !hold.IsContended && hold.Lease is { } lease && hold.Host.Clock.Now - lease.GrantedAt < ShortHold;
 
+    public void Send(LockKind kind)
+    {
+        if (hold.Lease is { KeepsMinHold: true } lease && kind.FindMinHoldEnd(lease) is { } end)
+            _ = ReleaseAtAsync(kind, end);
+        else
+            kind.Store.Releases.Send(this);
+    }
+
     public override void OnReply(long reply)
     {
         if (answer is not null)
@@ -32,6 +40,27 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, Hold hold, TaskCo
     public override void OnFailure(StoreFailure failure)
     {
         coordinator.Sweep(hold);
+        Fail(failure);
+    }
+
+    private async Task ReleaseAtAsync(LockKind kind, MinHoldEnd end)
+    {
+        bool wasHeld;
+        try
+        {
+            wasHeld = await kind.ReleaseAtAsync(Keys, Id, end).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            Fail(ServerErrors.ToFailure(error));
+            return;
+        }
+
+        OnReply(wasHeld ? 1 : 0);
+    }
+
+    private void Fail(StoreFailure failure)
+    {
         if (answer is not null)
         {
             coordinator.Host.ReleaseFailed(hold, failure);

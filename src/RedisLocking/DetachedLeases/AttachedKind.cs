@@ -15,6 +15,8 @@ internal sealed class AttachedKind(ScriptedKind inner, RedisDetachedLease detach
 
     public override RedisLease NewLease(Hold hold, FencingToken token, int pass) => new AttachedLease(detached, hold);
 
+    public override MinHoldEnd? FindMinHoldEnd(RedisLease lease) => detached.MinHoldEnd;
+
     public override Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) => inner.PinAsync(keys, leaseId, ttl);
 
     public override Condition? PinnedBy(LockKeys keys, string leaseId) => inner.PinnedBy(keys, leaseId);

@@ -26,6 +26,9 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     /// <summary>The logical database of the lock.</summary>
     public int? Database => services.Host.Connection?.Database;
 
+    /// <summary>Null if a release frees the lock at once.</summary>
+    public MinHoldEnd? MinHoldEnd => grant.MinHold is { } time ? new MinHoldEnd(time, grant.Token.Value) : null;
+
     public async ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -49,15 +52,15 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     public async ValueTask<bool> ReleaseAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var call = new DetachedCall(keys, LeaseId, default, services.Host.Clock);
-        kind.Store.Releases.Send(call);
         try
         {
-            return await call.Answer.ConfigureAwait(false);
+            return await SendReleaseAsync().ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {
-            if (failure.MayHaveRun)
+            if (failure.MayHaveRun && MinHoldEnd is { } end)
+                services.MinHolds.Sweep(kind.Store, keys, LeaseId, end);
+            else if (failure.MayHaveRun)
                 services.Sweep(kind.Store, keys, LeaseId);
             throw Unavailable("released", failure);
         }
@@ -67,8 +70,17 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (await SendRenewalAsync().ConfigureAwait(false) is { } sent)
-            return table.Adopt(new AttachedKind(kind, this, services), keys, new LeaseTerms(grant.Ttl, MaxHold: null, grant.Owner), LeaseId, LeaseClock.Deadline(sent, grant.Ttl), grant.Token);
+            return table.Adopt(new AttachedKind(kind, this, services), keys, grant.Terms, LeaseId, LeaseClock.Deadline(sent, grant.Ttl), grant.Token);
         throw new LockLostException(Name, $"The detached lease of lock '{Name}' has ended: its TTL ended, it was released, or the lock was taken away. Somebody else may hold it now.");
+    }
+
+    private Task<bool> SendReleaseAsync()
+    {
+        if (MinHoldEnd is { } end)
+            return kind.Store.LeaveAtAsync(keys, LeaseId, end);
+        var call = new DetachedCall(keys, LeaseId, default, services.Host.Clock);
+        kind.Store.Releases.Send(call);
+        return call.Answer;
     }
 
     /// <summary>Renews the lease and returns when the call was sent. Returns null if the lease has ended.</summary>

@@ -37,6 +37,7 @@ internal sealed class Hold : BatchedCall, IScheduled
         _owner = owner;
         _terms = terms;
         _deadline = deadline.Ticks;
+        _state = terms.MinHold is null ? 0 : Pinned;
         Id = id;
     }
 
@@ -71,7 +72,7 @@ internal sealed class Hold : BatchedCall, IScheduled
     /// <summary>The lease settings.</summary>
     public LeaseTerms For => _terms;
 
-    /// <summary>Whether transactions depend on the value in Redis. The hold then no longer passes to another lease in this process.</summary>
+    /// <summary>Whether transactions depend on the value in Redis, or the lease has a MinHold. The hold then does not pass to another lease in this process.</summary>
     public bool IsPinned => (Volatile.Read(ref _state) & Pinned) != 0;
 
     /// <summary>Whether another process probably waits, so that the release needs the script.</summary>

@@ -28,6 +28,13 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
     public override TimeSpan? Ttl => _hold.Ttl;
 
+    public TimeSpan? MinHold => _hold.For.MinHold;
+
+    public override LockAccess Access => new(KindSuffix.ModeOf(_hold.Id) ?? LockMode.Exclusive, KindSuffix.PermitsOfId(_hold.Id), MinHold);
+
+    /// <summary>Whether its release must keep the lock for the rest of <see cref="MinHold"/>.</summary>
+    public bool KeepsMinHold => MinHold is not null && !IsGivenBack && !_hold.WasLost;
+
     // Transactions and entries of the versioned store that depend on the lease do not know of open releases.
     public virtual bool ReleasesInBackground => (_hold.For.ReleaseInBackground ?? Host.ReleasesInBackground) && !_guardsData;
 

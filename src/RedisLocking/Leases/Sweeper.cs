@@ -38,17 +38,18 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
     /// <summary>Deletes the lease with this id, now and whenever it appears within two minutes.</summary>
     /// <param name="leaseId">The id, which no current lease has.</param>
     /// <param name="delete">Compares and deletes the id. Returns true if it existed.</param>
-    public void Sweep(string leaseId, Func<Task<bool>> delete)
+    /// <param name="onEnd">Called when the sweeper stops trying.</param>
+    public void Sweep(string leaseId, Func<Task<bool>> delete, Action? onEnd = null)
     {
-        var swept = new Swept(this, leaseId, delete);
+        var swept = new Swept(this, leaseId, delete, onEnd);
+        bool isAdded;
         lock (_gate)
-        {
-            if (_sweeping.Count >= MostAtOnce)
-                return;
-            _sweeping.Add(swept);
-        }
+            isAdded = _sweeping.Count < MostAtOnce && _sweeping.Add(swept);
 
-        swept.Start();
+        if (isAdded)
+            swept.Start();
+        else
+            onEnd?.Invoke();
     }
 
     /// <summary>Tries all ids now, because Redis is back. A caller that has waited for Redis may stand behind its own earlier id.</summary>
@@ -78,7 +79,7 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
             _sweeping.Remove(swept);
     }
 
-    private sealed class Swept(Sweeper sweeper, string leaseId, Func<Task<bool>> delete) : IScheduled
+    private sealed class Swept(Sweeper sweeper, string leaseId, Func<Task<bool>> delete, Action? onEnd) : IScheduled
     {
         private TimeSpan _began;
         private int _attempts;
@@ -126,7 +127,10 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
             var next = _began + (_attempts < First.Length ? First[_attempts] : First[^1] + ((_attempts - First.Length + 1) * Then));
             var now = Host.Clock.Now;
             if (swept || next - _began > Longest || !Host.Wheel.Schedule(this, next > now ? next : now))
+            {
                 sweeper.Done(this);
+                onEnd?.Invoke();
+            }
         }
     }
 }

@@ -129,7 +129,7 @@ internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockT
         catch (LockUnavailableException)
         {
             foreach (var granted in answers.Where(answer => answer is { IsCompletedSuccessfully: true, Result: not null }))
-                await granted.Result!.DisposeAsync().ConfigureAwait(false);
+                await LockLease.GiveBackAsync(granted.Result!).ConfigureAwait(false);
             throw;
         }
 

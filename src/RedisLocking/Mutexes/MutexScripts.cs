@@ -22,6 +22,7 @@ internal static class MutexScripts
         RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua"),
         RedisScript.Load("Mutexes/stay.lua"),
         RedisScript.LoadGranting(holdOff, "Mutexes/leave.lua"),
+        RedisScript.LoadGranting(holdOff, "Mutexes/leave.lua", "Mutexes/minhold.lua"),
         RedisScript.Load("Mutexes/detach.lua"),
         RedisScript.Load("Mutexes/check.lua"),
         RedisScript.LoadGranting(holdOff, "Mutexes/force.lua"));

@@ -25,6 +25,7 @@ internal static class PermitScripts
         RedisScript.LoadGranting(holdOff, "Permits/ask.lua"),
         RedisScript.Load("Permits/stay.lua"),
         RedisScript.LoadGranting(holdOff, "Permits/leave.lua"),
+        RedisScript.LoadGranting(holdOff, "Permits/leave.lua", "Permits/minhold.lua"),
         RedisScript.Load("Permits/detach.lua"),
         RedisScript.Load("Permits/check.lua"),
         RedisScript.LoadGranting(holdOff, "Permits/force.lua"));

@@ -12,6 +12,8 @@ internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks lock
     /// <summary>Pinning turns a single holder into a set, which stays one while the lock is held. The set of a writer has no other holder.</summary>
     public override Condition? PinnedBy(LockKeys keys, string leaseId) => mode == LockMode.Write ? Condition.SortedSetContains(keys.LockBytes, leaseId) : null;
 
+    public override LockMode Mode => mode;
+
     public override bool HasSeveralHolders => mode == LockMode.Read;
 
     /// <summary>Readers share one turn. They get a whole batch, so that those of a free lock seldom wait for the answer to another.</summary>

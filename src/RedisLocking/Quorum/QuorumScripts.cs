@@ -13,5 +13,6 @@ internal static class QuorumScripts
     public static readonly RedisScript WriteBack = RedisScript.Load("Quorum/writeback.lua");
     public static readonly RedisScript Renew = RedisScript.Load("Mutexes/renew.lua");
     public static readonly RedisScript Release = RedisScript.Load("Quorum/release.lua");
+    public static readonly RedisScript MinHold = RedisScript.Load("Quorum/minhold.lua");
     public static readonly RedisScript Admit = RedisScript.Load("Quorum/admit.lua");
 }

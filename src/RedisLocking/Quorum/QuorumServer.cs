@@ -24,6 +24,7 @@ internal sealed class QuorumServer
         WriteBacks = Share(new BatchedScript(QuorumScripts.WriteBack, TakesToken: true, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
         Renewals = Share(new BatchedScript(QuorumScripts.Renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds, InBackground: true));
         Releases = Share(new BatchedScript(QuorumScripts.Release, TakesToken: false, TakesQueue: true, CommonCount: 1, (_, arguments) => arguments[0] = freed));
+        MinHolds = Share(new BatchedScript(QuorumScripts.MinHold, TakesToken: false, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
 
         BatchingQueue Share(BatchedScript shared) => new(shared, Runner, host.Wheel, host.Metrics, operationDeadline);
     }
@@ -44,6 +45,8 @@ internal sealed class QuorumServer
     public BatchingQueue Renewals { get; }
 
     public BatchingQueue Releases { get; }
+
+    public BatchingQueue MinHolds { get; }
 
     /// <summary>Reads the membership of the server, or makes it a member. The script describes the arguments.</summary>
     /// <exception cref="StoreFailure">The server did not answer.</exception>

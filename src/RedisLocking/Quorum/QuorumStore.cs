@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using RedisLocking.Contention;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
@@ -85,6 +86,20 @@ internal sealed class QuorumStore : ILockStore
     {
         var answer = new Answer(keys, leaseId);
         Releases.Send(answer);
+        return await answer.Reply.ConfigureAwait(false) != 0;
+    }
+
+    public async Task<bool> LeaveAtAsync(LockKeys keys, string leaseId, MinHoldEnd end)
+    {
+        var left = end.MostLeftAt(_clock.Now);
+        if (left == 0)
+            return await LeaveAsync(keys, leaseId).ConfigureAwait(false);
+
+        var answer = new Answer(keys, leaseId);
+        var ballot = new QuorumCall(answer, _servers.Count);
+        var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.Released(leaseId)} {left}");
+        foreach (var server in _servers)
+            server.MinHolds.Send(new QuorumRequest(answer, server, ballot, QuorumRequestKind.Release, argument));
         return await answer.Reply.ConfigureAwait(false) != 0;
     }
 

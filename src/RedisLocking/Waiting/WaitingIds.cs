@@ -45,6 +45,13 @@ internal abstract class WaitingIds : IWakeChannel
             waiting.AskWithin(WaitTimes.Claim);
     }
 
+    /// <summary>A holder of the lock of this id ends in this time, without a release.</summary>
+    protected void ExpectEnd(string leaseId, TimeSpan left)
+    {
+        if (_waiting.TryGetValue(leaseId, out var waiting))
+            waiting.AskWithin(left);
+    }
+
     private void AlertAll()
     {
         foreach (var (_, waiting) in _waiting)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using RedisLocking.Connections;
 using RedisLocking.Timing;
 using StackExchange.Redis;
@@ -11,9 +12,10 @@ namespace RedisLocking.Waiting;
 /// </summary>
 internal sealed class WakeChannel : WaitingIds
 {
-    // The messages of Waiting/places.lua and Waiting/alert.lua.
+    // The messages of Waiting/places.lua, Waiting/alert.lua and Contention/minhold.lua.
     private const string EchoMessage = "echo";
     private const string AlertMessage = "alert ";
+    private const string EndMessage = "ends";
 
     private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(10);
 
@@ -87,6 +89,8 @@ internal sealed class WakeChannel : WaitingIds
             Echo.OnHeard();
         else if (text.StartsWith(AlertMessage, StringComparison.Ordinal))
             Alert(text[AlertMessage.Length..]);
+        else if (text.StartsWith(EndMessage, StringComparison.Ordinal) && text.Split(' ') is [_, var left, var id] && int.TryParse(left, CultureInfo.InvariantCulture, out var milliseconds))
+            ExpectEnd(id, TimeSpan.FromMilliseconds(milliseconds));
         else if (Grant.TryParse(text, out var grant) && !TryGrant(grant))
             _onUnknown(grant);
     }

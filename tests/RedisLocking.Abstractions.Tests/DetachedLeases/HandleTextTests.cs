@@ -29,11 +29,35 @@ public sealed class HandleTextTests
     }
 
     [Fact]
+    public void Read_LocksWithAndWithoutAMinHold_KeepTheirOwn()
+    {
+        var handle = HandleText.Write([Grant, Grant with { MinHold = TimeSpan.FromMinutes(5) }]);
+
+        HandleText.Read(handle).Select(grant => grant.MinHold).ShouldBe([null, TimeSpan.FromMinutes(5)]);
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(long.MaxValue)]
+    public void Read_OfAMinHoldThatNoLeaseHas_IsRefused(long ticks) => ShouldBeRefused(HandleText.Write([Grant with { MinHold = TimeSpan.FromTicks(ticks) }]).Value);
+
+    [Fact]
+    public void Write_WithoutAMinHold_IsWhatTheFirstReleasesWrite()
+    {
+        HandleText.Write([Grant]).Value.ShouldBe("AQAwMTIzNDU2Nzg5YWJjZGVmgJiavASAgIGxhOmRAwtkb2N1bWVudDo0MgNhZGFfQQaw");
+        Grant.LeaseId.ShouldBe("v1/~detached/0/ada/a5da3fe3e954e9c03f68bb95a778be06/1767225600000000");
+    }
+
+    [Fact]
+    public void LeaseId_WithAnotherMinHold_IsAnother() =>
+        new[] { Grant, Grant with { MinHold = TimeSpan.FromMinutes(1) }, Grant with { MinHold = TimeSpan.FromMinutes(2) } }.Select(grant => grant.LeaseId).ShouldBeUnique();
+
+    [Fact]
     public void Read_AsManyLocksAsCanBeTakenTogether_AreReadInTheirOrder()
     {
         var grants = Enumerable.Range(0, ILockProvider.MaxLocks).Select(number => Grant with { Name = new LockName($"{number:D4}".PadRight(LockName.MaxBytes, 'x')), Owner = new string('é', 128) });
 
-        var handle = HandleText.Write(grants);
+        var handle = HandleText.Write([.. grants]);
 
         handle.Value.Length.ShouldBeLessThan(LeaseHandle.MaxLength);
         HandleText.Read(handle).Select(grant => grant.LeaseId).ShouldBe(grants.Select(grant => grant.LeaseId));
@@ -58,7 +82,7 @@ public sealed class HandleTextTests
     }
 
     [Theory]
-    [InlineData(0, 2)] // another version
+    [InlineData(0, 3)] // another version
     [InlineData(1, 200)] // a kind that is longer than the handle
     [InlineData(1, 1)] // a kind that is none
     public void Read_MadeUpWithTheRightChecksum_IsRefused(int index, byte value)
@@ -92,7 +116,7 @@ public sealed class HandleTextTests
     public void Read_OfNoLock_IsRefused() => ShouldBeRefused(HandleText.Write([]).Value);
 
     [Fact]
-    public void Read_OfTooManyLocks_IsRefused() => ShouldBeRefused(HandleText.Write(Enumerable.Repeat(Grant, ILockProvider.MaxLocks + 1)).Value);
+    public void Read_OfTooManyLocks_IsRefused() => ShouldBeRefused(HandleText.Write([.. Enumerable.Repeat(Grant, ILockProvider.MaxLocks + 1)]).Value);
 
     [Fact]
     public void LeaseId_AnythingAltered_IsAnother()

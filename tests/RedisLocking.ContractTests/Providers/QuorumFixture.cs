@@ -1,6 +1,8 @@
 using System.Globalization;
 using RedisLocking.ContractTests.Deadlocks;
+using RedisLocking.ContractTests.Flows;
 using RedisLocking.ContractTests.Kinds;
+using RedisLocking.ContractTests.MinHolds;
 using RedisLocking.ContractTests.MultiLocks;
 using RedisLocking.ContractTests.Mutexes;
 using RedisLocking.TestSupport;
@@ -16,7 +18,8 @@ public sealed class QuorumFixture : ProviderFixture
     public override Type ProviderType => typeof(RedisQuorumLockProvider);
 
     public override bool Offers(Type contract) =>
-        contract == typeof(MutexContract<>) || contract == typeof(EveryKindContract<>) || contract == typeof(AllOfContract<>) || contract == typeof(DeadlockContract<>);
+        contract == typeof(MutexContract<>) || contract == typeof(EveryKindContract<>) || contract == typeof(AllOfContract<>) || contract == typeof(DeadlockContract<>)
+        || contract == typeof(MinHoldContract<>) || contract == typeof(ShareHeldContract<>);
 
     public override IReadOnlyList<HeldAs> Kinds => [HeldAs.Mutex];
 

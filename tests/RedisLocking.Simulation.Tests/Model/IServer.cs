@@ -26,6 +26,12 @@ internal interface IServer
     /// <summary>Publishes an alert.</summary>
     void Alert(string id);
 
+    /// <summary>Publishes that a holder ends in this time.</summary>
+    void AnnounceEnd(string id, long left);
+
+    /// <summary>The id that keeps the lock of a released lease.</summary>
+    string Released(string id);
+
     /// <summary>Publishes an echo to the process of this id.</summary>
     void Echo(string id);
 }

@@ -74,6 +74,15 @@ internal abstract class LockModel(IServer server)
 
     public abstract long Leave(string id);
 
+    public long LeaveAt(string id, long left)
+    {
+        if (left <= 0 || !TryReplace(id, server.Released(id), Now + left, out var hasMark))
+            return Leave(id);
+        foreach (var waiter in Waiters.Take(hasMark ? 16 : 0).Where(SendsAlerts))
+            server.AnnounceEnd(waiter, left + 1);
+        return 1;
+    }
+
     /// <summary>Deletes the lock's key, as an eviction does.</summary>
     public abstract void Evict();
 
@@ -83,6 +92,9 @@ internal abstract class LockModel(IServer server)
     /// <param name="id">The id that stays.</param>
     /// <param name="head">The head of the queue, if it is another place.</param>
     protected abstract (long Left, bool Alerts)? Obstacle(string id, Place? head);
+
+    /// <summary>What <c>minhold.lua</c> does to the lock. Returns false if the id does not have it.</summary>
+    protected abstract bool TryReplace(string id, string released, long ends, out bool hasMark);
 
     protected bool HasWaitersOfOthers(string id) => Waiters.Any(waiter => server.ProcessOf(waiter) != server.ProcessOf(id));
 

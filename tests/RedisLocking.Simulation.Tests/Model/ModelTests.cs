@@ -1,4 +1,5 @@
 using RedisLocking.Contention;
+using RedisLocking.Leases;
 using RedisLocking.Mutexes;
 using RedisLocking.Permits;
 using RedisLocking.TestSupport;
@@ -74,6 +75,14 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
                 _told.Add(($"alert {id}", 0));
         }
 
+        public void AnnounceEnd(string id, long left)
+        {
+            if (IsHeard(id))
+                _told.Add(($"ends {left} {id}", 0));
+        }
+
+        public string Released(string id) => LeaseIdText.Released(id);
+
         public void Echo(string id)
         {
             if (IsHeard(id))
@@ -99,7 +108,7 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
         private async Task CallAsync()
         {
             var (ttl, tokens, either) = (_dice.Between(1, 6) * RealLock.Unit, _dice.Between(1, 3), _dice.Chance(0.3));
-            var call = _dice.OneOf("acquire", "acquire", "join", "join", "join", "ask", "ask", "stay", "stay", "stay", "stay", "renew", "extend", "release", "release", "leave", "listen", "pass", "pass", "evict");
+            var call = _dice.OneOf("acquire", "acquire", "join", "join", "join", "ask", "ask", "stay", "stay", "stay", "stay", "renew", "extend", "release", "release", "leave", "leave at", "listen", "pass", "pass", "evict");
             var id = call is "acquire" or "join" ? NewId() : KnownId();
             _trace.Add($"{call} {id}, TTL {RealLock.Units(ttl)}, {tokens} tokens, {either}");
             switch (call)
@@ -126,6 +135,10 @@ public sealed class ModelTests(RedisServerFixture redis) : IClassFixture<RedisSe
                     break;
                 case "leave":
                     (await _real.LeaveAsync(id)).ShouldBe(_model.Leave(id), Trace);
+                    break;
+                case "leave at":
+                    var left = (tokens - 1) * RealLock.Unit;
+                    (await _real.LeaveAtAsync(id, left)).ShouldBe(_model.LeaveAt(id, left), Trace);
                     break;
                 case "listen":
                     var process = ProcessOf(id);

@@ -77,6 +77,15 @@ internal sealed class MutexModel(IServer server) : LockModel(server)
 
     protected override (long Left, bool Alerts)? Obstacle(string id, Place? head) => Holder is { } holder && _isMarked ? (_ends - Now, SendsAlerts(holder)) : null;
 
+    protected override bool TryReplace(string id, string released, long ends, out bool hasMark)
+    {
+        hasMark = _isMarked;
+        if (Holder != id)
+            return false;
+        (_holder, _ends) = (released, ends);
+        return true;
+    }
+
     private AskReply Grant(string id, long ttl, int tokens, bool keepsMark)
     {
         (_holder, _isMarked, _ends) = (id, (keepsMark && _isMarked) || HasWaiters, Now + ttl);

@@ -80,6 +80,16 @@ internal sealed class PermitModel(IServer server, int permits) : LockModel(serve
         ? null
         : (FirstLeft, head is not null && SendsAlerts(head.Id) && _members.Keys.All(SendsAlerts) && !HasRoom(id));
 
+    protected override bool TryReplace(string id, string released, long ends, out bool hasMark)
+    {
+        hasMark = true;
+        if (!Members.Remove(id))
+            return false;
+        _members[released] = ends;
+        _keyEnds = _members.Values.Max();
+        return true;
+    }
+
     private static bool IsReader(string? id) => id is [.., 'r'];
 
     private bool Admits(string? id, IEnumerable<string> holders) => holders.Count() < permits || (IsReader(id) && holders.All(IsReader));

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using RedisLocking.Contention;
+using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using RedisLocking.TestSupport;
 using StackExchange.Redis;
@@ -48,6 +49,8 @@ internal sealed class RealLock(IDatabase database, RespConnection subscriber, Lo
     public Task<long> ReleaseAsync(string id) => BatchAsync(scripts.Release, [_counter, _lock, _queue], Claim, _channels, id);
 
     public async Task<long> LeaveAsync(string id) => (long)await OnLockAsync(scripts.Leave, id, Claim, _channels);
+
+    public async Task<long> LeaveAtAsync(string id, long left) => (long)await OnLockAsync(scripts.LeaveAt, id, Claim, _channels, LeaseIdText.Released(id), left, 0);
 
     public Task EvictAsync(bool queue) => database.KeyDeleteAsync(queue ? _queue : _lock);
 

@@ -15,6 +15,8 @@ internal sealed class Referee(Run run)
     /// <summary>The greatest token that a worker has got.</summary>
     public long LastToken { get; private set; }
 
+    public MinHoldWatch MinHolds { get; } = new(run);
+
     public Arrival OnWaiting(Worker worker, LeaseTerms terms)
     {
         var last = _arrivals.GetValueOrDefault(worker.Process);
@@ -56,6 +58,7 @@ internal sealed class Referee(Run run)
 
         if (holders > (run.Scenario.Permits ?? 1) && holders > readers)
             throw new BrokenPromiseException($"one holder: {holders} workers believe that they have the lock");
+        MinHolds.Check();
         if (!run.Scenario.HasFaults)
             CheckRoomIsUsed();
     }
@@ -64,7 +67,7 @@ internal sealed class Referee(Run run)
     public void CheckNothingIsLeft()
     {
         var ids = run.Server.Lock.Holders.Select(holder => holder.Id).Concat(run.Server.Lock.Waiters);
-        if (ids.FirstOrDefault(id => !run.ProcessOf(id).HasCrashed) is { } left)
+        if (ids.FirstOrDefault(id => !run.ProcessOf(id).HasCrashed && !Server.IsReleased(id)) is { } left)
             throw new BrokenPromiseException($"nothing is left: Redis still has {left}");
         foreach (var process in run.Processes)
         {
@@ -102,7 +105,7 @@ internal sealed class Referee(Run run)
         var hasRoom = holders < (run.Scenario.Permits ?? 1) || run.Workers.All(worker => worker.Reads || (worker.Lease is null && !worker.IsWaiting));
 
         // A release, its message, an ask and two calls for tokens, and again for a waiter that has left in between.
-        _hadRoom = waiters > 0 && hasRoom;
+        _hadRoom = waiters > 0 && hasRoom && !run.Server.Lock.Holders.Any(holder => Server.IsReleased(holder.Id));
         if (run.Now - _usedAt > (24 * run.Scenario.Latency) + (2 * WaitTimes.AskEvery))
             throw new BrokenPromiseException($"room is used: {waiters} workers have waited beside {holders} holders since {_usedAt.TotalMilliseconds:0} ms");
     }

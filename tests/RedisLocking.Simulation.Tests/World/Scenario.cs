@@ -18,6 +18,7 @@ internal sealed class Scenario
         IsCrowded = Permits is not null && !IsPatient && dice.Chance(0.5);
         var ttl = TimeSpan.FromMilliseconds(IsPatient ? 30_000 : dice.OneOf(300, 3000, 30_000));
         Terms = LeaseTerms.Of(ttl, maxHold: dice.Chance(0.4) ? ttl + dice.UpTo(ttl) : null);
+        MinHold = dice.Chance(0.2) ? dice.Scale(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(IsPatient ? 10 : 2)) : null;
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
         LocalPassBudget = TimeSpan.FromMilliseconds(dice.OneOf(0, 2, 2, 500));
         MaxOutage = TimeSpan.FromSeconds(dice.OneOf(0, 3, 30));
@@ -39,6 +40,9 @@ internal sealed class Scenario
     public bool IsPatient { get; }
 
     public LeaseTerms Terms { get; }
+
+    /// <summary>The MinHold that half of the requests have. Null if none has one.</summary>
+    public TimeSpan? MinHold { get; }
 
     public TimeSpan OperationDeadline { get; }
 
@@ -64,7 +68,7 @@ internal sealed class Scenario
 
     public override string ToString() =>
         $"{(Permits is null ? "mutex" : HasReaders ? "readers and writers" : $"semaphore of {Permits}")}, TTL {Terms.Ttl:g}, MaxHold {Terms.MaxHold?.ToString("g") ?? "none"}, "
-        + $"OperationDeadline {OperationDeadline:g}, LocalPassBudget {LocalPassBudget:g}, MaxOutage {MaxOutage:g}";
+        + $"MinHold {MinHold?.ToString("g") ?? "none"}, OperationDeadline {OperationDeadline:g}, LocalPassBudget {LocalPassBudget:g}, MaxOutage {MaxOutage:g}";
 
     private static bool IsOfProcess(Fault fault) => fault is Fault.Pause or Fault.Crash or Fault.Close;
 }

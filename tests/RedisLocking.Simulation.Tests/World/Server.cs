@@ -32,9 +32,15 @@ internal sealed class Server : IServer
 
     public void Tell(string id, long token) => _run.ProcessOf(id).Wake.PublishGrant(id, token);
 
-    public bool SendsAlerts(string id) => !_run.ProcessOf(id).Wake.IsOlder;
+    public bool SendsAlerts(string id) => !IsReleased(id) && !_run.ProcessOf(id).Wake.IsOlder;
 
     public void Alert(string id) => _run.ProcessOf(id).Wake.PublishAlert(id);
+
+    public void AnnounceEnd(string id, long left) => _run.ProcessOf(id).Wake.PublishEnd(id, TimeSpan.FromMilliseconds(left));
+
+    public string Released(string id) => id.Insert(1, "~");
+
+    public static bool IsReleased(string id) => id[1] == '~';
 
     public void Echo(string id) => _run.ProcessOf(id).Wake.PublishEcho();
 

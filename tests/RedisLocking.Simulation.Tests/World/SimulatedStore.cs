@@ -45,6 +45,12 @@ internal sealed class SimulatedStore : ILockStore
     public Task<bool> LeaveAsync(LockKeys keys, string leaseId) =>
         CallAsync("leave", leaseId, _run.Now + OperationDeadline, mayRepeat: true, id => Lock.Leave(id) == 1, failure => failure);
 
+    public Task<bool> LeaveAtAsync(LockKeys keys, string leaseId, MinHoldEnd end)
+    {
+        var left = end.MostLeftAt(_run.Now);
+        return CallAsync($"leave in {left} ms", leaseId, _run.Now + OperationDeadline, mayRepeat: true, id => Lock.LeaveAt(id, left) == 1, failure => failure);
+    }
+
     // The seam allows other exceptions than its own, for example for an answer that has an unexpected form.
     private Exception AnyError(StoreFailure failure) => failure.MayHaveRun && _run.Dice.Chance(0.2) ? new IOException(failure.Message) : failure;
 

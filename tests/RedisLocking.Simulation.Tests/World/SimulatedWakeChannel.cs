@@ -45,6 +45,12 @@ internal sealed class SimulatedWakeChannel(Run run, Process process, TimingWheel
         Alert(process.LeaseId(id));
     });
 
+    public void PublishEnd(string id, TimeSpan left) => Publish(() =>
+    {
+        run.Trace?.Invoke($"{process.Name} hears that a holder in front of {id} ends in {left.TotalMilliseconds:0} ms");
+        ExpectEnd(process.LeaseId(id), left);
+    });
+
     public void PublishEcho() => Publish(Echo.OnHeard);
 
     private void Publish(Action onMessage)

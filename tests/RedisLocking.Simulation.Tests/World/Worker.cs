@@ -68,6 +68,8 @@ internal sealed class Worker(Run run, Process process, string name)
 
         var wait = Scenario.IsPatient ? Timeout.InfiniteTimeSpan : Dice.OneOf(TimeSpan.Zero, GivingUpTime(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan);
         var terms = Dice.Chance(0.1) ? Scenario.Terms with { Owner = name } : Scenario.Terms;
+        if (Scenario.MinHold is not null && !process.Wake.IsOlder && Dice.Chance(0.5))
+            terms = terms with { MinHold = Scenario.MinHold };
         var cancellation = Dice.Chance(Scenario.IsCrowded ? 0.4 : 0.2) ? new CancellationTokenSource() : null;
         var token = cancellation?.Token ?? CancellationToken.None;
         Reads = Scenario.HasReaders && Dice.Chance(0.6);
@@ -150,6 +152,7 @@ internal sealed class Worker(Run run, Process process, string name)
         run.Trace?.Invoke($"{name} releases its {(lease.IsHeld ? "" : "lost ")}lease");
         if (!lease.IsHeld && !Scenario.HasFaults && lease.Hold.Loss != LossCause.MaxHold)
             throw new BrokenPromiseException($"without a fault, no lease is lost: {name} lost its lease, because {lease.Hold.Loss.Why}");
+        run.Referee.MinHolds.OnReleasing(process, lease);
         _release = new Release(RunningTime, lease.ReleaseAsync().AsTask());
 
         // As with ReleaseInBackground, whose own bookkeeping needs the thread pool: the coordinator goes on before the answer.

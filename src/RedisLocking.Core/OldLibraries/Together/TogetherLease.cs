@@ -27,6 +27,8 @@ internal sealed class TogetherLease : LockLease
 
     public override TimeSpan? Ttl => _ours.Ttl;
 
+    public override LockAccess Access => LockAccess.Of(_ours) with { MinHold = null };
+
     public override FlowRules Rules => _provider.Rules;
 
     /// <summary>The lease of RedisLocking.</summary>

@@ -1,4 +1,5 @@
 using RedisLocking.Flows;
+using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.MultiLocks;
 
@@ -12,6 +13,8 @@ internal sealed class TogetherLock(IDistributedLock ours, IOldLock old, bool isS
     public override FlowRules Rules => provider.Rules;
 
     public override bool ExcludesItself => !isSemaphore;
+
+    public override LockAccess Access => (ours as DistributedLock)?.Access ?? base.Access;
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {

@@ -18,7 +18,7 @@ namespace RedisLocking.OldLibraries.Together;
 /// Ours comes first because its waiters stand in a queue. Only the first of them, of all processes, tries the old lock,
 /// which has no queue.
 /// </para>
-/// <para>Elections, sessions and detached leases have no counterpart in the old libraries, so they are refused.</para>
+/// <para>Elections, sessions, detached leases and MinHold have no counterpart in the old libraries, so they are refused.</para>
 /// </remarks>
 internal sealed class TogetherProvider(ILockProvider ours, IOldLibrary old, TimeProvider time, ILoggerFactory? loggerFactory) : ILockProvider
 {
@@ -29,20 +29,31 @@ internal sealed class TogetherProvider(ILockProvider ours, IOldLibrary old, Time
     public ILogger Logger { get; } = loggerFactory?.CreateLogger(TogetherLog.Category) ?? NullLogger.Instance;
 
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) =>
-        new TogetherLock(ours.Mutex(name, options), old.Mutex(name, options), isSemaphore: false, this);
+        Lock(ours.Mutex(name, ForOurs(name, options)), old.Mutex(name, options), isSemaphore: false, options);
 
     public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) =>
-        new TogetherLock(ours.ReadLock(name, options), old.ReadLock(name), isSemaphore: false, this);
+        Lock(ours.ReadLock(name, ForOurs(name, options)), old.ReadLock(name), isSemaphore: false, options);
 
     public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) =>
-        new TogetherLock(ours.WriteLock(name, options), old.WriteLock(name), isSemaphore: false, this);
+        Lock(ours.WriteLock(name, ForOurs(name, options)), old.WriteLock(name), isSemaphore: false, options);
 
     public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) =>
-        new TogetherLock(ours.Semaphore(name, permits, options), old.Semaphore(name, permits), isSemaphore: true, this);
+        Lock(ours.Semaphore(name, permits, ForOurs(name, options)), old.Semaphore(name, permits), isSemaphore: true, options);
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
         var parts = JointParts.Of<TogetherLock, TogetherProvider>(locks, this, static (part, provider) => part.IsOf(provider));
         return parts is [var only] ? only : new TogetherJointLock(parts, time);
     }
+
+    // The lock of both libraries applies ShareHeld.
+    private static LeaseOptions? ForOurs(LockName name, LeaseOptions? options) => options switch
+    {
+        { MinHold.Ticks: > 0 } => throw new NotSupportedException($"Lock '{name}' cannot have a MinHold while the old library takes it too, because that library frees it at its release. Set MinHold when the migration has ended."),
+        { ShareHeld: true } => options with { ShareHeld = false },
+        _ => options,
+    };
+
+    private TogetherLock Lock(IDistributedLock ourLock, IOldLock oldLock, bool isSemaphore, LeaseOptions? options) =>
+        new(ourLock, oldLock, isSemaphore, this) { SharesHeld = options is { ShareHeld: true } };
 }

@@ -1,0 +1,50 @@
+namespace RedisLocking.Leases;
+
+/// <summary>Keeps the place of a released lease among the holders of its lock, for the rest of its <see cref="LeaseOptions.MinHold"/>.</summary>
+internal sealed class ReleasedHold : IHolder
+{
+    private readonly TimeProvider _time;
+    private readonly long _releasedAt;
+    private readonly TimeSpan _rest;
+    private Alarm? _alarm;
+    private volatile bool _isStopped;
+
+    public ReleasedHold(IHolder released, TimeSpan rest, TimeProvider time, GrantMoment now)
+    {
+        _time = time;
+        _releasedAt = now.Timestamp;
+        _rest = rest;
+        Name = released.Name;
+        LeaseId = LeaseIdText.Released(released.LeaseId);
+        Mode = released.Mode;
+        Place = new LinkedListNode<IHolder>(this);
+    }
+
+    public LockName Name { get; }
+
+    public string LeaseId { get; }
+
+    public LockMode Mode { get; }
+
+    public LinkedListNode<IHolder> Place { get; }
+
+    public TimeSpan ExpiresIn => TimeSpan.FromTicks(Math.Max(0, (_rest - _time.GetElapsedTime(_releasedAt)).Ticks));
+
+    /// <summary>Calls back when the time has passed. Call it once, outside the gate.</summary>
+    public void StartAlarm(Action callback)
+    {
+        var alarm = new Alarm(_time, _releasedAt, _rest, callback);
+        Interlocked.Exchange(ref _alarm, alarm);
+        alarm.Start();
+        if (_isStopped)
+            alarm.Dispose(); // The hold ended before StopAlarm could see this alarm.
+    }
+
+    public void StopAlarm()
+    {
+        _isStopped = true;
+        Volatile.Read(ref _alarm)?.Dispose();
+    }
+
+    public void Revoke(string why) => StopAlarm();
+}

@@ -1,0 +1,88 @@
+using RedisLocking.ContractTests.Kinds;
+using RedisLocking.ContractTests.Providers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.ContractTests.Flows;
+
+/// <summary>ShareHeld with the features that a quorum lacks.</summary>
+public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
+    where TFixture : ProviderFixture
+{
+    private static readonly LeaseOptions Shared = new() { ShareHeld = true };
+
+    [Fact]
+    public async Task A_reader_shares_the_lease_of_a_writer()
+    {
+        await Locks.WriteLock("catalog").RunAsync((writer, stop) => Locks.ReadLock("catalog", Shared).RunAsync(
+            async (reader, stopReader) =>
+            {
+                reader.LeaseId.ShouldBe(writer.LeaseId);
+                await Locks.WriteLock("catalog", Shared).RunAsync(NothingAsync, stopReader);
+            },
+            stop)).WithPatience();
+    }
+
+    [Theory]
+    [InlineData(HeldAs.Reader, HeldAs.Writer, "it needs the writer's lock")]
+    [InlineData(HeldAs.Reader, HeldAs.Mutex, "another kind")]
+    [InlineData(HeldAs.Mutex, HeldAs.Reader, "another kind")]
+    [InlineData(HeldAs.Permit, HeldAs.Mutex, "another kind")]
+    public async Task A_lease_that_keeps_out_fewer_callers_is_not_shared(HeldAs held, HeldAs wanted, string reason)
+    {
+        var outer = held == HeldAs.Permit ? Locks.Semaphore("catalog", 3) : Locks.Lock(held, "catalog");
+
+        var refused = await Should.ThrowAsync<LockHeldByFlowException>(() =>
+            outer.RunAsync((_, stop) => Locks.Lock(wanted, "catalog", Shared).RunAsync(NothingAsync, stop)).WithPatience());
+
+        refused.Message.ShouldContain(reason);
+    }
+
+    [Fact]
+    public async Task A_semaphore_takes_no_second_permit()
+    {
+        var mails = Locks.Semaphore("mails", 3, Shared);
+
+        var seen = await mails.RunAsync((_, stop) => mails.RunAsync((_, stopInner) => Administration.FindAsync("mails", stopInner).AsTask(), stop)).WithPatience();
+
+        seen.ShouldNotBeNull().HolderCount.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_loss_stops_the_nested_call_and_refuses_the_next_one()
+    {
+        var order = Locks.Mutex("order:42", Shared);
+        var ranAgain = false;
+
+        await Should.ThrowAsync<LockLostException>(() => order.RunAsync(async (_, _) =>
+        {
+            await Should.ThrowAsync<LockLostException>(() => order.RunAsync(LoseAsync, CancellationToken.None));
+            await order.RunAsync((_, _) => Task.FromResult(ranAgain = true), CancellationToken.None);
+        }).WithPatience());
+
+        ranAgain.ShouldBeFalse();
+
+        async Task LoseAsync(ILockLease lease, CancellationToken stop)
+        {
+            await Administration.ForceReleaseAsync("order:42", CancellationToken.None);
+            await Task.Delay(Timeout.Infinite, stop);
+        }
+    }
+
+    [Fact]
+    public async Task A_shared_lease_cannot_be_detached()
+    {
+        var order = Locks.Mutex("order:42", Shared);
+
+        await order.RunAsync(async (outer, stop) =>
+        {
+            await Should.ThrowAsync<InvalidOperationException>(() => order.RunAsync((inner, stopInner) => inner.DetachAsync(cancellationToken: stopInner).AsTask(), stop));
+            await Should.ThrowAsync<LockHeldByFlowException>(() => order.TryAcquireDetachedAsync(TimeSpan.Zero, stop).AsTask());
+            outer.ThrowIfLost();
+        }).WithPatience();
+    }
+
+    [Fact]
+    public void An_election_is_refused() => Should.Throw<NotSupportedException>(() => Locks.Election("scheduler", Shared)).Message.ShouldContain("ShareHeld");
+
+    private static Task NothingAsync(ILockLease lease, CancellationToken stop) => Task.CompletedTask;
+}
