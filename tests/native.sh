@@ -12,7 +12,7 @@ cd "$(dirname "$0")/.." || exit 1
 . tests/runs.sh
 
 classes=() options=() builds=true
-for class in Run Signal Crash Cron Terminal Looking Completion DoctorCommand Service; do classes+=(-class "*.${class}Tests"); done
+for class in Run Signal Crash CronOverRedis Terminal Looking Completion DoctorCommand Service; do classes+=(-class "*.${class}Tests"); done
 while [ $# -gt 0 ]; do
   case $1 in
     all) classes=(-class '*') ;;

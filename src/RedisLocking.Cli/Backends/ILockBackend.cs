@@ -10,6 +10,8 @@ namespace RedisLocking.Cli.Backends;
 /// </remarks>
 internal interface ILockBackend : IAsyncDisposable
 {
+    IJobBackend Jobs { get; }
+
     /// <summary>Takes a lock. Returns null if somebody else held it for the whole wait.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled. A lock that was granted at the same moment is released, or ends by its TTL.</exception>
     Task<GrantedLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken);

@@ -21,10 +21,10 @@ internal sealed class LockOptions
     public LockOptions() => _mode.CompletionSources.Add("read", "write");
 
     /// <exception cref="FailedException">A value is invalid or out of range.</exception>
-    public LockRequest Read(ParseResult parsed)
+    public LockRequest Read(ParseResult parsed, TimeSpan defaultWait = default)
     {
         var (ttl, owner) = _hold.Read(parsed);
-        var wait = parsed.GetValue(_wait) == Forever ? Timeout.InfiniteTimeSpan : HoldOptions.Duration(parsed, _wait, TimeSpan.Zero);
+        var wait = parsed.GetValue(_wait) == Forever ? Timeout.InfiniteTimeSpan : HoldOptions.Duration(parsed, _wait, defaultWait);
         var (kind, permits) = Kind(parsed);
         return new LockRequest(new LockName(parsed.GetRequiredValue(_key)), ttl, wait, owner, kind, permits);
     }

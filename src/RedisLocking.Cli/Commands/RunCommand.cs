@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Runtime.Versioning;
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Running;
@@ -12,30 +11,40 @@ internal sealed class RunCommand
     public const string Name = "run";
 
     private readonly LockOptions _lock = new();
+    private readonly CronOptions _cron = new();
     private readonly CommandOptions _command = new("redislock run --key nightly-report -- ./report.sh");
 
     public Command Create(CommandHost host)
     {
         var command = new Command(Name, "Runs a command while it holds a lock") { _command.Argument };
-        foreach (var option in _lock.Options.Append(_command.Option))
+        foreach (var option in _lock.Options.Append(_command.Option).Concat(_cron.Options))
             command.Add(option);
         host.SetAction(command, (parsed, backend, report) => RunAsync(parsed, backend, report, host.Clock));
         return command.WithExamples(
             "redislock run --key nightly-report -- ./report.sh",
             "redislock run --key deploy --wait 10m --ttl 1m -- make deploy",
-            "redislock run --key mailer --permits 3 --wait forever -- ./send.sh");
+            "redislock run --key mailer --permits 3 --wait forever -- ./send.sh",
+            "redislock run --key nightly-report --cron \"0 2 * * *\" --time-zone Europe/Berlin -- ./report.sh");
     }
 
-    private Task<int> RunAsync(ParseResult parsed, ILockBackend backend, Report report, TimeProvider clock) =>
-        OperatingSystem.IsWindows()
-            ? throw CommandOptions.WindowsHasNot(Name)
-            : RunAsync(_command.Read(parsed, _lock.Read), backend, report, clock);
-
-    [UnsupportedOSPlatform("windows")]
-    private static async Task<int> RunAsync(RunRequest request, ILockBackend backend, Report report, TimeProvider clock)
+    private async Task<int> RunAsync(ParseResult parsed, ILockBackend backend, Report report, TimeProvider clock)
     {
+        if (OperatingSystem.IsWindows())
+            throw CommandOptions.WindowsHasNot(Name);
+
+        // At the next occurrence, cron starts a new waiter. Those of a job that hangs must not pile up.
+        var job = _cron.Read(parsed, clock.GetUtcNow());
+        var request = _command.Read(parsed, _ => _lock.Read(parsed, defaultWait: job?.Occurrence.UntilNext ?? TimeSpan.Zero));
+        if (job is not null)
+            CronOptions.RefuseUnfit(request.Lock);
         await ShortTtl.RefuseAsync(backend, request.Lock, clock).ConfigureAwait(false);
-        using var run = new ExclusiveRun(backend, request, report, clock);
-        return await run.RunAsync().ConfigureAwait(false);
+        if (job is null)
+        {
+            using var run = new ExclusiveRun(backend, request, report, clock);
+            return await run.RunAsync().ConfigureAwait(false);
+        }
+
+        using var scheduled = new ScheduledRun(backend, request, job, report, clock);
+        return await scheduled.RunAsync().ConfigureAwait(false);
     }
 }

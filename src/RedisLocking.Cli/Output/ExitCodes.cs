@@ -1,8 +1,8 @@
 namespace RedisLocking.Cli.Output;
 
 /// <summary>
-/// The exit codes of redislock, if it does not return that of the command. Codes below 100 are from sysexits.h, the others are those
-/// of shells and GNU timeout.
+/// The exit codes of redislock, if it does not return that of the command. Codes below 79 are from sysexits.h, and those above 100 are
+/// those of shells and GNU timeout.
 /// </summary>
 internal static class ExitCodes
 {
@@ -31,6 +31,9 @@ internal static class ExitCodes
 
     /// <summary>EX_CONFIG: a check of <c>doctor</c> has failed.</summary>
     public const int Unfit = 78;
+
+    /// <summary><c>run --cron</c>: the occurrence has no attempts left.</summary>
+    public const int GivenUp = 79;
 
     public const int NotExecutable = 126;
 

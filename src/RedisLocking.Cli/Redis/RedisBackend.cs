@@ -11,6 +11,8 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
 
     private readonly RedisLockProvider _locks = new(options, clock);
 
+    public IJobBackend Jobs => new RedisJobs(_locks);
+
     public async Task<GrantedLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken)
     {
         var began = clock.GetTimestamp();

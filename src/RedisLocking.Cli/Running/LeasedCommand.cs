@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.Versioning;
 using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Jobs;
 using RedisLocking.Cli.Leases;
 using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Processes;
@@ -41,19 +42,21 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
     }
 
     /// <summary>Runs the command while the lease is renewed, and releases the lock.</summary>
+    /// <param name="grant">The lease.</param>
+    /// <param name="attempt">The attempt of a job, whose end is recorded before the release.</param>
     /// <exception cref="FailedException">The command could not be started, or the lease had ended unnoticed before the command did.</exception>
-    public async Task<CommandEnd> HoldAsync(GrantedLease grant)
+    public async Task<CommandEnd> HoldAsync(GrantedLease grant, JobAttempt? attempt = null)
     {
         using var watchdog = _watchdog ?? Watchdog.Start();
         _watchdog = null;
         var renewal = new LeaseRenewal(backend, grant, request.Times, clock);
         if (renewal.Passed >= request.Times.Warning)
         {
-            await ReleaseAsync(grant).ConfigureAwait(false);
+            await GiveBackAsync(grant, attempt).ConfigureAwait(false);
             return new CommandEnd(ExitCodes.Lost, FailedException.Lost($"{request.Lock.Held} was almost over before the command could start, so it was not started."));
         }
 
-        if (await StartAsync(grant, watchdog).ConfigureAwait(false) is not { } child)
+        if (await StartAsync(grant, attempt, watchdog).ConfigureAwait(false) is not { } child)
             return new CommandEnd(ExitCodes.OfSignal(signals.First!.Value));
 
         if (await UntilLostAsync(renewal, child).ConfigureAwait(false) is { } loss)
@@ -64,28 +67,64 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         var exitCode = await child.Exited.ConfigureAwait(false);
         signals.End();
         report.Event(new RunEvent("ended", grant.Name.Value, grant.Token, ExitCode: exitCode), static () => RunJson.Default.RunEvent);
-        return await ReleaseAsync(grant).ConfigureAwait(false) ?? endedInTime
+        return await FinishAsync(grant, attempt, exitCode).ConfigureAwait(false) ?? endedInTime
             ? new CommandEnd(exitCode)
             : throw FailedException.Lost($"{request.Lock.Held} ended before the command did, which ended with {exitCode.ToString(CultureInfo.InvariantCulture)}. Somebody else may have had it in between.");
     }
 
-    /// <summary>Returns null if a signal came first.</summary>
-    private async Task<ChildProcess?> StartAsync(GrantedLease grant, Watchdog watchdog)
+    /// <summary>Returns false if the lease had already ended, and null if the store did not answer.</summary>
+    public async Task<bool?> ReleaseAsync(GrantedLease grant)
     {
+        try
+        {
+            return await backend.ReleaseAsync(grant.Handle, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (LockUnavailableException unavailable)
+        {
+            report.Note($"{unavailable.Message} The lock is free after its TTL at the latest.");
+            return null;
+        }
+    }
+
+    /// <summary>Returns null if a signal came first.</summary>
+    private async Task<ChildProcess?> StartAsync(GrantedLease grant, JobAttempt? attempt, Watchdog watchdog)
+    {
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["REDISLOCK_TOKEN"] = grant.Token.ToString(CultureInfo.InvariantCulture),
+            ["REDISLOCK_KEY"] = grant.Name.Value,
+        };
+        attempt?.AddVariables(variables);
         ChildProcess? child = null;
         try
         {
-            return child = signals.Begin(() => ChildProcess.Start(request.Command, new Dictionary<string, string>(StringComparer.Ordinal)
-            {
-                ["REDISLOCK_TOKEN"] = grant.Token.ToString(CultureInfo.InvariantCulture),
-                ["REDISLOCK_KEY"] = grant.Name.Value,
-            }, watchdog));
+            return child = signals.Begin(() => ChildProcess.Start(request.Command, variables, watchdog));
         }
         finally
         {
             if (child is null)
-                await ReleaseAsync(grant).ConfigureAwait(false);
+                await GiveBackAsync(grant, attempt).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Releases the lock after the command has ended. Returns whether the lease had lasted, or null if the store did not answer.</summary>
+    private async Task<bool?> FinishAsync(GrantedLease grant, JobAttempt? attempt, int exitCode)
+    {
+        if (attempt is null || exitCode != 0)
+            return await (signals.First is null ? ReleaseAsync(grant) : GiveBackAsync(grant, attempt)).ConfigureAwait(false);
+
+        // The store records the completion only under the lease, so the answer to the release adds nothing.
+        var isRecorded = await attempt.CompleteAsync().ConfigureAwait(false);
+        await ReleaseAsync(grant).ConfigureAwait(false);
+        return isRecorded;
+    }
+
+    /// <summary>Releases the lock of a command that was not started, or was told to end.</summary>
+    private async Task<bool?> GiveBackAsync(GrantedLease grant, JobAttempt? attempt)
+    {
+        if (attempt is not null)
+            await attempt.CancelAsync().ConfigureAwait(false);
+        return await ReleaseAsync(grant).ConfigureAwait(false);
     }
 
     /// <summary>Returns null if the command ended first.</summary>
@@ -110,19 +149,5 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         signals.End();
         return new CommandEnd(exitCode, FailedException.Lost(
             $"{request.Lock.Held} was lost, and the command {(killed ? "was killed because it did not end in time" : "ended")} ({exitCode.ToString(CultureInfo.InvariantCulture)})."));
-    }
-
-    /// <summary>Returns false if the lease had already ended, and null if the store did not answer.</summary>
-    private async Task<bool?> ReleaseAsync(GrantedLease grant)
-    {
-        try
-        {
-            return await backend.ReleaseAsync(grant.Handle, CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (LockUnavailableException unavailable)
-        {
-            report.Note($"{unavailable.Message} The command has ended. The lock is free after its TTL at the latest.");
-            return null;
-        }
     }
 }

@@ -15,6 +15,8 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
     private readonly ServiceClient _client = new(address, apiKey, clock);
     private readonly WaitLimit _waitLimit = new();
 
+    public IJobBackend Jobs => new ServiceJobs(_client, timeout);
+
     public Task<GrantedLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken) =>
         new ServiceAcquisition(_client, _waitLimit, request, note, timeout, clock).AcquireAsync(cancellationToken);
 

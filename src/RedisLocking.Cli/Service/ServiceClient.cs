@@ -24,6 +24,8 @@ internal sealed class ServiceClient : IDisposable
             _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", apiKey);
     }
 
+    public Uri Address => _http.BaseAddress!;
+
     /// <summary>Sends a request and reads its answer, both within the timeout.</summary>
     /// <param name="name">The lock, for the message of an exception.</param>
     /// <param name="request">The request.</param>
@@ -81,18 +83,18 @@ internal sealed class ServiceClient : IDisposable
     }
 
     public LockUnavailableException Unavailable(LockName name, string what, Exception? why = null) =>
-        new(name, $"Lock '{name}' is unavailable: the lock service at {_http.BaseAddress} {what.TrimEnd('.')}.", why);
+        new(name, $"Lock '{name}' is unavailable: the lock service at {Address} {what.TrimEnd('.')}.", why);
 
     /// <summary>The failure for an answer that is no result.</summary>
     public Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => (response.StatusCode, problem) switch
     {
         (_, null) => Unavailable(name, "sent an answer that is not a lock service's"),
         (HttpStatusCode.Unauthorized, _) => new FailedException(
-            ExitCodes.Refused, "unauthorized", $"the lock service at {_http.BaseAddress} requires an API key, or does not know this one (--api-key, REDISLOCK_API_KEY): {problem.Text}"),
-        (HttpStatusCode.Forbidden, _) => new FailedException(ExitCodes.Refused, "forbidden", $"the key may not do this at the lock service at {_http.BaseAddress}: {problem.Text}"),
+            ExitCodes.Refused, "unauthorized", $"the lock service at {Address} requires an API key, or does not know this one (--api-key, REDISLOCK_API_KEY): {problem.Text}"),
+        (HttpStatusCode.Forbidden, _) => new FailedException(ExitCodes.Refused, "forbidden", $"the key may not do this at the lock service at {Address}: {problem.Text}"),
         (HttpStatusCode.UnprocessableEntity, { Code: "other-kind" }) => new LockUnavailableException(name, problem.Text) { IsOtherKind = true },
         (HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableEntity, _) =>
-            FailedException.Usage($"the lock service at {_http.BaseAddress} refuses the request: {problem.Text}"),
+            FailedException.Usage($"the lock service at {Address} refuses the request: {problem.Text}"),
         (HttpStatusCode.NotFound, { Code: not "not-found" }) => Unavailable(name, "has no such address, so it may not be a lock service"),
         (HttpStatusCode.InsufficientStorage, _) => Unavailable(name, $"has a Redis that is full: {problem.Text}", new TryLaterException(response.Headers.RetryAfter?.Delta)),
         var (status, _) => Unavailable(name, $"answered {(int)status}: {problem.Text}", MayPass(status) ? new TryLaterException(response.Headers.RetryAfter?.Delta) : null),

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Values;
+using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Service;
 
@@ -18,6 +19,12 @@ internal sealed record AcquireBody(string Ttl, string Wait, string Owner, string
 
 /// <summary>A granted lease.</summary>
 internal sealed record GrantedBody(string Lease, string Name, long Token, double ExpiresIn);
+
+/// <summary>The body of a step of a job. Each step has only its own members.</summary>
+internal sealed record JobStepBody(DateTimeOffset? Occurrence = null, int? MaxAttempts = null, int? Attempt = null);
+
+/// <summary>The attempt that has begun, or why none has.</summary>
+internal sealed record JobStartBody(int? Attempt, string? Outcome);
 
 /// <summary>A page of locks.</summary>
 internal sealed record LocksBody(IReadOnlyList<LockSeen> Locks, string? Next);
@@ -47,5 +54,8 @@ internal sealed record ProblemBody(string? Type, string? Title, string? Detail, 
 [JsonSerializable(typeof(WaitsBody))]
 [JsonSerializable(typeof(LockBroken))]
 [JsonSerializable(typeof(EventSeen))]
+[JsonSerializable(typeof(JobStatus))]
+[JsonSerializable(typeof(JobStepBody))]
+[JsonSerializable(typeof(JobStartBody))]
 [JsonSerializable(typeof(ProblemBody))]
 internal sealed partial class ServiceJson : JsonSerializerContext;

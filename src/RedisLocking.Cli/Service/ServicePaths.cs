@@ -10,5 +10,7 @@ internal static class ServicePaths
 
     public static string Election(LockName name) => "v1/elections/" + Uri.EscapeDataString(name.Value);
 
+    public static string Job(LockName name) => "v1/jobs/" + Uri.EscapeDataString(name.Value);
+
     public static string Lease(LeaseHandle handle) => "v1/leases/" + handle.Value;
 }

@@ -7,6 +7,8 @@ internal sealed class ScriptedBackend(Func<int, Task<bool>> renew) : ILockBacken
 {
     public int Renewals { get; private set; }
 
+    public IJobBackend Jobs => throw new NotSupportedException();
+
     public Task<bool> RenewAsync(string handle, CancellationToken cancellationToken) => renew(++Renewals);
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -6,7 +6,7 @@ public sealed class CliLayerTests
     private static readonly LayerTable Table = new(
         ["Completions", "Output", "Values"],
         ["Backends", "Processes"],
-        ["Doctor", "Leases", "Measuring", "Redis", "Service", "Tables"],
+        ["Doctor", "Jobs", "Leases", "Measuring", "Redis", "Service", "Tables"],
         ["Running"],
         ["Commands"],
         [SourceFolders.Root]);

@@ -1,0 +1,18 @@
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Cli.Backends;
+
+/// <summary>The steps of <see cref="IJobRecords"/>, for a lease that is known by its handle. Each can be repeated.</summary>
+internal interface IJobBackend
+{
+    Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken);
+
+    /// <inheritdoc cref="IJobRecords.BeginAsync"/>
+    Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts);
+
+    /// <inheritdoc cref="IJobRecords.CompleteAsync"/>
+    Task<bool> CompleteAsync(GrantedLease lease, DateTimeOffset occurrence);
+
+    /// <inheritdoc cref="IJobRecords.CancelAsync"/>
+    Task CancelAsync(GrantedLease lease, int attempt);
+}

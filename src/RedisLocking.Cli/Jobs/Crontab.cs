@@ -1,0 +1,64 @@
+using System.Globalization;
+using RedisLocking.Cli.Output;
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Cli.Jobs;
+
+/// <summary>One time at which a job is due.</summary>
+/// <param name="Due">The time, which names the occurrence on all hosts.</param>
+/// <param name="UntilNext">The time from it to the next occurrence.</param>
+internal sealed record Occurrence(DateTimeOffset Due, TimeSpan UntilNext)
+{
+    public override string ToString() => Due.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+}
+
+/// <summary>Finds the occurrence for which a scheduler has started redislock.</summary>
+internal sealed class Crontab
+{
+    /// <summary>A scheduler on another machine, as in Kubernetes, has another clock.</summary>
+    private static readonly TimeSpan MostEarly = TimeSpan.FromMinutes(5);
+
+    /// <summary>Enough to start a container, and less than a wrong time zone causes.</summary>
+    private static readonly TimeSpan MostLate = TimeSpan.FromMinutes(20);
+
+    private readonly string _expression;
+    private readonly string _zone;
+    private readonly CronSchedule[] _schedules;
+
+    /// <exception cref="FailedException">The expression or the zone is wrong.</exception>
+    public Crontab(string expression, string zone)
+    {
+        (_expression, _zone) = (expression, zone);
+        try
+        {
+            var whole = CronSchedule.Parse(expression, zone);
+
+            // If both days are restricted, cron starts the job when either matches. The library would need both to match.
+            _schedules = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is [.. var time, [not ('*' or '?'), ..] day, var month, [not ('*' or '?'), ..] weekday]
+                ? [CronSchedule.Parse(string.Join(' ', [.. time, day, month, "*"]), zone), CronSchedule.Parse(string.Join(' ', [.. time, "*", month, weekday]), zone)]
+                : [whole];
+        }
+        catch (FormatException mistake)
+        {
+            throw FailedException.Usage(mistake.Message);
+        }
+    }
+
+    /// <summary>The nearest occurrence. Cron fires by the clock of its host, so that clock finds the right one even if it is wrong.</summary>
+    /// <exception cref="FailedException">No occurrence is near.</exception>
+    public Occurrence Near(DateTimeOffset now)
+    {
+        var (last, next) = (_schedules.Max(one => one.AtOrBefore(now)), After(now));
+        var (late, early) = (now - last, next - now);
+        var due = early <= MostEarly && early < late ? next
+            : late <= MostLate ? last
+            : throw FailedException.Usage(string.Create(
+                CultureInfo.InvariantCulture,
+                $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, the last occurrence was at {last:u}, and the next one is at {next:u}. "
+                + $"A start may be {MostEarly.TotalMinutes} minutes early or {MostLate.TotalMinutes} minutes late. Give --cron and --time-zone the schedule and the zone of the scheduler. "
+                + $"To run the command now, leave them out."));
+        return new Occurrence(due, After(due) - due);
+    }
+
+    private DateTimeOffset After(DateTimeOffset time) => _schedules.Min(one => one.After(time));
+}

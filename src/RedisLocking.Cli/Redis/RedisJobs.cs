@@ -1,0 +1,25 @@
+using RedisLocking.Cli.Backends;
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Cli.Redis;
+
+/// <summary>The records of jobs in Redis, through the library.</summary>
+internal sealed class RedisJobs(RedisLockProvider locks) : IJobBackend
+{
+    private readonly IJobRecords _records = JobRecords.Of(locks);
+
+    public Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken) => _records.ReadAsync(name, cancellationToken).AsTask();
+
+    public Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts) =>
+        _records.BeginAsync(Of(lease), occurrence, maxAttempts, CancellationToken.None).AsTask();
+
+    public Task<bool> CompleteAsync(GrantedLease lease, DateTimeOffset occurrence) => _records.CompleteAsync(Of(lease), occurrence, CancellationToken.None).AsTask();
+
+    public Task CancelAsync(GrantedLease lease, int attempt) => _records.CancelAsync(Of(lease), attempt, CancellationToken.None).AsTask();
+
+    private JobLease Of(GrantedLease lease)
+    {
+        var attached = locks.Attach(new LeaseHandle(lease.Handle));
+        return new JobLease(attached.Name, attached.LeaseId, attached.FencingToken);
+    }
+}

@@ -1,0 +1,132 @@
+using System.Globalization;
+using System.Runtime.Versioning;
+using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Jobs;
+using RedisLocking.Cli.Output;
+using RedisLocking.Cli.Processes;
+using RedisLocking.Cli.Values;
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Cli.Running;
+
+/// <summary>
+/// One run of <c>redislock run --cron</c>. All hosts wait for the lock. Each one that gets it runs the command, unless the record of the
+/// job says that the occurrence is settled. So the next host takes over if the command fails or its host dies.
+/// </summary>
+[UnsupportedOSPlatform("windows")]
+internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, JobRequest job, Report report, TimeProvider clock) : IDisposable
+{
+    /// <summary>All hosts start at the same moment, so a restart of Redis just then would cost the occurrence.</summary>
+    private static readonly TimeSpan LongestRestart = TimeSpan.FromMinutes(1);
+
+    private readonly CommandSignals _signals = new();
+
+    private LockName Name => request.Lock.Name;
+
+    private DateTimeOffset Due => job.Occurrence.Due;
+
+    public void Dispose() => _signals.Dispose();
+
+    /// <returns>The exit code.</returns>
+    public async Task<int> RunAsync()
+    {
+        using var listening = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
+        if (await TryReadAsync().ConfigureAwait(false) is { } status)
+        {
+            // A late host must not wait for the run of a later occurrence.
+            if (status.OutcomeOf(Due) is { } settled)
+                return Skip(settled);
+            await UntilDueAsync(status.Now).ConfigureAwait(false);
+        }
+
+        using var leased = new LeasedCommand(backend, request, _signals, report, clock);
+        if (_signals.First is not null || await leased.AcquireAsync().ConfigureAwait(false) is not { } grant)
+            return _signals.First is { } signal ? ExitCodes.OfSignal(signal) : await AfterWaitAsync().ConfigureAwait(false);
+
+        var start = await BeginAsync(leased, grant).ConfigureAwait(false);
+        if (start.Refusal is { } refusal)
+            return Skip(refusal);
+
+        var end = await leased.HoldAsync(grant, new JobAttempt(backend.Jobs, grant, job.Occurrence, start.Attempt, clock)).ConfigureAwait(false);
+        return end.Lost is null ? end.ExitCode : throw end.Lost;
+    }
+
+    /// <summary>Returns null in a long outage. The wait for the lock may outlast it, and the record is checked again under the lock.</summary>
+    private async Task<JobStatus?> TryReadAsync()
+    {
+        try
+        {
+            var patience = request.Lock.Wait < TimeSpan.Zero ? LongestRestart : Durations.Min(request.Lock.Wait, LongestRestart);
+            return await RepeatAsync(() => backend.Jobs.ReadAsync(Name, CancellationToken.None), patience).ConfigureAwait(false);
+        }
+        catch (LockUnavailableException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>A host whose clock is ahead waits for that of the store. It would otherwise supersede an occurrence that is still to come.</summary>
+    private async Task UntilDueAsync(DateTimeOffset now)
+    {
+        if (Due - now > Occurrences.MostAhead)
+            throw Occurrences.TooFarAhead(Due, Name, now);
+        if (Due > now)
+            await Task.Delay(Due - now, clock, _signals.ToldToEnd).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Begins an attempt, also across a short outage. Releases the lock if none begins.</summary>
+    private async Task<JobStart> BeginAsync(LeasedCommand leased, GrantedLease grant)
+    {
+        JobStart start = default;
+        try
+        {
+            return start = await RepeatAsync(() => backend.Jobs.BeginAsync(grant, Due, job.MaxAttempts), request.Times.Warning).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (start.Attempt == 0)
+                await leased.ReleaseAsync(grant).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Repeats a step until the store answers, the time is over, or a signal comes.</summary>
+    private async Task<T> RepeatAsync<T>(Func<Task<T>> step, TimeSpan patience)
+    {
+        T answer = default!;
+        await JobCompletion.RecordAsync(
+            async () =>
+            {
+                answer = await step().ConfigureAwait(false);
+                return true;
+            },
+            patience, clock, _signals.ToldToEnd).ConfigureAwait(false);
+        return answer;
+    }
+
+    /// <summary>The wait is over. That is a conflict only if no host has begun the occurrence.</summary>
+    private async Task<int> AfterWaitAsync()
+    {
+        var status = await backend.Jobs.ReadAsync(Name, CancellationToken.None).ConfigureAwait(false);
+        return status.LastStarted >= Due ? Skip(status.OutcomeOf(Due) ?? JobOutcome.Busy) : throw Conflicts.Of(request.Lock);
+    }
+
+    private int Skip(JobOutcome outcome)
+    {
+        var (why, sentence) = outcome switch
+        {
+            JobOutcome.AlreadyCompleted => ("already-completed", "it is complete"),
+            JobOutcome.Superseded => ("superseded", "a later occurrence has started"),
+            JobOutcome.Busy => ("busy", "another host runs it"),
+
+            // A host that died could not report its failure.
+            _ => throw new FailedException(ExitCodes.GivenUp, "given-up", string.Create(
+                CultureInfo.InvariantCulture, $"job '{Name}' is given up for {job.Occurrence}: every attempt has failed or was interrupted (--attempts {job.MaxAttempts}).")),
+        };
+        report.Event(new RunEvent("skipped", Name.Value, Token: null, Why: why), static () => RunJson.Default.RunEvent);
+
+        // Cron sends a mail for any output.
+        if (!Console.IsErrorRedirected)
+            report.Note($"job '{Name}' is skipped for {job.Occurrence}, because {sentence}.");
+        return ExitCodes.Done;
+    }
+}

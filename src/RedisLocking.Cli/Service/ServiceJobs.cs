@@ -1,0 +1,54 @@
+using System.Net;
+using System.Net.Http.Json;
+using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Output;
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Cli.Service;
+
+/// <summary>The records of jobs behind the lock service.</summary>
+internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJobBackend
+{
+    public Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken) => client.CallAsync(
+        name, new HttpRequestMessage(HttpMethod.Get, ServicePaths.Job(name)), timeout, async (response, problem, cancel) =>
+            problem is null && await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStatus, cancel).ConfigureAwait(false) is { } status
+                ? status
+                : throw Unexpected(name, response, problem),
+        cancellationToken);
+
+    public Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts) =>
+        PostAsync(lease, "begin", new JobStepBody(occurrence, maxAttempts), async (response, cancel) => response.StatusCode == HttpStatusCode.Gone
+            ? throw new LockLostException(lease.Name, $"The lease of job '{lease.Name}' was lost before its run began.")
+            : await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStartBody, cancel).ConfigureAwait(false) switch
+            {
+                { Attempt: > 0 and int attempt } => JobStart.Of(attempt),
+                { Outcome: "already-completed" } => JobStart.Refused(JobOutcome.AlreadyCompleted),
+                { Outcome: "superseded" } => JobStart.Refused(JobOutcome.Superseded),
+                { Outcome: "given-up" } => JobStart.Refused(JobOutcome.GivenUp),
+                _ => throw client.Unexpected(lease.Name, response, problem: null),
+            });
+
+    public Task<bool> CompleteAsync(GrantedLease lease, DateTimeOffset occurrence) =>
+        PostAsync(lease, "complete", new JobStepBody(occurrence), (response, _) => Task.FromResult(response.IsSuccessStatusCode));
+
+    public Task CancelAsync(GrantedLease lease, int attempt) =>
+        PostAsync(lease, "cancel", new JobStepBody(Attempt: attempt), (response, _) => Task.FromResult(response.IsSuccessStatusCode));
+
+    /// <summary>Posts a step. <paramref name="read"/> gets a success, or the answer that the lease has ended.</summary>
+    private Task<T> PostAsync<T>(GrantedLease lease, string step, JobStepBody body, Func<HttpResponseMessage, CancellationToken, Task<T>> read)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Post, $"{ServicePaths.Lease(new LeaseHandle(lease.Handle))}/job/{step}")
+        {
+            Content = JsonContent.Create(body, ServiceJson.Default.JobStepBody),
+        };
+        return client.CallAsync(
+            lease.Name, request, timeout, (response, problem, cancel) => problem is null || response.StatusCode == HttpStatusCode.Gone
+                ? read(response, cancel)
+                : throw Unexpected(lease.Name, response, problem),
+            CancellationToken.None);
+    }
+
+    private Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => response.StatusCode == HttpStatusCode.NotFound
+        ? FailedException.Usage($"--cron needs a lock service that has jobs, and the one at {client.Address} has none. Upgrade all of its replicas, or use --redis.")
+        : client.Unexpected(name, response, problem);
+}

@@ -1,0 +1,125 @@
+using System.Text.Json;
+using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Jobs;
+
+/// <summary><c>run --cron</c> on every store. Each process plays one host.</summary>
+public abstract class CronContract
+{
+    private const string Blocks = "echo $REDISLOCK_ATTEMPT; read -r code; exit $code";
+
+    private readonly string _job = $"job/{Guid.NewGuid():N}";
+    private readonly DateTimeOffset _due = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 60 * 60);
+
+    [Fact]
+    public async Task One_host_runs_the_occurrence_and_late_hosts_skip_it_silently()
+    {
+        (await RunAsync("echo $REDISLOCK_OCCURRENCE")).ShouldBe(new Redislock.Ended(0, $"{_due.UtcDateTime:s}Z\n", ""));
+
+        (await RunAsync("echo again")).ShouldBe(new Redislock.Ended(0, "", ""));
+        await using var earlier = Host(_due.AddMinutes(-1), "echo earlier", "--json");
+        Skipped(await earlier.EndAsync()).ShouldBe("superseded");
+    }
+
+    [Fact]
+    public async Task A_waiting_host_takes_over_from_one_that_dies_and_from_a_command_that_fails()
+    {
+        await using var dying = Host(_due, Blocks, "--ttl", "5s");
+        (await dying.NextLineAsync()).ShouldBe("1");
+        await using var failing = Host(_due, Blocks);
+        await UntilWaitingAsync(1);
+        await using var succeeding = Host(_due, Blocks);
+        await UntilWaitingAsync(2);
+
+        dying.KillAtOnce();
+        (await failing.NextLineAsync()).ShouldBe("2");
+        await using var spare = Host(_due, Blocks, "--json");
+        await UntilWaitingAsync(2);
+        await failing.WriteAsync("7\n");
+        (await succeeding.NextLineAsync()).ShouldBe("3");
+        await succeeding.WriteAsync("0\n");
+
+        ((await failing.EndAsync()).ExitCode, (await succeeding.EndAsync()).ExitCode).ShouldBe((7, 0));
+        Skipped(await spare.EndAsync()).ShouldBe("already-completed");
+    }
+
+    [Fact]
+    public async Task A_failure_uses_up_an_attempt_and_a_shutdown_does_not()
+    {
+        await using var stopped = Host(_due, Blocks, "--attempts", "1");
+        await stopped.NextLineAsync();
+        stopped.Signal(Redislock.Term);
+        (await stopped.EndAsync()).ExitCode.ShouldBe(143);
+
+        (await RunAsync("exit 3", "--attempts", "1")).ExitCode.ShouldBe(3);
+        var givenUp = await RunAsync("echo ran", "--attempts", "1");
+
+        (givenUp.ExitCode, givenUp.Output).ShouldBe((79, ""));
+        givenUp.Error.ShouldContain("is given up");
+    }
+
+    [Fact]
+    public async Task A_command_that_lost_its_lock_is_not_complete()
+    {
+        await using var broken = Host(_due, Blocks, "--ttl", "10m");
+        await broken.NextLineAsync();
+        await using var breaking = Start("break", _job, "--yes");
+        await breaking.EndAsync();
+
+        await broken.WriteAsync("0\n");
+
+        (await broken.EndAsync()).ExitCode.ShouldBe(76);
+        (await RunAsync("echo $REDISLOCK_ATTEMPT")).Output.ShouldBe("2\n");
+    }
+
+    [Fact]
+    public async Task A_wait_that_ends_is_a_conflict_only_if_no_host_has_begun_the_occurrence()
+    {
+        await using var slow = Host(_due.AddMinutes(-1), Blocks);
+        await slow.NextLineAsync();
+
+        await using var same = Host(_due.AddMinutes(-1), "echo ran", "--wait", "0", "--json");
+        Skipped(await same.EndAsync()).ShouldBe("busy");
+        (await RunAsync("echo ran", "--wait", "0")).ExitCode.ShouldBe(75);
+    }
+
+    private protected abstract Redislock Start(params IEnumerable<string> arguments);
+
+    private static string? Skipped(Redislock.Ended ended)
+    {
+        (ended.ExitCode, ended.Output).ShouldBe((0, ""), ended.Error);
+        return JsonDocument.Parse(ended.Error.TrimEnd().Split('\n')[^1]).RootElement.GetProperty("why").GetString();
+    }
+
+    /// <summary>A yearly schedule, so that the default wait is longer than a timer can be.</summary>
+    private Redislock Host(DateTimeOffset due, string script, params string[] options)
+    {
+        var local = due.ToOffset(TimeSpan.FromHours(5.5));
+        return Start(["run", "--key", _job, "--cron", $"{local.Minute} {local.Hour} {local.Day} {local.Month} *", "--time-zone", "Asia/Kolkata", .. options, "--", "sh", "-c", script]);
+    }
+
+    private async Task<Redislock.Ended> RunAsync(string script, params string[] options)
+    {
+        await using var host = Host(_due, script, options);
+        return await host.EndAsync();
+    }
+
+    private Task UntilWaitingAsync(int hosts) => Eventually.BecomesTrueAsync(
+        async () =>
+        {
+            await using var list = Start("list", _job, "--json");
+            return (await list.EndAsync()).Output.Contains($"\"waiters\":{hosts}", StringComparison.Ordinal);
+        },
+        $"{hosts} hosts wait", TimeSpan.FromMinutes(1));
+}
+
+public sealed class CronOverRedisTests(RedisServerFixture redis) : CronContract, IClassFixture<RedisServerFixture>
+{
+    private protected override Redislock Start(params IEnumerable<string> arguments) => Redislock.Start(redis.Server, arguments);
+}
+
+public sealed class CronOverServiceTests(LockServerFixture service) : CronContract, IClassFixture<LockServerFixture>
+{
+    private protected override Redislock Start(params IEnumerable<string> arguments) => service.Server.Start(arguments);
+}
