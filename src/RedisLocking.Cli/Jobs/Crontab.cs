@@ -48,16 +48,19 @@ internal sealed class Crontab
     /// <exception cref="FailedException">No occurrence is near.</exception>
     public Occurrence Near(DateTimeOffset now)
     {
-        var (last, next) = (_schedules.Max(one => one.AtOrBefore(now)), After(now));
-        var (late, early) = (now - last, next - now);
-        var due = early <= MostEarly && early < late ? next
-            : late <= MostLate ? last
-            : throw FailedException.Usage(string.Create(
+        var due = Between(now - MostLate, now + MostEarly).Select(one => (DateTimeOffset?)one).MinBy(one => (one - now)?.Duration())
+            ?? throw FailedException.Usage(string.Create(
                 CultureInfo.InvariantCulture,
-                $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, the last occurrence was at {last:u}, and the next one is at {next:u}. "
-                + $"A start may be {MostEarly.TotalMinutes} minutes early or {MostLate.TotalMinutes} minutes late. Give --cron and --time-zone the schedule and the zone of the scheduler. "
-                + $"To run the command now, leave them out."));
+                $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {After(now):u}. "
+                + $"A start may be {MostEarly.TotalMinutes} minutes early or {MostLate.TotalMinutes} minutes late. "
+                + $"Give --cron and --time-zone the schedule and the zone of the scheduler, or leave them out to run the command now."));
         return new Occurrence(due, After(due) - due);
+    }
+
+    private IEnumerable<DateTimeOffset> Between(DateTimeOffset from, DateTimeOffset to)
+    {
+        for (var one = After(from); one <= to; one = After(one))
+            yield return one;
     }
 
     private DateTimeOffset After(DateTimeOffset time) => _schedules.Min(one => one.After(time));

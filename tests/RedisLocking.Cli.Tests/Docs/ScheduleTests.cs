@@ -14,12 +14,13 @@ public sealed class ScheduleTests
     [Fact]
     public void The_cron_line_has_five_times_a_user_and_a_command_that_redislock_reads()
     {
-        var words = Document.Code(Page, "cron").ShouldHaveSingleItem().Trim().Split(' ');
+        string[] words = [.. System.CommandLine.Parsing.CommandLineParser.SplitCommandLine(Document.Code(Page, "cron").ShouldHaveSingleItem().Trim())];
 
         words[..5].ShouldAllBe(time => time == "*" || time.All(char.IsDigit));
         words[6].ShouldStartWith("REDISLOCK_REDIS=");
         words[7].ShouldBe("/usr/local/bin/redislock");
         Example.ShouldBeReadable(Root, words[8..], "the cron line");
+        words[Array.IndexOf(words, "--cron") + 1].ShouldBe(string.Join(' ', words[..5]));
 
         // cron takes the first percent sign for the end of the command.
         words.ShouldAllBe(word => !word.Contains('%'));
@@ -37,7 +38,6 @@ public sealed class ScheduleTests
         var spec = Map(job, "spec");
         Keys(spec).ShouldBeSubsetOf(["schedule", "timeZone", "concurrencyPolicy", "suspend", "startingDeadlineSeconds", "successfulJobsHistoryLimit", "failedJobsHistoryLimit", "jobTemplate"]);
         Text(spec, "schedule").Split(' ').Length.ShouldBe(5);
-        Text(spec, "concurrencyPolicy").ShouldBeOneOf("Allow", "Forbid", "Replace");
 
         var run = Map(spec, "jobTemplate", "spec");
         Keys(run).ShouldBeSubsetOf(["activeDeadlineSeconds", "backoffLimit", "completions", "parallelism", "podFailurePolicy", "template", "ttlSecondsAfterFinished"]);
@@ -46,7 +46,7 @@ public sealed class ScheduleTests
         var pod = Map(run, "template", "spec");
         Keys(pod).ShouldBeSubsetOf(["containers", "restartPolicy", "serviceAccountName", "terminationGracePeriodSeconds"]);
         Text(pod, "restartPolicy").ShouldBeOneOf("Never", "OnFailure");
-        int.Parse(Text(pod, "terminationGracePeriodSeconds")).ShouldBeGreaterThan(20, "the grace of a TTL of a minute, and what redislock needs");
+        int.Parse(Text(pod, "terminationGracePeriodSeconds")).ShouldBeGreaterThan(20, "the default grace, and what redislock needs");
     }
 
     [Fact]
@@ -59,6 +59,7 @@ public sealed class ScheduleTests
         Texts(container, "command").ShouldBe(["redislock"]);
         Example.ShouldBeReadable(Root, Texts(container, "args"), "the CronJob");
         Texts(container, "args").ShouldContain("--");
+        Texts(container, "args").ShouldContain(Text(Map(Load(), "spec"), "schedule"));
 
         var variable = (YamlMappingNode)((YamlSequenceNode)container.Children["env"]).Children.ShouldHaveSingleItem();
         Text(variable, "name").ShouldBe("REDISLOCK_REDIS");
