@@ -3,6 +3,8 @@
 nameOverride: ""
 fullnameOverride: ""
 commonLabels: {}
+# The code that an upgrade asks for if it can do harm.
+confirmUpgrade: ""
 
 image:
   repository: redis-locking-server
@@ -40,6 +42,20 @@ redis:
   auth:
     existingSecret: ""
     passwordKey: redis-password
+  # Three pods with Redis and Sentinel, so that locks survive the loss of a node.
+  replication:
+    enabled: false
+    # No two pods share this label of a node. Empty: they may share a node.
+    topologyKey: kubernetes.io/hostname
+    sentinelResources:
+      requests:
+        cpu: 50m
+        memory: 64Mi
+      limits:
+        memory: 64Mi
+  podDisruptionBudget:
+    # null: only with replication. For the single Redis, true blocks the drain of its node.
+    enabled: null
   appendFsync: everysec
   maxMemory: 192mb
   persistence:
@@ -53,7 +69,7 @@ redis:
       cpu: 100m
       memory: 256Mi
     limits:
-      memory: 256Mi
+      memory: 384Mi
   podSecurityContext:
     runAsUser: 999
     runAsGroup: 1000
@@ -100,6 +116,8 @@ limits:
   maxWait: ""
   maxWaiting: 10000
   requestsPerSecond: 10000
+  # How full Redis may be for values to be written. Empty: 75% of the embedded Redis, and no limit in an external one.
+  valuesMemory: ""
 
 # After a SIGTERM requests are served for so long, until every load balancer has heard. The grace period follows from it.
 drainDelaySeconds: 5

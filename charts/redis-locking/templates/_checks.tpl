@@ -2,6 +2,7 @@
 {{- define "redis-locking.check" -}}
 {{- $wrong := concat
       (include "redis-locking.check.store" . | fromJsonArray)
+      (include "redis-locking.check.redis" . | fromJsonArray)
       (include "redis-locking.check.externalRedis" . | fromJsonArray)
       (include "redis-locking.check.apiKeys" . | fromJsonArray)
       (include "redis-locking.check.availability" . | fromJsonArray)
@@ -23,8 +24,33 @@
 {{- if and (eq .Values.store "memory") (or .Values.locks.replicaAcks .Values.locks.restartHoldOff) -}}
 {{- $wrong = append $wrong "locks.replicaAcks and locks.restartHoldOff are about Redis, and store=memory has none." -}}
 {{- end -}}
-{{- if and (eq .Values.store "embedded") .Values.locks.replicaAcks -}}
-{{- $wrong = append $wrong "locks.replicaAcks waits for replicas, and the Redis of store=embedded has none: no lock would ever be granted." -}}
+{{- if and (eq .Values.store "memory") .Values.limits.valuesMemory -}}
+{{- $wrong = append $wrong "limits.valuesMemory is about Redis, and store=memory has none." -}}
+{{- end -}}
+{{- if and (ne .Values.store "embedded") (.Values.redis.replication).enabled -}}
+{{- $wrong = append $wrong (printf "redis.replication.enabled=true is for the chart's own Redis, and store=%s has none. Set store=embedded." .Values.store) -}}
+{{- end -}}
+{{- toJson $wrong -}}
+{{- end -}}
+
+{{- define "redis-locking.check.redis" -}}
+{{- $wrong := list -}}
+{{- if eq .Values.store "embedded" -}}
+{{- if include "redis-locking.redis.isReplicated" . -}}
+{{- if gt (int .Values.locks.replicaAcks) 2 -}}
+{{- $wrong = append $wrong "locks.replicaAcks is at most 2, because the replicated Redis has two replicas." -}}
+{{- end -}}
+{{- if not .Values.redis.persistence.enabled -}}
+{{- $wrong = append $wrong "redis.replication.enabled=true needs redis.persistence.enabled=true, because the Sentinels must remember the primary." -}}
+{{- end -}}
+{{- else if .Values.locks.replicaAcks -}}
+{{- $wrong = append $wrong "locks.replicaAcks waits for replicas, and the Redis of store=embedded has none: no lock would ever be granted. Set redis.replication.enabled=true." -}}
+{{- end -}}
+{{- $headroom := include "redis-locking.redis.headroom" . -}}
+{{- if and $headroom (le (int64 $headroom) 0) -}}
+{{- $needed := add (div (include "redis-locking.bytes" .Values.redis.maxMemory) 1048576) 128 -}}
+{{- $wrong = append $wrong (printf "redis.maxMemory=%s does not fit into the memory limit of Redis, so Kubernetes would kill Redis before it is full. Set redis.resources.limits.memory to %dMi or more." .Values.redis.maxMemory $needed) -}}
+{{- end -}}
 {{- end -}}
 {{- toJson $wrong -}}
 {{- end -}}
@@ -90,6 +116,10 @@
 {{- $wrong = append $wrong (printf "apiKeys.keys: two keys have the name %q (the generated one is \"admin\")." .name) -}}
 {{- end -}}
 {{- $names = append $names .name -}}
+{{- /* Earlier charts read an empty list as "all names". A key that is installed with that right keeps it. */ -}}
+{{- if and (hasKey . "prefixes") (not .prefixes) (not (has .hash (include "redis-locking.apiKeys.unlimited" $ | fromJsonArray))) -}}
+{{- $wrong = append $wrong (printf "apiKeys.keys: the key %q has an empty list of prefixes, which would allow all names. If you want that, leave out prefixes. Otherwise name a prefix, or remove the key." .name) -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- toJson $wrong -}}

@@ -21,8 +21,11 @@ public sealed class DefaultInstallationTests(ChartTools tools)
             ignoreOrder: true);
         chart.The("Deployment", "locks-redis-locking").Spec!["replicas"]!.GetValue<int>().ShouldBe(2);
         chart.The("StatefulSet", "locks-redis-locking-redis").Spec!["volumeClaimTemplates"].Items().Single()["spec"]!["resources"]!["requests"].Text("storage").ShouldBe("1Gi");
-        chart.The("ConfigMap", "locks-redis-locking-redis").Data["redis.conf"].Split('\n').ShouldBeSubsetOf(
-            ["port 6379", "dir /data", "save \"\"", "appendonly yes", "appendfsync everysec", "maxmemory 192mb", "maxmemory-policy noeviction", ""]);
+        chart.The("ConfigMap", "locks-redis-locking-redis").Data["redis.conf"].Split('\n').Where(line => !line.StartsWith('#')).ShouldBe(
+            [
+                "port 6379", "dir /data", "save \"\"", "appendonly yes", "appendfsync everysec", "maxmemory 192mb", "maxmemory-policy noeviction",
+                "client-output-buffer-limit normal 64mb 0 0", "",
+            ]);
     }
 
     [Fact]

@@ -14,6 +14,16 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
             replicas: 1
             image: { tag: 2.0.0 }
             """),
+        ["replicated"] = new("redis: { replication: { enabled: true } }"),
+        ["replicated over zones"] = new("""
+            redis:
+              replication:
+                enabled: true
+                topologyKey: topology.kubernetes.io/zone
+                sentinelResources: { requests: { cpu: 1, memory: 128Mi }, limits: { memory: 128Mi } }
+              podDisruptionBudget: { enabled: false }
+            limits: { valuesMemory: 100mb }
+            """),
         ["external standalone"] = new("""
             store: external
             externalRedis:

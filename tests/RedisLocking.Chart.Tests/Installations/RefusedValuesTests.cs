@@ -14,6 +14,15 @@ public sealed class RefusedValuesTests(ChartTools tools)
         { "{ store: memory, replicas: 1, autoscaling: { enabled: true } }", "Set autoscaling.enabled=false, or store=embedded." },
         { "{ store: memory, replicas: 1, locks: { restartHoldOff: '00:01:00' } }", "are about Redis, and store=memory has none" },
         { "locks: { replicaAcks: 1 }", "the Redis of store=embedded has none: no lock would ever be granted" },
+        { "{ redis: { replication: { enabled: true } }, locks: { replicaAcks: 3 } }", "locks.replicaAcks is at most 2" },
+        { "redis: { replication: { enabled: true }, persistence: { enabled: false } }", "needs redis.persistence.enabled=true" },
+        { "{ store: memory, replicas: 1, redis: { replication: { enabled: true } } }", "store=memory has none. Set store=embedded." },
+        { "{ store: memory, replicas: 1, limits: { valuesMemory: 50% } }", "limits.valuesMemory is about Redis" },
+        { "redis: { maxMemory: 1gb }", "Set redis.resources.limits.memory to 1152Mi or more." },
+        { "redis: { maxMemory: 1gb, resources: { limits: { memory: 1G } } }", "redis.maxMemory=1gb does not fit" },
+        { "redis: { maxMemory: 512mb, resources: { limits: { memory: 0.5Gi } } }", "redis.maxMemory=512mb does not fit" },
+        { "redis: { resources: { limits: { memory: 200000000 } } }", "redis.maxMemory=192mb does not fit" },
+        { $"apiKeys: {{ keys: [{{ name: ci, hash: '{Hash}', scopes: [lock], prefixes: [] }}] }}", "the key \"ci\" has an empty list of prefixes" },
         { "store: external", "needs externalRedis.hosts (host:port), or a Secret with a connection string" },
         { "externalRedis: { hosts: ['a:6379'] }", "store=embedded does not use it. Set store=external." },
         { "{ store: external, externalRedis: { hosts: ['a:1', 'b:1'] } }", "Set topology to sentinel or cluster." },
@@ -50,6 +59,7 @@ public sealed class RefusedValuesTests(ChartTools tools)
         { "externalRedis: { hosts: ['a:1,password=x'] }", "at '/externalRedis/hosts/0'" },
         { "apiKeys: { keys: [{ name: a, hash: plain, scopes: [lock] }] }", "at '/apiKeys/keys/0/hash'" },
         { $"apiKeys: {{ keys: [{{ name: a, hash: '{Hash}', scopes: [write] }}] }}", "must be one of 'lock', 'read', 'store', 'store-read', 'admin'" },
+        { $"apiKeys: {{ keys: [{{ name: a, hash: '{Hash}', scopes: [lock], prefixes: null }}] }}", "at '/apiKeys/keys/0/prefixes'" },
         { "podSecurityContext: { runAsUser: 0 }", "at '/podSecurityContext/runAsUser': minimum: got 0, want 1" },
         { "podSecurityContext: { runAsNonRoot: false }", "additional properties 'runAsNonRoot' not allowed" },
         { "redis: { maxMemory: 100Mi }", "at '/redis/maxMemory'" },
@@ -79,6 +89,13 @@ public sealed class RefusedValuesTests(ChartTools tools)
         refused.Errors.ShouldContain("values don't meet the specifications of the schema");
         refused.Errors.ShouldContain(expected);
     }
+
+    [Theory]
+    [InlineData("redis: { resources: { limits: { memory: 256Mi } } }")]
+    [InlineData("redis: { maxMemory: 1gb, resources: { limits: { memory: 2000000000 } } }")]
+    [InlineData("redis: { maxMemory: 1gb, resources: { limits: null } }")]
+    [InlineData("redis: { maxMemory: 1gb, resources: null }")]
+    public async Task Memory_that_fits_is_accepted(string values) => (await tools.RenderAsync(values)).SchemaErrors.ShouldBeEmpty();
 
     [Fact]
     public async Task All_that_is_wrong_is_told_at_once() =>

@@ -14,6 +14,12 @@ internal sealed record PodTemplate(KubeObject Owner, IReadOnlyDictionary<string,
         Volumes.Select(volume => volume.Text("name")!)
             .Concat(Owner.Spec!["volumeClaimTemplates"].Items().Select(claim => claim["metadata"].Text("name")!));
 
+    /// <summary>A StatefulSet adds the name of each pod to its labels.</summary>
+    public IEnumerable<IReadOnlyDictionary<string, string>> LabelsOfEachPod => Owner.Kind != "StatefulSet"
+        ? [Labels]
+        : Enumerable.Range(0, Owner.Spec!["replicas"]!.GetValue<int>())
+            .Select(index => new Dictionary<string, string>(Labels) { ["statefulset.kubernetes.io/pod-name"] = $"{Owner.Name}-{index}" });
+
     public static PodTemplate? Of(KubeObject owner)
     {
         var pod = owner.Kind switch

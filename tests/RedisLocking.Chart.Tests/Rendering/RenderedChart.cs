@@ -15,5 +15,5 @@ internal sealed record RenderedChart(IReadOnlyList<KubeObject> Objects, IReadOnl
 
     public PodTemplate PodOf(string kind, string name) => PodTemplate.Of(The(kind, name))!;
 
-    public IEnumerable<PodTemplate> Selected(IReadOnlyDictionary<string, string> selector) => Pods.Where(pod => Labels.Match(selector, pod.Labels));
+    public IEnumerable<PodTemplate> Selected(IReadOnlyDictionary<string, string> selector) => Pods.Where(pod => pod.LabelsOfEachPod.Any(labels => Labels.Match(selector, labels)));
 }

@@ -23,7 +23,7 @@ public sealed class BrokenTemplateTests(ChartTools tools)
         { "redis/service.yaml", "targetPort: redis", "targetPort: 6380", "Service locks-redis-locking-redis sends to port 6380" },
         { "redis/stateful-set.yaml", "serviceName: {{ $name }}", "serviceName: redis", "StatefulSet locks-redis-locking-redis has no Service redis" },
         { "redis/configuration.yaml", "  name: {{ include \"redis-locking.redis.fullname\" . }}", "  name: redis", "mounts the ConfigMap locks-redis-locking-redis, which does not exist" },
-        { "server/network-policy.yaml", "        - port: 6379", "        - port: 6380", "the pod of Deployment locks-redis-locking may not reach the pod of StatefulSet locks-redis-locking-redis" },
+        { "_egress.tpl", "    - port: {{ . }}", "    - port: 6380", "the pod of Deployment locks-redis-locking may not reach the pod of StatefulSet locks-redis-locking-redis" },
         { "redis/network-policy.yaml", "[Ingress, Egress]", "[Ingress]", "no NetworkPolicy says both who may reach the pod of StatefulSet locks-redis-locking-redis" },
         { "_names.tpl", "readOnlyRootFilesystem: true", "readOnlyRootFilesystem: false", "it is not so that server in the pod of Deployment locks-redis-locking has a root folder that is read only" },
         { "redis/_connection.tpl", "password=$(REDIS_PASSWORD)\" (include", "password=$(REDIS_SECRET)\" (include", "expands REDIS_SECRET, which is not set above it" },
@@ -44,7 +44,7 @@ public sealed class BrokenTemplateTests(ChartTools tools)
     {
         using var chart = new ChartCopy();
         chart.Replace("templates/redis/secret.yaml", "$kept | default (randAlphaNum 40 | b64enc)", "\"secret-of-the-test\" | b64enc");
-        chart.Replace("templates/redis/_connection.tpl", "port 6379\n", "port 6379\nrequirepass secret-of-the-test\n");
+        chart.Replace("templates/redis/_settings.tpl", "port 6379\n", "port 6379\nrequirepass secret-of-the-test\n");
 
         ChartRules.FindViolations(await tools.RenderAsync(chart: chart.Folder))
             .ShouldBe(["ConfigMap locks-redis-locking-redis tells redis-password of Secret locks-redis-locking-redis"]);

@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Rendering;
 
 namespace RedisLocking.Chart.Tests.Rules;
 
-/// <summary>Where there are network policies they are about every pod, say both directions, and let the service reach its Redis.</summary>
+/// <summary>Where there are network policies they are about every pod, say both directions, and let the service and the replicas reach every port of Redis.</summary>
 internal static class NetworkRules
 {
     // The alias, where a parent chart has this one several times.
@@ -25,7 +25,8 @@ internal static class NetworkRules
 
         foreach (var redis in chart.Of("StatefulSet").Select(set => PodTemplate.Of(set)!))
         {
-            foreach (var server in chart.Of("Deployment").Select(set => PodTemplate.Of(set)!).Where(server => server.Labels[Installation] == redis.Labels[Installation]))
+            var servers = chart.Of("Deployment").Select(set => PodTemplate.Of(set)!).Where(server => server.Labels[Installation] == redis.Labels[Installation]);
+            foreach (var server in redis.LabelsOfEachPod.Count() > 1 ? servers.Append(redis) : servers)
             {
                 if (!Allows(policies, server, "egress", "to", redis, redis))
                     yield return $"{server} may not reach {redis}";
@@ -38,7 +39,11 @@ internal static class NetworkRules
     private static bool Allows(IEnumerable<KubeObject> policies, PodTemplate subject, string direction, string end, PodTemplate peer, PodTemplate listener) =>
         policies.Where(policy => Labels.Match(Labels.Read(policy.Spec!["podSelector"]!["matchLabels"]), subject.Labels))
             .SelectMany(policy => policy.Spec![direction].Items())
-            .Any(rule => rule["ports"].Items().Any(port => listener.HasPort(port["port"]!)) && rule[end].Items().Any(candidate => Names(candidate, peer)));
+            .Any(rule => OpensAllPorts(rule, listener) && rule[end].Items().Any(candidate => Names(candidate, peer)));
+
+    private static bool OpensAllPorts(JsonNode rule, PodTemplate listener) =>
+        listener.Containers.SelectMany(container => container.Ports)
+            .All(own => rule["ports"].Items().Any(port => port.Text("port") == own.Text("name") || port.Text("port") == own.Text("containerPort")));
 
     private static bool Names(JsonNode candidate, PodTemplate peer) =>
         Labels.Read(candidate["podSelector"]?["matchLabels"]) is { Count: > 0 } selector && Labels.Match(selector, peer.Labels);

@@ -8,9 +8,12 @@ namespace RedisLocking.Chart.Tests.Server;
 /// <summary>Each shape of the store becomes the connection string that the service understands, and the ports that it needs are open.</summary>
 public sealed class ConnectionTests(ChartTools tools)
 {
+    private const string Node = "locks-redis-locking-redis-node";
+
     public static TheoryData<string, string?, int[]> Shapes => new()
     {
         { "default", "locks-redis-locking-redis:6379,password=$(REDIS_PASSWORD)", [6379] },
+        { "replicated", $"{Node}-0:26379,{Node}-1:26379,{Node}-2:26379,serviceName=locks,password=$(REDIS_PASSWORD)", [6379, 26379] },
         { "memory", null, [] },
         { "external standalone", "redis.example:6380", [6380] },
         { "external standalone with a password and TLS", "10.0.0.7:6380,password=$(REDIS_PASSWORD),ssl=true,sslHost=redis.example", [6380] },
@@ -29,6 +32,18 @@ public sealed class ConnectionTests(ChartTools tools)
         chart.PodOf("Deployment", "locks-redis-locking").Containers.Single().Variable("Redis__ConnectionString").ShouldBe(connectionString);
         chart.The("NetworkPolicy", "locks-redis-locking").Spec!["egress"].Items().SelectMany(rule => rule["ports"].Items())
             .Select(port => int.Parse(port.Text("port")!, CultureInfo.InvariantCulture)).Where(port => port != 53).ShouldBe(ports);
+    }
+
+    [Theory]
+    [InlineData("default", null, "75%")]
+    [InlineData("replicated", "1", "75%")]
+    [InlineData("external standalone", null, null)]
+    [InlineData("memory", null, null)]
+    public async Task The_charts_own_redis_keeps_room_for_locks_and_acknowledges_if_it_has_replicas(string name, string? acks, string? memoryLimit)
+    {
+        var server = (await tools.RenderAsync(Installation.All[name].Values)).PodOf("Deployment", "locks-redis-locking").Containers.Single();
+
+        (server.Variable("Redis__ReplicaAcks"), server.Variable("Store__MemoryLimit")).ShouldBe((acks, memoryLimit));
     }
 
     [Fact]

@@ -28,9 +28,9 @@ public sealed class ChartTools : IAsyncLifetime
         Directory.Delete(_homes, recursive: true);
     }
 
-    /// <summary>Runs Helm, which knows no cluster but the one that a kubeconfig names.</summary>
+    /// <summary>Runs Helm, which knows no cluster but the one that a kubeconfig names. tests/kubernetes.sh brings its own Helm.</summary>
     internal Task<CommandResult> HelmAsync(IEnumerable<string> arguments, string? kubeconfig = null) =>
-        Command.RunAsync(Path.Combine(_folder!, "helm"), arguments, new Dictionary<string, string>
+        Command.RunAsync(Environment.GetEnvironmentVariable("CHART_TESTS_HELM") ?? Path.Combine(_folder!, "helm"), arguments, new Dictionary<string, string>
         {
             ["HELM_CACHE_HOME"] = Path.Combine(_homes, "cache"),
             ["HELM_CONFIG_HOME"] = Path.Combine(_homes, "config"),

@@ -12,16 +12,19 @@ public sealed partial class ValueUseTests(ChartTools tools)
     private static readonly Dictionary<string, JsonObject> Installations =
         Installation.All.ToDictionary(one => one.Key, one => ValuesFile.Read(one.Value.Values));
 
+    /// <summary>The confirmation has an effect only in a cluster, where tests/kubernetes.sh tries it.</summary>
+    private static readonly string[] Paths = [.. ValuesFile.Defaults.Keys.Except(["confirmUpgrade"])];
+
     [Fact]
     public void Every_value_is_another_one_in_some_installation() =>
-        ValuesFile.Defaults.Keys.Where(path => !Installations.Values.Any(values => ValuesFile.Says(values, path))).ShouldBeEmpty();
+        Paths.Where(path => !Installations.Values.Any(values => ValuesFile.Says(values, path))).ShouldBeEmpty();
 
     [Fact]
     public async Task Every_value_changes_what_is_rendered()
     {
         var idle = new ConcurrentBag<string>();
         var rendered = new ConcurrentDictionary<string, Task<string>>();
-        await Parallel.ForEachAsync(ValuesFile.Defaults.Keys, async (path, _) =>
+        await Parallel.ForEachAsync(Paths, async (path, _) =>
         {
             foreach (var (name, values) in Installations.Where(one => ValuesFile.Says(one.Value, path)))
             {

@@ -11,6 +11,30 @@
 {{- .Values.apiKeys.existingSecret | default (printf "%s-api-keys" (include "redis-locking.fullname" .)) -}}
 {{- end -}}
 
+{{/* The installed admin key, or a new one. It is remembered in .Release, so that every template gets the same one. */}}
+{{- define "redis-locking.apiKeys.adminKey" -}}
+{{- if include "redis-locking.apiKeys.generatesAdmin" . -}}
+{{- $name := include "redis-locking.apiKeys.secretName" . -}}
+{{- if not (hasKey .Release $name) -}}
+{{- $installed := dig "data" "admin-key" "" (lookup "v1" "Secret" .Release.Namespace $name) | b64dec -}}
+{{- $_ := set .Release $name ($installed | default (printf "rlk_%s" (randAlphaNum 43))) -}}
+{{- end -}}
+{{- get .Release $name -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The hashes of the installed keys that may use all names, as a JSON list. */}}
+{{- define "redis-locking.apiKeys.unlimited" -}}
+{{- $hashes := list -}}
+{{- $file := dig "data" "keys.json" "" (lookup "v1" "Secret" .Release.Namespace (include "redis-locking.apiKeys.secretName" .)) | b64dec | fromJson -}}
+{{- range $file.ApiKeys -}}
+{{- if not .Prefixes -}}
+{{- $hashes = append $hashes .Hash -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $hashes -}}
+{{- end -}}
+
 {{- define "redis-locking.apiKeys.file" -}}
 {{- if .Values.apiKeys.existingSecret -}}{{ .Values.apiKeys.existingSecretKey }}{{- else -}}keys.json{{- end -}}
 {{- end -}}

@@ -1,9 +1,8 @@
 {{- if include "redis-locking.apiKeys.makesSecret" . -}}
 {{- $name := include "redis-locking.apiKeys.secretName" . -}}
 {{- $keys := list -}}
-{{- $admin := "" -}}
-{{- if include "redis-locking.apiKeys.generatesAdmin" . -}}
-{{- $admin = dig "data" "admin-key" "" (lookup "v1" "Secret" .Release.Namespace $name) | b64dec | default (printf "rlk_%s" (randAlphaNum 43)) -}}
+{{- $admin := include "redis-locking.apiKeys.adminKey" . -}}
+{{- if $admin -}}
 {{- $keys = append $keys (dict "Name" "admin" "Hash" (printf "sha256:%s" (sha256sum $admin)) "Scopes" (list "admin")) -}}
 {{- end -}}
 {{- range .Values.apiKeys.keys -}}
@@ -19,6 +18,8 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "redis-locking.labels" (dict "root" $ "component" "server") | nindent 4 }}
+  annotations:
+    {{- include "redis-locking.keptSecretAnnotations" . | nindent 4 }}
 type: Opaque
 data:
   # The service reads it again when it changes; no pod restarts.

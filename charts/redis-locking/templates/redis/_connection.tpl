@@ -6,6 +6,19 @@
 {{- .Values.redis.auth.existingSecret | default (include "redis-locking.redis.fullname" .) -}}
 {{- end -}}
 
+{{- define "redis-locking.redis.makesSecret" -}}
+{{- if and (eq .Values.store "embedded") (not .Values.redis.auth.existingSecret) -}}true{{- end -}}
+{{- end -}}
+
+{{/* The connection string of the chart's own Redis, without the password. */}}
+{{- define "redis-locking.redis.address" -}}
+{{- if include "redis-locking.redis.isReplicated" . -}}
+{{- range include "redis-locking.redis.members" . | fromJsonArray }}{{ . }}:26379,{{ end }}serviceName=locks
+{{- else -}}
+{{- include "redis-locking.redis.fullname" . }}:6379
+{{- end -}}
+{{- end -}}
+
 {{/* The environment that says where the locks are. REDIS_PASSWORD comes first: only what stands above is expanded. */}}
 {{- define "redis-locking.redis.environment" -}}
 {{- if eq .Values.store "embedded" -}}
@@ -15,7 +28,7 @@
       name: {{ include "redis-locking.redis.secretName" . }}
       key: {{ .Values.redis.auth.passwordKey }}
 - name: Redis__ConnectionString
-  value: {{ printf "%s:6379,password=$(REDIS_PASSWORD)" (include "redis-locking.redis.fullname" .) | quote }}
+  value: {{ printf "%s,password=$(REDIS_PASSWORD)" (include "redis-locking.redis.address" .) | quote }}
 {{- else if eq .Values.store "external" -}}
 {{- with .Values.externalRedis -}}
 {{- if .auth.passwordAsFile -}}
@@ -78,15 +91,4 @@
 
 {{- define "redis-locking.redis.mountsCa" -}}
 {{- if and (eq .Values.store "external") .Values.externalRedis.tls.caSecret -}}true{{- end -}}
-{{- end -}}
-
-{{/* What is granted is written, and no lock is ever evicted. */}}
-{{- define "redis-locking.redis.configuration" -}}
-port 6379
-dir /data
-save ""
-appendonly {{ ternary "yes" "no" .Values.redis.persistence.enabled }}
-appendfsync {{ .Values.redis.appendFsync }}
-maxmemory {{ .Values.redis.maxMemory }}
-maxmemory-policy noeviction
 {{- end -}}

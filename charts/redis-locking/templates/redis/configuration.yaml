@@ -6,8 +6,5 @@ metadata:
   labels:
     {{- include "redis-locking.labels" (dict "root" $ "component" "redis") | nindent 4 }}
 data:
-  redis.conf: |
-    {{- include "redis-locking.redis.configuration" . | nindent 4 }}
-  start.sh: |
-    {{- .Files.Get "files/start-redis.sh" | nindent 4 }}
+  {{- include "redis-locking.redis.files" . | nindent 2 }}
 {{- end }}

@@ -1,5 +1,6 @@
 {{- if and (eq .Values.store "embedded") .Values.networkPolicy.enabled -}}
 {{- $component := dict "root" $ "component" "redis" -}}
+{{- $isReplicated := include "redis-locking.redis.isReplicated" . -}}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -10,13 +11,26 @@ spec:
   podSelector:
     matchLabels:
       {{- include "redis-locking.selectorLabels" $component | nindent 6 }}
-  # It answers the service, and connects to nobody.
+  # The single Redis answers the service and opens no connection.
   policyTypes: [Ingress, Egress]
   ingress:
     - ports:
         - port: redis
+        {{- if $isReplicated }}
+        - port: sentinel
+        {{- end }}
       from:
         - podSelector:
             matchLabels:
               {{- include "redis-locking.selectorLabels" (dict "root" $ "component" "server") | nindent 14 }}
+        {{- if $isReplicated }}
+        - podSelector:
+            matchLabels:
+              {{- include "redis-locking.selectorLabels" $component | nindent 14 }}
+        {{- end }}
+  {{- if $isReplicated }}
+  egress:
+    {{- include "redis-locking.egress.dns" . | nindent 4 }}
+    {{- include "redis-locking.egress.ownRedis" . | nindent 4 }}
+  {{- end }}
 {{- end }}

@@ -1,12 +1,16 @@
-{{- if and (eq .Values.store "embedded") (not .Values.redis.auth.existingSecret) -}}
+{{- if include "redis-locking.redis.makesSecret" . -}}
 {{- $name := include "redis-locking.redis.fullname" . -}}
-{{- $kept := dig "data" .Values.redis.auth.passwordKey "" (lookup "v1" "Secret" .Release.Namespace $name) -}}
+{{- $installed := dig "data" dict (lookup "v1" "Secret" .Release.Namespace $name) -}}
+{{- /* The password also stays if its key gets another name. */ -}}
+{{- $kept := get $installed .Values.redis.auth.passwordKey | default (values $installed | sortAlpha | first) -}}
 apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
   labels:
     {{- include "redis-locking.labels" (dict "root" $ "component" "redis") | nindent 4 }}
+  annotations:
+    {{- include "redis-locking.keptSecretAnnotations" . | nindent 4 }}
 type: Opaque
 data:
   # An upgrade keeps the password: the servers and the Redis that run would not hear of another one.

@@ -2,6 +2,7 @@
 {{- $component := dict "root" $ "component" "redis" -}}
 {{- $name := include "redis-locking.redis.fullname" . -}}
 {{- $redis := .Values.redis -}}
+{{- $isReplicated := include "redis-locking.redis.isReplicated" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -9,7 +10,16 @@ metadata:
   labels:
     {{- include "redis-locking.labels" $component | nindent 4 }}
 spec:
+  {{- if $isReplicated }}
+  replicas: 3
+  # Time for the Sentinels to see a new pod, before a rolling update stops the next one.
+  minReadySeconds: 10
+  {{- else }}
   replicas: 1
+  {{- end }}
+  {{- with include "redis-locking.redis.podManagementPolicy" . }}
+  podManagementPolicy: {{ . }}
+  {{- end }}
   serviceName: {{ $name }}
   selector:
     matchLabels:
@@ -22,7 +32,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        checksum/configuration: {{ printf "%s\n%s" (include "redis-locking.redis.configuration" .) (.Files.Get "files/start-redis.sh") | sha256sum }}
+        checksum/configuration: {{ include "redis-locking.redis.checksum" . }}
         {{- with $redis.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -43,51 +53,7 @@ spec:
         runAsNonRoot: true
         {{- toYaml $redis.podSecurityContext | nindent 8 }}
       containers:
-        - name: redis
-          image: {{ $redis.image.repository }}:{{ $redis.image.tag }}
-          imagePullPolicy: {{ $redis.image.pullPolicy }}
-          command: [sh, /etc/redis/start.sh]
-          securityContext:
-            {{- include "redis-locking.containerSecurityContext" . | nindent 12 }}
-          env:
-            # The name under which redis-cli, in the probes, looks for it.
-            - name: REDISCLI_AUTH
-              valueFrom:
-                secretKeyRef:
-                  name: {{ include "redis-locking.redis.secretName" . }}
-                  key: {{ $redis.auth.passwordKey }}
-          ports:
-            - name: redis
-              containerPort: 6379
-          # A large file of what was granted is read for minutes before the first answer.
-          startupProbe:
-            exec:
-              command: &ping [sh, -c, "redis-cli ping | grep -q PONG"]
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 300
-          livenessProbe:
-            exec:
-              command: *ping
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            exec:
-              command: *ping
-            periodSeconds: 5
-            timeoutSeconds: 5
-            failureThreshold: 2
-          resources:
-            {{- toYaml $redis.resources | nindent 12 }}
-          volumeMounts:
-            - name: data
-              mountPath: /data
-            - name: configuration
-              mountPath: /etc/redis
-              readOnly: true
-            - name: run
-              mountPath: /run/redis
+        {{- include "redis-locking.redis.containers" . | nindent 8 }}
       volumes:
         - name: configuration
           configMap:
@@ -104,9 +70,18 @@ spec:
       nodeSelector:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $redis.affinity }}
+      {{- with include "redis-locking.redis.affinity" . }}
       affinity:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
+      {{- end }}
+      {{- if $isReplicated }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              {{- include "redis-locking.selectorLabels" $component | nindent 14 }}
       {{- end }}
       {{- with $redis.tolerations }}
       tolerations:

@@ -67,12 +67,16 @@
 - name: Redis__OperationDeadline
   value: {{ . | quote }}
 {{- end }}
-{{- with .Values.locks.replicaAcks }}
+{{- with .Values.locks.replicaAcks | default (ternary 0 1 (empty (include "redis-locking.redis.isReplicated" .))) }}
 - name: Redis__ReplicaAcks
   value: {{ . | int | quote }}
 {{- end }}
 {{- with .Values.locks.restartHoldOff }}
 - name: Redis__RestartHoldOff
+  value: {{ . | quote }}
+{{- end }}
+{{- with .Values.limits.valuesMemory | default (ternary "75%" "" (eq .Values.store "embedded")) }}
+- name: Store__MemoryLimit
   value: {{ . | quote }}
 {{- end }}
 {{- with .Values.extraEnv }}

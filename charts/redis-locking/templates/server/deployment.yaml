@@ -1,4 +1,6 @@
 {{- include "redis-locking.check" . -}}
+{{- include "redis-locking.checkUpgrade" . -}}
+{{- $keptReplicas := include "redis-locking.server.keptReplicas" . -}}
 {{- $component := dict "root" $ "component" "server" -}}
 apiVersion: apps/v1
 kind: Deployment
@@ -6,12 +8,18 @@ metadata:
   name: {{ include "redis-locking.fullname" . }}
   labels:
     {{- include "redis-locking.labels" $component | nindent 4 }}
+  {{- if $keptReplicas }}
+  annotations:
+    redis-locking/keeps-replicas: "true"
+  {{- end }}
 spec:
   {{- if not .Values.autoscaling.enabled }}
   replicas: {{ .Values.replicas }}
+  {{- else if $keptReplicas }}
+  replicas: {{ $keptReplicas }}
   {{- end }}
-  {{- if eq .Values.store "memory" }}
-  # Two servers at a time would be two memories: the new one starts when the old one is gone.
+  {{- if or (eq .Values.store "memory") (include "redis-locking.move" .) }}
+  # An old and a new server would not see each other's locks, so the new ones start when the old ones are gone.
   strategy:
     type: Recreate
   {{- else }}

@@ -40,22 +40,10 @@ spec:
     {{- end }}
   {{- end }}
   egress:
-    - ports:
-        - port: 53
-          protocol: UDP
-        - port: 53
-          protocol: TCP
-      {{- with $peers.egress.dns }}
-      to:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+    {{- /* The check of an upgrade relies on this order: DNS, Redis, the collector. */}}
+    {{- include "redis-locking.egress.dns" . | nindent 4 }}
     {{- if eq .Values.store "embedded" }}
-    - ports:
-        - port: 6379
-      to:
-        - podSelector:
-            matchLabels:
-              {{- include "redis-locking.selectorLabels" (dict "root" $ "component" "redis") | nindent 14 }}
+    {{- include "redis-locking.egress.ownRedis" . | nindent 4 }}
     {{- else if eq .Values.store "external" }}
     - ports:
         {{- range include "redis-locking.redis.externalPorts" . | fromJsonArray }}
