@@ -1,0 +1,47 @@
+using RedisLocking.Chart.Tests.Tools;
+
+namespace RedisLocking.Chart.Tests.Replication;
+
+/// <summary>All pods restart.</summary>
+public sealed class FullRestartTests(ChartTools tools) : RunningChart(tools)
+{
+    [Fact]
+    public async Task The_last_primary_goes_on_although_an_outdated_pod_starts_first_and_the_addresses_have_changed()
+    {
+        await InstallAsync();
+        await Pods[0].KillAsync();
+        await Client.StoreAndTakeAsync();
+        var primary = await Pods[1].ReportsAsync("role:master") ? Pods[1] : Pods[2];
+        foreach (var pod in Pods.Skip(1))
+            await UntilLoggedAsync(pod.Sentinel, "+switch-master");
+        await KillPodsAsync();
+        Network.Addresses = [Network.Addresses[1], Network.Addresses[2], Network.Addresses[0]];
+
+        await Pods[0].StartAsync(Replicated);
+        await UntilLoggedAsync(Pods[0].Redis, "Waiting for two Sentinels");
+        await StartPodsAsync();
+
+        await UntilReadyAsync(Pods);
+        (await primary.ReportsAsync("role:master")).ShouldBeTrue();
+        await Client.ShouldHaveLostNothingAsync();
+    }
+
+    [Fact]
+    public async Task A_primary_without_its_volume_waits_until_a_person_chooses_a_replica()
+    {
+        await InstallAsync();
+        (await Pods[0].AskAsync("set", "last", "1")).ShouldBe("OK\n");
+        await UntilAsync(async () => await Pods[2].AskAsync("get", "last") == "1\n", "pod 2 has everything");
+        await KillPodsAsync();
+        Directory.Delete(Pods[0].Volume, recursive: true);
+
+        await StartPodsAsync();
+
+        await UntilLoggedAsync(Pods[0].Redis, "redis-cli config set replica-priority 100");
+        await UntilAsync(() => Task.FromResult(Pods.Any(pod => pod.Sentinel.Log.Contains("-failover-abort-no-good-slave", StringComparison.Ordinal))), "no replica is promoted");
+        (await Pods[0].IsReadyAsync()).ShouldBeFalse();
+        await Pods[2].AskAsync("config", "set", "replica-priority", "100");
+        await ShouldStartAsReplicaAsync(Pods[0]);
+        await Client.ShouldHaveLostNothingAsync();
+    }
+}

@@ -1,0 +1,35 @@
+using System.Text.RegularExpressions;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Chart.Tests.Replication;
+
+/// <summary>Stands in for the network of a cluster: each pod has a loopback address, and Redis and Sentinel have free ports.</summary>
+internal sealed partial class LoopbackNetwork
+{
+    public const string Name = "locks-redis-locking-redis";
+
+    public int RedisPort { get; } = LoopbackPort.Pick();
+
+    public int SentinelPort { get; } = LoopbackPort.Pick();
+
+    /// <summary>The address of the Service of each pod.</summary>
+    public IReadOnlyList<string> Addresses { get; set; } = ["127.0.0.10", "127.0.0.11", "127.0.0.12"];
+
+    /// <summary>A script that answers for the Services as <c>getent hosts</c> does.</summary>
+    public string Getent => $"""
+        #!/bin/sh
+        case $2 in
+        {string.Join('\n', Addresses.Select((address, index) => $"{Name}-node-{index}) echo \"{address}      $2\" ;;"))}
+        *) exit 2 ;;
+        esac
+        """;
+
+    public string WithPorts(string text) => Port().Replace(text, port => $"{(port.Value == "6379" ? RedisPort : SentinelPort)}");
+
+    /// <summary>Replaces the names and ports in a connection string.</summary>
+    public string Resolve(string text) =>
+        WithPorts(Addresses.Index().Aggregate(text, (resolved, member) => resolved.Replace($"{Name}-node-{member.Index}:", $"{member.Item}:")).Replace($"{Name}:", $"{Addresses[0]}:"));
+
+    [GeneratedRegex(@"\b2?6379\b")]
+    private static partial Regex Port();
+}

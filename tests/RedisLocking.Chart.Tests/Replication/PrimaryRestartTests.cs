@@ -1,0 +1,51 @@
+using RedisLocking.Chart.Tests.Tools;
+
+namespace RedisLocking.Chart.Tests.Replication;
+
+/// <summary>The primary restarts before the Sentinels have noticed.</summary>
+public sealed class PrimaryRestartTests(ChartTools tools) : RunningChart(tools)
+{
+    [Fact]
+    public async Task With_data_that_lacks_the_last_second_it_becomes_a_replica()
+    {
+        await InstallAsync();
+        var log = Directory.GetFiles(Pods[0].Volume, "*.incr.aof", SearchOption.AllDirectories).Single();
+        var onDisk = await File.ReadAllBytesAsync(log);
+        await Client.StoreAndTakeAsync();
+
+        await Pods[0].Redis.KillAsync();
+        await File.WriteAllBytesAsync(log, onDisk);
+        await Pods[0].StartAsync(Replicated);
+
+        await ShouldStartAsReplicaAsync(Pods[0]);
+        await Client.ShouldHaveLostNothingAsync();
+    }
+
+    [Fact]
+    public async Task Without_its_volume_it_becomes_a_replica()
+    {
+        await InstallAsync();
+
+        await Pods[0].KillAsync();
+        Directory.Delete(Pods[0].Volume, recursive: true);
+        await Pods[0].StartAsync(Replicated);
+
+        await ShouldStartAsReplicaAsync(Pods[0]);
+        await Client.ShouldHaveLostNothingAsync();
+    }
+
+    [Fact]
+    public async Task With_its_data_it_goes_on_if_the_sentinels_promote_no_replica()
+    {
+        await InstallAsync();
+        foreach (var pod in Pods)
+            await pod.AskSentinelAsync("set", "locks", "quorum", "4");
+
+        await Pods[0].Redis.KillAsync();
+        await Pods[0].StartAsync(Replicated, text => text.Replace("failover_patience=60", "failover_patience=2"));
+
+        await Client.ShouldHaveLostNothingAsync();
+        Pods[0].Redis.Log.ShouldContain("Waiting for the Sentinels to promote a replica.");
+        (await Pods[0].ReportsAsync("role:master")).ShouldBeTrue();
+    }
+}
