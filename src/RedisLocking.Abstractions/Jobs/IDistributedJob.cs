@@ -16,7 +16,7 @@ public interface IDistributedJob
     /// </summary>
     /// <param name="occurrence">
     /// The time at which the work was due, in whole seconds. It must be the same on all servers, so take it from the schedule and not
-    /// from the clock. Occurrences run in their order.
+    /// from the clock. Once a later occurrence has started, an earlier one no longer runs.
     /// </param>
     /// <param name="work">
     /// The work. Its token is cancelled if the lease is lost or <paramref name="cancellationToken"/> is cancelled. If it stops early, it must
@@ -34,4 +34,9 @@ public interface IDistributedJob
     /// <summary>Reads the job's progress.</summary>
     /// <exception cref="LockUnavailableException">The store did not answer.</exception>
     ValueTask<JobStatus> GetStatusAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Creates the job's record if there is none, so that a scheduler can later see that it has missed the first occurrence.</summary>
+    /// <returns>The job's progress, with <see cref="JobStatus.Registered"/>.</returns>
+    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    ValueTask<JobStatus> RegisterAsync(CancellationToken cancellationToken = default);
 }

@@ -26,7 +26,7 @@ public sealed record JobOptions
             : throw new ArgumentOutOfRangeException(nameof(Wait), value, $"{nameof(Wait)} must be 0 or more, or Timeout.InfiniteTimeSpan.");
     } = Timeout.InfiniteTimeSpan;
 
-    /// <summary>The settings of the job's lease. Its TTL is the time until another server takes over after a crash, and its longest hold ends a run that hangs.</summary>
+    /// <summary>The settings of the job's lease. Its TTL is the time until another server takes over after a crash, and its longest hold cancels a run that hangs.</summary>
     /// <value>Default: null, which uses the provider's options.</value>
     public LeaseOptions? Lease { get; init; }
 }

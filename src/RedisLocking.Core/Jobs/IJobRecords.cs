@@ -8,6 +8,9 @@ internal interface IJobRecords
 {
     ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken);
 
+    /// <summary>Same, but first creates the record if there is none.</summary>
+    ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken);
+
     /// <summary>Counts an attempt for the occurrence, unless it must not run.</summary>
     /// <exception cref="LockLostException">The lease does not hold the mutex.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The occurrence breaks a rule of <see cref="Occurrences"/>.</exception>

@@ -18,12 +18,20 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
 
     public ValueTask<JobStatus> GetStatusAsync(CancellationToken cancellationToken = default) => records.ReadAsync(Name, cancellationToken);
 
+    public ValueTask<JobStatus> RegisterAsync(CancellationToken cancellationToken = default) => records.RegisterAsync(Name, cancellationToken);
+
     private async Task<JobOutcome> RunOnceCoreAsync(DateTimeOffset occurrence, Func<JobRun, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
-        // A late server must not wait for the run of a later occurrence.
-        var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
-        if (status.OutcomeOf(occurrence) is { } settled)
-            return settled;
+        try
+        {
+            // A late server must not wait for the run of a later occurrence.
+            if ((await GetStatusAsync(cancellationToken).ConfigureAwait(false)).OutcomeOf(occurrence) is { } settled)
+                return settled;
+        }
+        catch (LockUnavailableException) when (_options.Wait != TimeSpan.Zero)
+        {
+            // The wait for the mutex outlasts a failover, and the beginning checks the record again.
+        }
 
         var outcome = JobOutcome.Busy;
         try
@@ -42,18 +50,20 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
     private async Task<JobOutcome> AttemptAsync(ILockLease lease, DateTimeOffset occurrence, Func<JobRun, Task> work, CancellationToken cancellationToken)
     {
         // Not cancellable, because the attempt could be counted without a chance to take it back.
-        var held = JobLease.Of(lease);
-        var start = await records.BeginAsync(held, occurrence, _options.MaxAttempts, CancellationToken.None).ConfigureAwait(false);
+        var (held, ttl) = (JobLease.Of(lease), lease.Ttl ?? LeaseOptions.DefaultTtl);
+        var start = await JobCompletion.RecordAsync(() => records.BeginAsync(held, occurrence, _options.MaxAttempts, CancellationToken.None), ttl, time, lease.Lost).ConfigureAwait(false);
         if (start.Refusal is { } refusal)
             return refusal;
 
+        var hasStarted = false;
         try
         {
             cancellationToken.ThrowIfCancellationRequested();
             lease.ThrowIfLost();
+            hasStarted = true;
             await work(new JobRun(occurrence, start.Attempt, lease)).ConfigureAwait(false);
         }
-        catch (Exception) when (cancellationToken.IsCancellationRequested)
+        catch (Exception) when (!hasStarted || cancellationToken.IsCancellationRequested)
         {
             // A rolling deployment would otherwise use up the attempts of a long job. Database drivers report a cancellation in their own ways.
             await CancelAsync(held, start.Attempt).ConfigureAwait(false);
@@ -61,7 +71,6 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
         }
 
         lease.ThrowIfLost();
-        var ttl = lease.Ttl ?? LeaseOptions.DefaultTtl;
         return await JobCompletion.RecordAsync(() => records.CompleteAsync(held, occurrence, CancellationToken.None), ttl, time, lease.Lost).ConfigureAwait(false)
             ? JobOutcome.Completed
             : throw new LockLostException(Name, string.Create(CultureInfo.InvariantCulture, $"The lease of job '{Name}' was lost before its run for {occurrence:u} was recorded as complete."));

@@ -1,21 +1,21 @@
 namespace RedisLocking.Jobs;
 
-/// <summary>Records a completion also across a short outage, because the work would otherwise run again.</summary>
+/// <summary>Changes a record also across a short outage. An unanswered beginning would use up an attempt, and an unanswered completion would repeat the work.</summary>
 internal static class JobCompletion
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Repeats <paramref name="complete"/> until the store answers, the lease is lost, or a TTL has passed.</summary>
+    /// <summary>Repeats <paramref name="change"/> until the store answers, the lease is lost, or a TTL has passed.</summary>
     /// <returns>The answer of the store.</returns>
-    /// <exception cref="LockUnavailableException">The store did not answer, so it is unknown whether the completion is recorded.</exception>
-    public static async Task<bool> RecordAsync(Func<ValueTask<bool>> complete, TimeSpan ttl, TimeProvider time, CancellationToken lost)
+    /// <exception cref="LockUnavailableException">The store did not answer, so it is unknown whether the record has changed.</exception>
+    public static async Task<T> RecordAsync<T>(Func<ValueTask<T>> change, TimeSpan ttl, TimeProvider time, CancellationToken lost)
     {
         var began = time.GetTimestamp();
         while (true)
         {
             try
             {
-                return await complete().ConfigureAwait(false);
+                return await change().ConfigureAwait(false);
             }
             catch (LockUnavailableException) when (!lost.IsCancellationRequested && time.GetElapsedTime(began) < ttl)
             {

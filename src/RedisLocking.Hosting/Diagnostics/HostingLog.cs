@@ -48,4 +48,7 @@ internal static partial class HostingLog
 
     [LoggerMessage(17, LogLevel.Warning, "Job '{Job}' skips its missed occurrences from {First:u}, and goes on with {Occurrence:u}, because MissedRuns is {Rule}")]
     public static partial void JobSkips(this ILogger logger, LockName job, DateTimeOffset first, DateTimeOffset occurrence, string rule);
+
+    [LoggerMessage(18, LogLevel.Error, "Job '{Job}' has started {Occurrence:u}, but the store's clock says {Now:u}, so one of its readings was wrong. The job does not run until then, or until its record (the key that ends with ':job') is deleted")]
+    public static partial void JobIsAhead(this ILogger logger, LockName job, DateTimeOffset occurrence, DateTimeOffset now);
 }

@@ -16,6 +16,9 @@ internal sealed class CronJobHost(
     /// <summary>The store's clock can be set, and a machine can be suspended, so a long sleep could end late.</summary>
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
 
+    /// <summary>How long work may go on after its lease is lost, before the schedule goes on without it.</summary>
+    private static readonly TimeSpan TimeToStop = TimeSpan.FromSeconds(30);
+
     private readonly CronPlanner _planner = new(schedule, options.MissedRuns);
     private readonly long _started = time.GetTimestamp();
     private Backoff _backoff = new();
@@ -58,6 +61,8 @@ internal sealed class CronJobHost(
         }
         catch (Exception failure)
         {
+            // Without a series, no alert would tell of a job that never reaches its store.
+            metrics.Report(job.Name, lastSuccess: null);
             var pause = _backoff.Next();
             logger.JobCannotRun(job.Name, failure.Message, pause);
             return pause;
@@ -66,8 +71,15 @@ internal sealed class CronJobHost(
 
     private async Task<TimeSpan> RunIfDueAsync(CancellationToken stoppingToken)
     {
-        var status = await job.GetStatusAsync(stoppingToken).ConfigureAwait(false);
-        metrics.Report(job.Name, status.LastSuccess);
+        var status = await job.RegisterAsync(stoppingToken).ConfigureAwait(false);
+        var isAhead = status.LastStarted - status.Now > Occurrences.MostAhead;
+        metrics.Report(job.Name, isAhead ? DateTimeOffset.UnixEpoch : status.LastSuccess);
+        if (isAhead)
+        {
+            logger.JobIsAhead(job.Name, status.LastStarted.GetValueOrDefault(), status.Now);
+            return LongestSleep;
+        }
+
         var (occurrence, skippedFrom) = _planner.Next(status, time.GetElapsedTime(_started));
         if (skippedFrom is { } first)
             logger.JobSkips(job.Name, first, occurrence, options.MissedRuns.ToString());
@@ -97,7 +109,7 @@ internal sealed class CronJobHost(
         logger.JobStarts(job.Name, run.Occurrence, run.Attempt, run.FencingToken);
         try
         {
-            await work.RunAsync(run, cancellationToken).ConfigureAwait(false);
+            await WorkAsync(run, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {
@@ -109,5 +121,16 @@ internal sealed class CronJobHost(
                 await Task.Delay(options.RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
+    }
+
+    // Work that hangs and ignores its token must not stop the schedule for good.
+    private async Task WorkAsync(JobRun run, CancellationToken cancellationToken)
+    {
+        var running = Task.Run(() => work.RunAsync(run, cancellationToken), CancellationToken.None);
+        await running.WaitAsync(run.Lease.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await running.WaitAsync(TimeToStop, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        if (!running.IsCompleted)
+            throw new LockLostException(job.Name, $"The lease of job '{job.Name}' is lost, but its work ignores the cancellation and still runs.");
+        await running.ConfigureAwait(false);
     }
 }

@@ -15,14 +15,17 @@ internal sealed class CronPlanner(CronSchedule schedule, MissedRuns rule)
     public void Settle(DateTimeOffset occurrence) => (_settled, _passed) = (occurrence, Later(_passed, occurrence));
 
     /// <param name="status">The record of the job.</param>
-    /// <param name="uptime">How long this server has run. A job without a record begins with the first occurrence since its start.</param>
+    /// <param name="uptime">How long this server has run. A job that has never run begins with the first occurrence since then, or since its registration.</param>
     /// <returns>The occurrence, which may be in the future, and the first of those before it that are skipped.</returns>
     public (DateTimeOffset Occurrence, DateTimeOffset? SkippedFrom) Next(JobStatus status, TimeSpan uptime)
     {
+        // The store's clock was set back.
+        if (_passed - status.Now > Occurrences.MostAhead)
+            (_settled, _passed) = (null, null);
         if (status.LastStarted is { } started && started != status.LastCompleted && !(started <= _settled))
             return (started, null);
 
-        _passed = Later(_passed, status.LastStarted) ?? status.Now - uptime;
+        _passed = Later(_passed, status.LastStarted) ?? (status.Registered < status.Now - uptime ? status.Registered.Value : status.Now - uptime);
         var first = schedule.After(_passed.Value);
         if (first > status.Now || rule == MissedRuns.RunAll)
             return (first, null);
@@ -33,7 +36,7 @@ internal sealed class CronPlanner(CronSchedule schedule, MissedRuns rule)
         if (next <= first)
             return (first, null);
 
-        _passed = next.AddSeconds(-1);
+        _passed = isMissed ? latest : latest.AddSeconds(-1);
         return (next, first);
     }
 

@@ -1,8 +1,8 @@
 namespace RedisLocking.Jobs;
 
 /// <summary>
-/// The rule for occurrences that could not start on time: no server ran, the store was away, or the run before had not ended. Runs of
-/// a job never overlap. A run that was interrupted starts again under every rule.
+/// The rule for occurrences that could not start on time: no server ran, the store was away, or the run before had not ended. A run
+/// that was interrupted starts again under every rule.
 /// </summary>
 public enum MissedRuns
 {

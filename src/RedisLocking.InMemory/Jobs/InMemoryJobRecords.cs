@@ -3,7 +3,7 @@ using RedisLocking.Contention;
 
 namespace RedisLocking.Jobs;
 
-/// <summary>The records of jobs in this process. They change only under the gate of the table, and last as long as the provider.</summary>
+/// <summary>The records of jobs in this process. Once they exist, they change only under the gate of the table, and last as long as the provider.</summary>
 internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : IJobRecords
 {
     private readonly ConcurrentDictionary<LockName, Record> _records = new();
@@ -13,6 +13,13 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         cancellationToken.ThrowIfCancellationRequested();
         ObjectDisposedException.ThrowIf(table.IsClosed, typeof(InMemoryLockProvider));
         return new(Find(name, time.GetUtcNow()).Status);
+    }
+
+    public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken)
+    {
+        var record = Find(name, time.GetUtcNow());
+        _records.TryAdd(name, record with { Status = record.Status with { Registered = record.Status.Now } });
+        return ReadAsync(name, cancellationToken);
     }
 
     public ValueTask<JobStart> BeginAsync(JobLease lease, DateTimeOffset occurrence, int maxAttempts, CancellationToken cancellationToken)

@@ -14,6 +14,12 @@ internal sealed class TestJobRecords(TestStore store) : IJobRecords
         return await Inside.ReadAsync(name, cancellationToken).ConfigureAwait(false);
     }
 
+    public async ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken)
+    {
+        await store.ReachOrRecordAsync([name], token: null, cancellationToken).ConfigureAwait(false);
+        return await Inside.RegisterAsync(name, cancellationToken).ConfigureAwait(false);
+    }
+
     public async ValueTask<JobStart> BeginAsync(JobLease lease, DateTimeOffset occurrence, int maxAttempts, CancellationToken cancellationToken)
     {
         await store.ReachOrRecordAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);

@@ -17,16 +17,9 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
 
     private readonly ScriptResender _resender = new(runner, operationDeadline);
 
-    public async ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken)
-    {
-        var fields = (long?[])[.. ((RedisValue[])(await RunAsync(Read, name, [], cancellationToken).ConfigureAwait(false))!).Select(field => (long?)field)];
-        return new JobStatus(
-            Now: DateTimeOffset.FromUnixTimeMilliseconds(fields[4]!.Value),
-            LastStarted: fields[0] is { } started ? DateTimeOffset.FromUnixTimeSeconds(started) : null,
-            Attempts: (int)fields[1].GetValueOrDefault(),
-            LastCompleted: fields[2] is { } completed ? DateTimeOffset.FromUnixTimeSeconds(completed) : null,
-            LastSuccess: fields[3] is { } success ? DateTimeOffset.FromUnixTimeMilliseconds(success) : null);
-    }
+    public ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken) => ReadAsync(name, [], cancellationToken);
+
+    public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken) => ReadAsync(name, [Lifetime], cancellationToken);
 
     public async ValueTask<JobStart> BeginAsync(JobLease lease, DateTimeOffset occurrence, int maxAttempts, CancellationToken cancellationToken)
     {
@@ -66,6 +59,19 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     // Redis knows the id without the number of passes inside the process.
     private static string HoldOf(JobLease lease) =>
         lease.LeaseId.LastIndexOf('.') is var dot && dot > lease.LeaseId.LastIndexOf('/') ? lease.LeaseId[..dot] : lease.LeaseId;
+
+    private static DateTimeOffset? FromSeconds(RedisValue time) => time.IsNull ? null : DateTimeOffset.FromUnixTimeSeconds((long)time);
+
+    private static DateTimeOffset? FromMilliseconds(RedisValue time) => time.IsNull ? null : DateTimeOffset.FromUnixTimeMilliseconds((long)time);
+
+    private async ValueTask<JobStatus> ReadAsync(LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
+    {
+        var fields = (RedisValue[])(await RunAsync(Read, name, arguments, cancellationToken).ConfigureAwait(false))!;
+        return new JobStatus(FromMilliseconds(fields[5])!.Value, FromSeconds(fields[0]), (int?)fields[1] ?? 0, FromSeconds(fields[2]), FromMilliseconds(fields[3]))
+        {
+            Registered = FromMilliseconds(fields[4]),
+        };
+    }
 
     private async Task<RedisValue[]> WriteAsync(RedisScript script, JobLease lease, DateTimeOffset occurrence, RedisValue[] more, CancellationToken cancellationToken)
     {

@@ -7,6 +7,7 @@
 --   completed  the latest occurrence that is complete
 --   winner     the fencing token of the attempt that completed it
 --   success    when it did so, in ms since 1970
+--   since      when the job was registered, in ms since 1970
 --
 -- KEYS     of the calling script: the record, then the lock
 -- ARGV     of the calling script: the id of the hold, then the fencing token of the lease

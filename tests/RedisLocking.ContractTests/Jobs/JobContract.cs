@@ -69,6 +69,19 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     }
 
     [Fact]
+    public async Task The_first_registration_is_kept_and_is_no_run()
+    {
+        var first = await Job.RegisterAsync().WithPatience();
+        (first.Registered, first.LastStarted, first.LastSuccess).ShouldBe((first.Now, null, null));
+        await Provider.PassAsync(TimeSpan.FromMilliseconds(5));
+
+        (await OtherJob.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+
+        var second = await OtherJob.RegisterAsync().WithPatience();
+        (second.Registered, second.LastCompleted).ShouldBe((first.Now, Monday));
+    }
+
+    [Fact]
     public async Task The_work_finds_its_lease_through_the_accessor()
     {
         (ILockLease? Given, ILockLease? Found) seen = default;

@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Hosting.Tests.Jobs;
 
 /// <summary>Cron jobs on several hosts, on a clock that the tests move. It begins at 00:00:30.</summary>
-public sealed class CronJobTests : IDisposable
+public sealed partial class CronJobTests : IDisposable
 {
     private const string EachMinute = "* * * * *";
 
@@ -53,77 +53,15 @@ public sealed class CronJobTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failing_job_is_tried_again_after_the_delay_and_then_given_up_until_its_next_occurrence()
+    public async Task The_first_occurrence_is_caught_up_too()
     {
-        await using var server = await StartAsync((run, _) => throw new IOException(Record(run)));
-        await _time.UntilArmedAsync();
+        await using (var deployed = await StartAsync())
+            await UntilDueAsync(1, deployed);
+        _time.Advance(Minute);
 
-        _time.Advance(TimeSpan.FromSeconds(30));
-        for (var attempt = 1; attempt <= 2; attempt++)
-        {
-            await Eventually.BecomesTrueAsync(() => server.Log.Count($"in attempt {attempt} of 3") == 1, "the failure is logged");
-            await _time.UntilArmedAsync();
-            _locks.Held.ShouldBe(["report"]);
-            _runs.Count.ShouldBe(attempt);
-            _time.Advance(TimeSpan.FromSeconds(10));
-        }
+        await using var restarted = await StartAsync();
 
-        await UntilDueAsync(2, server);
-        _runs.ShouldBe(["00:01 #1", "00:01 #2", "00:01 #3"]);
-        server.Log.Count("Job 'report' is given up for 2030-01-01 00:01:00Z, because 3 attempts failed").ShouldBe(1);
-    }
-
-    [Fact]
-    public async Task A_server_that_stops_leaves_its_run_to_the_next_one_without_using_up_an_attempt()
-    {
-        await using var old = await StartAsync((run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), Task.Delay(Timeout.Infinite, cancellationToken)));
-        await _time.UntilArmedAsync();
-        _time.Advance(TimeSpan.FromSeconds(30));
-        await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");
-        await using var deployed = await StartAsync();
-
-        await old.StopAsync();
-
-        await UntilDueAsync(2, deployed);
-        _runs.ShouldBe(["00:01 #1", "00:01 #1"]);
-        old.Log.Count("failed").ShouldBe(0);
-    }
-
-    [Fact]
-    public async Task An_occurrence_during_an_outage_runs_afterwards_even_if_it_is_the_first()
-    {
-        var outage = _locks.Fail("report");
-        await using var server = await StartAsync();
-        await _time.UntilArmedAsync();
-        _time.Advance(TimeSpan.FromSeconds(35));
-        await _time.UntilArmedAsync();
-        server.Log.Count("cannot run job 'report' now").ShouldBeGreaterThan(0);
-
-        outage.Dispose();
-        _time.Advance(TimeSpan.FromSeconds(30));
-
-        await UntilDueAsync(2, server);
-        _runs.ShouldBe(["00:01 #1"]);
-    }
-
-    [Fact]
-    public async Task An_outage_at_the_end_of_a_run_does_not_repeat_the_work()
-    {
-        IDisposable? outage = null;
-        await using var server = await StartAsync((run, cancellationToken) =>
-        {
-            outage = _locks.Fail("report");
-            return Succeed(run, cancellationToken);
-        });
-        await _time.UntilArmedAsync();
-        _time.Advance(TimeSpan.FromSeconds(30));
-        await Eventually.BecomesTrueAsync(() => _locks.History.Any(one => one.Kind == LockEventKind.Unavailable), "the completion has failed");
-        await _time.UntilArmedAsync();
-
-        outage!.Dispose();
-        _time.Advance(TimeSpan.FromSeconds(1));
-
-        await UntilDueAsync(2, server);
+        await UntilDueAsync(2, restarted);
         _runs.ShouldBe(["00:01 #1"]);
     }
 

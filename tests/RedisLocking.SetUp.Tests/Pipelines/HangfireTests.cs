@@ -1,6 +1,7 @@
 using Hangfire;
 using Hangfire.InMemory;
 using Hangfire.Server;
+using RedisLocking.Jobs;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
@@ -45,8 +46,13 @@ public sealed class HangfireTests
     #region hangfire-job
     public sealed class NightlyReport(ILockProvider locks, WrittenReports reports)
     {
-        public Task RunAsync(PerformContext context, CancellationToken stop) => locks.Job("nightly-report").RunOnceAsync(
-            DateTimeOffset.FromUnixTimeSeconds(context.GetJobParameter<long>("Time")), (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), stop);
+        public async Task RunAsync(PerformContext context, CancellationToken stop)
+        {
+            var due = DateTimeOffset.FromUnixTimeSeconds(context.GetJobParameter<long>("Time"));
+            var outcome = await locks.Job("nightly-report").RunOnceAsync(due, (run, ct) => reports.WriteAsync(due, run.FencingToken, ct), stop);
+            if (outcome == JobOutcome.GivenUp)
+                throw new InvalidOperationException("All attempts have failed.");   // or Hangfire's retry would count as a success
+        }
     }
     #endregion
 

@@ -3,6 +3,7 @@ using System.Collections.Specialized;
 using Quartz;
 using Quartz.Impl;
 using Quartz.Spi;
+using RedisLocking.Jobs;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
@@ -45,10 +46,16 @@ public sealed class QuartzTests
     }
 
     #region quartz-job
+    [DisallowConcurrentExecution]   // keeps missed occurrences in their order
     public sealed class NightlyReport(ILockProvider locks, WrittenReports reports) : IJob
     {
-        public Task Execute(IJobExecutionContext context) => locks.Job("nightly-report").RunOnceAsync(
-            context.ScheduledFireTimeUtc!.Value, (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), context.CancellationToken);
+        public async Task Execute(IJobExecutionContext context)
+        {
+            var outcome = await locks.Job("nightly-report").RunOnceAsync(
+                context.ScheduledFireTimeUtc!.Value, (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), context.CancellationToken);
+            if (outcome == JobOutcome.GivenUp)
+                throw new JobExecutionException("All attempts have failed.");
+        }
     }
     #endregion
 

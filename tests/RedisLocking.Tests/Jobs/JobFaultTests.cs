@@ -100,6 +100,20 @@ public sealed class JobFaultTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_call_outlasts_a_failed_read_and_a_failed_beginning_and_counts_one_attempt()
+    {
+        await _server.CliAsync("ACL", "SETUSER", "default", "-hmget");
+        var call = _locks.Job("report", new() { MaxAttempts = 1 }).RunOnceAsync(Monday, (_, _) => Task.CompletedTask);
+        await Eventually.BecomesTrueAsync(async () => call.IsCompleted || await RefusalsAsync() >= 3, "the read and two beginnings have failed");
+
+        await _server.CliAsync("ACL", "SETUSER", "default", "+hmget");
+
+        (await call.WithPatience()).ShouldBe(JobOutcome.Completed);
+
+        async Task<long> RefusalsAsync() => (await _server.CliAsync("ACL", "LOG")).Items.Sum(entry => entry.Items[1].Number);
+    }
+
+    [Fact]
     public async Task A_Redis_that_became_full_during_the_run_records_its_completion() =>
         (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => _server.CliAsync("CONFIG", "SET", "maxmemory", "1")).WithPatience()).ShouldBe(JobOutcome.Completed);
 
