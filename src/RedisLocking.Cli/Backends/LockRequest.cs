@@ -10,6 +10,9 @@ namespace RedisLocking.Cli.Backends;
 /// <param name="Value">The value that the leader of an election publishes.</param>
 internal sealed record LockRequest(LockName Name, TimeSpan Ttl, TimeSpan Wait, string Owner, RequestKind Kind = RequestKind.Exclusive, int Permits = 1, string? Value = null)
 {
+    /// <summary>How long after its grant a released lock stays taken.</summary>
+    public TimeSpan MinHold { get; init; }
+
     /// <summary>Whether a long outage of the lock service ends the wait, although time is left.</summary>
     public bool EndsAtLongOutage { get; init; }
 

@@ -29,6 +29,8 @@ internal sealed class CronOptions
     {
         if (request.Kind != RequestKind.Exclusive)
             throw FailedException.Usage("--cron cannot be used with --mode or --permits, because one host runs a job.");
+        if (request.MinHold > TimeSpan.Zero)
+            throw FailedException.Usage("--cron cannot be used with --min-hold. Late hosts skip the occurrence without it, and it would delay a host that takes over.");
     }
 
     /// <summary>Returns null without <c>--cron</c>.</summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using RedisLocking.Cli.Backends;
+using RedisLocking.Leases;
 
 namespace RedisLocking.Cli.Redis;
 
@@ -101,7 +102,13 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
             return null;
         await using (lease.ConfigureAwait(false))
         {
-            cancellationToken.ThrowIfCancellationRequested();
+            // A release would keep the lock for its least hold, although nothing has run.
+            if (cancellationToken.IsCancellationRequested)
+            {
+                await LockLease.GiveBackAsync(lease).ConfigureAwait(false);
+                throw new OperationCanceledException(cancellationToken);
+            }
+
             sending = clock.GetTimestamp();
             return GrantOf(request, await lease.DetachAsync(cancellationToken: CancellationToken.None).ConfigureAwait(false), sending);
         }
@@ -118,7 +125,7 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
         _ => _locks.Mutex(request.Name, OptionsOf(request)),
     };
 
-    private static LeaseOptions OptionsOf(LockRequest request) => new() { Ttl = request.Ttl, Owner = request.Owner };
+    private static LeaseOptions OptionsOf(LockRequest request) => new() { Ttl = request.Ttl, Owner = request.Owner, MinHold = request.MinHold > TimeSpan.Zero ? request.MinHold : null };
 
     private IDetachedLease Attach(string handle) => _locks.Attach(new LeaseHandle(handle));
 }

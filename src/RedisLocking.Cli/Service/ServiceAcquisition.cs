@@ -55,10 +55,24 @@ internal sealed class ServiceAcquisition(ServiceClient client, WaitLimit limit, 
         }
     }
 
-    /// <summary>Sends one request, until it has an outcome.</summary>
     private async Task<AcquireAnswer> AskAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        var question = new Question(Guid.NewGuid().ToString("N"), wait, clock.GetTimestamp());
+        cancellationToken.ThrowIfCancellationRequested();
+        var question = new Question(request, wait, clock.GetTimestamp());
+        try
+        {
+            return await RepeatAsync(question, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            await new Withdrawal(client, timeout, clock).WithdrawAsync(question).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Sends one request, until it has an outcome.</summary>
+    private async Task<AcquireAnswer> RepeatAsync(Question question, CancellationToken cancellationToken)
+    {
         var sent = 0;
         long? inProgressSince = null;
         while (true)
@@ -71,14 +85,14 @@ internal sealed class ServiceAcquisition(ServiceClient client, WaitLimit limit, 
             var lasts = clock.GetElapsedTime(inProgressSince ??= clock.GetTimestamp());
             if (lasts >= UsualProgress)
             {
-                if (wait > TimeSpan.Zero && Left > TimeSpan.Zero)
+                if (question.Wait > TimeSpan.Zero && Left > TimeSpan.Zero)
                 {
                     // The record outlives a server that was killed, and a Redis that was restarted. A request that still waited would
                     // have got a free lock, so a new one can take it without causing a second lease.
                     if (await AskAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false) is AcquireAnswer.Granted free)
                         return free;
                 }
-                else if (wait > TimeSpan.Zero || lasts >= timeout)
+                else if (question.Wait > TimeSpan.Zero || lasts >= timeout)
                 {
                     return new AcquireAnswer.Undecided(client.Unavailable(request.Name, "does not finish the request"));
                 }
@@ -90,19 +104,13 @@ internal sealed class ServiceAcquisition(ServiceClient client, WaitLimit limit, 
 
     private async Task<AcquireAnswer> SendAsync(Question question, bool isRepeated, CancellationToken cancellationToken)
     {
-        var path = request.Kind == RequestKind.Leader ? ServicePaths.Election(request.Name) : ServicePaths.Lock(request.Name);
-        var message = new HttpRequestMessage(HttpMethod.Post, path)
-        {
-            Content = JsonContent.Create(AcquireBody.Of(request, question.Wait), ServiceJson.Default.AcquireBody),
-            Headers = { { ServicePaths.IdempotencyKey, question.Key } },
-        };
-
         // The service begins the wait of a repeated request again, so redislock hangs up when its own wait is over.
         var isCutShort = isRepeated && question.Wait > Left;
+        var within = isCutShort ? Durations.Max(Left, timeout) : question.Wait + timeout;
         try
         {
             return await client.CallAsync(
-                request.Name, message, isCutShort ? Durations.Max(Left, timeout) : question.Wait + timeout, (response, problem, cancel) => ReadAsync(question, response, problem, cancel), cancellationToken).ConfigureAwait(false);
+                request.Name, question.ToMessage(), within, (response, problem, cancel) => ReadAsync(question, response, problem, cancel), cancellationToken).ConfigureAwait(false);
         }
         catch (LockUnavailableException failure) when (isCutShort && Repetition.IsTimeout(failure))
         {
@@ -118,6 +126,8 @@ internal sealed class ServiceAcquisition(ServiceClient client, WaitLimit limit, 
         (HttpStatusCode.Conflict, "request-in-progress") => new AcquireAnswer.InProgress(),
         (HttpStatusCode.Gone, "lease-gone") => EndedUnused(),
         var (status, _) when limit.TryLearn(question.Wait, status, problem) => new AcquireAnswer.Undecided(client.Unexpected(request.Name, response, problem)),
+        (HttpStatusCode.BadRequest, _) when request.MinHold > TimeSpan.Zero && problem!.Text.StartsWith("The body ", StringComparison.Ordinal) =>
+            throw FailedException.Usage($"--min-hold needs a newer lock service than the one at {client.Address}, which says: {problem.Text}"),
         _ => throw client.Unexpected(request.Name, response, problem),
     };
 
@@ -158,10 +168,4 @@ internal sealed class ServiceAcquisition(ServiceClient client, WaitLimit limit, 
     }
 
     private AcquireAnswer.Undecided EndedUnused() => new(FailedException.Lost($"{request.Held} ended as soon as it was granted."));
-
-    /// <summary>What all repetitions of a request share.</summary>
-    /// <param name="Key">The idempotency key.</param>
-    /// <param name="Wait">The wait in the body. The service refuses the key with another one.</param>
-    /// <param name="Asked">A timestamp from before the request was first sent.</param>
-    private sealed record Question(string Key, TimeSpan Wait, long Asked);
 }

@@ -6,7 +6,7 @@ using RedisLocking.Jobs;
 namespace RedisLocking.Cli.Service;
 
 /// <summary>The body of an acquire or a campaign. Durations are texts such as <c>30s</c>.</summary>
-internal sealed record AcquireBody(string Ttl, string Wait, string Owner, string? Mode, int? Permits, string? Value)
+internal sealed record AcquireBody(string Ttl, string Wait, string Owner, string? Mode, int? Permits, string? Value, string? MinHold)
 {
     public static AcquireBody Of(LockRequest request, TimeSpan wait) => new(
         DurationText.Format(request.Ttl),
@@ -14,7 +14,8 @@ internal sealed record AcquireBody(string Ttl, string Wait, string Owner, string
         request.Owner,
         request.Kind switch { RequestKind.Read => "read", RequestKind.Write => "write", _ => null },
         request.Kind == RequestKind.Permit ? request.Permits : null,
-        request.Value);
+        request.Value,
+        request.MinHold > TimeSpan.Zero ? DurationText.Format(request.MinHold) : null);
 }
 
 /// <summary>A granted lease.</summary>

@@ -23,6 +23,8 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [InlineData(64, "--attempts is 1 or more; 0 is not", "run", "--key", "k", "--cron", "* * * * *", "--attempts", "0", "--", "true")]
     [InlineData(64, "--time-zone and --attempts need --cron", "run", "--key", "k", "--attempts", "2", "--", "true")]
     [InlineData(64, "--cron cannot be used with --mode", "run", "--key", "k", "--cron", "* * * * *", "--permits", "2", "--", "true")]
+    [InlineData(64, "--cron cannot be used with --min-hold", "run", "--key", "k", "--cron", "* * * * *", "--min-hold", "1m", "--", "true")]
+    [InlineData(64, "--min-hold is at most 24h; '25h' is more", "acquire", "--key", "k", "--min-hold", "25h")]
     [InlineData(64, "elect needs a command after --", "elect", "--name", "k")]
     [InlineData(64, "'--name' is required", "elect", "--", "true")]
     [InlineData(64, "--grace is at most half of the TTL, 5s of 10s; '6s' is more", "elect", "--name", "k", "--ttl", "10s", "--grace", "6s", "--", "true")]

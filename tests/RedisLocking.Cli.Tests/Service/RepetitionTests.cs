@@ -115,6 +115,29 @@ public sealed class RepetitionTests
         await Should.ThrowAsync<LockUnavailableException>(acquiring);
     }
 
+    [Fact]
+    public async Task A_lease_whose_answer_was_on_its_way_at_a_cancellation_is_released()
+    {
+        using var cancellation = new CancellationTokenSource();
+        await using var service = new ScriptedService(request => request switch
+        {
+            { Number: 1 } => null,
+            { Method: "DELETE" } => new Answer(204),
+            { Wait: "0ms" } => Problem(422, "idempotency-mismatch"),
+            { Number: 3 } => Problem(409, "request-in-progress"),
+            _ => Granted,
+        });
+        await using var backend = Backend(service, timeout: 30);
+        var acquiring = backend.AcquireAsync(Forever, cancellation.Token);
+        await Eventually.BecomesTrueAsync(() => service.Requests.Count == 1, "the request arrived");
+
+        await cancellation.CancelAsync();
+
+        await Should.ThrowAsync<OperationCanceledException>(acquiring.WithPatience());
+        service.Requests[^1].Path.ShouldBe($"/v1/leases/{Handle}");
+        service.Requests.SkipLast(1).DistinctBy(one => one.Key).ShouldHaveSingleItem();
+    }
+
     [Theory]
     [InlineData(204, true)]
     [InlineData(410, false)]

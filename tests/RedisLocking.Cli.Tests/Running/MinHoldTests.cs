@@ -1,0 +1,39 @@
+using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Running;
+
+public sealed class MinHoldTests(RedisServerFixture redis, LockServerFixture service) : IClassFixture<RedisServerFixture>, IClassFixture<LockServerFixture>
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_lock_stays_taken_after_a_short_command_and_after_a_release(bool overService)
+    {
+        (await RunAsync("run", "--key", "short", "--min-hold", "10m", "--", "true")).ExitCode.ShouldBe(0);
+        (await RunAsync("run", "--key", "short", "--", "true")).ExitCode.ShouldBe(75);
+
+        var handle = (await RunAsync("acquire", "--key", "script", "--ttl", "5m", "--min-hold", "10m")).Output.Trim();
+        (await RunAsync("release", handle)).ExitCode.ShouldBe(0);
+        (await RunAsync("acquire", "--key", "script")).ExitCode.ShouldBe(75);
+
+        // This grant comes after a wait, which takes another path than a free lock.
+        await RunAsync("acquire", "--key", "waited", "--ttl", "5s");
+        (await RunAsync("run", "--key", "waited", "--wait", "50s", "--min-hold", "10m", "--", "true")).ExitCode.ShouldBe(0);
+        (await RunAsync("acquire", "--key", "waited")).ExitCode.ShouldBe(75);
+
+        Task<Redislock.Ended> RunAsync(params string[] arguments) => overService ? service.Server.RunAsync(arguments) : Redislock.RunAsync(redis.Server, arguments);
+    }
+
+    [Fact]
+    public async Task A_service_that_does_not_know_it_is_an_error()
+    {
+        await using var old = new ScriptedService(_ => ScriptedService.Problem(400, "bad-request", "The body must be an object with ttl, wait, owner, mode or permits."));
+        await using var run = Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = old.Address }, "run", "--key", "job", "--min-hold", "1m", "--", "echo", "ran");
+
+        var ended = await run.EndAsync();
+
+        (ended.ExitCode, ended.Output).ShouldBe((64, ""));
+        ended.Error.ShouldContain("--min-hold needs a newer lock service");
+    }
+}
