@@ -72,13 +72,11 @@ internal abstract class DistributedLock : IDistributedLock
     /// <inheritdoc cref="SharedLease.Of" path="/exception"/>
     public ILockLease? FindShared() => SharesHeld && FlowLeases.FindScoped(this) is { } held ? SharedLease.Of(held, Access, "This call") : null;
 
-    /// <summary>Acquires the lock with the leases that it shares. Null if it shares none. This method and its callers must not be async.</summary>
-    public virtual ValueTask<ILockLease?>? TryShare(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
-    {
-        if (FindShared() is not { } shared)
-            return null;
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : new ValueTask<ILockLease?>(shared);
-    }
+    /// <summary>The shared lease of each of its locks, or null in its place. Null if it shares none.</summary>
+    protected virtual ILockLease?[]? FindSharedParts() => FindShared() is { } shared ? [shared] : null;
+
+    /// <summary>Acquires what <see cref="FindSharedParts"/> has not found. This method and its callers must not be async.</summary>
+    protected virtual ValueTask<ILockLease?> AcquireSharingAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) => new(shared[0]);
 
     /// <summary>Acquires the lock, and adds the lease to the caller's flow. This method and its callers must not be async.</summary>
     protected virtual ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
@@ -112,8 +110,8 @@ internal abstract class DistributedLock : IDistributedLock
     private ValueTask<ILockLease?> Acquire(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         ThrowIfNegative(wait);
-        if (TryShare(wait, onConflict, cancellationToken) is { } shared)
-            return shared;
+        if (FindSharedParts() is { } shared)
+            return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : AcquireSharingAsync(shared, wait, onConflict, cancellationToken);
 
         ThrowIfAgainstRules(wait);
         if (Rules.Watch is not { } watch)

@@ -45,21 +45,6 @@ internal abstract class JointLock : DistributedLock
             part.CheckRecursion(wait);
     }
 
-    public override ValueTask<ILockLease?>? TryShare(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
-    {
-        if (!Array.Exists(Locks, static part => part.SharesHeld))
-            return null;
-        var shared = Array.ConvertAll(Locks, static part => part.FindShared());
-        if (Array.TrueForAll(shared, static lease => lease is null))
-            return null;
-
-        DistributedLock[] others = [.. Locks.Where((_, index) => shared[index] is null)];
-        foreach (var part in others)
-            part.ThrowIfAgainstRules(wait);
-        var all = AcquireOthersAsync(shared, wait, onConflict, cancellationToken);
-        return Rules.TracksLeases ? FlowEntry.Add().CompleteAsync(all) : all;
-    }
-
     /// <summary>
     /// Releases locks after a conflict, a cancellation or a failure. Callers wait for the release, so that no other
     /// caller waits for unused locks.
@@ -73,6 +58,21 @@ internal abstract class JointLock : DistributedLock
         for (var index = 0; index < taken; index++)
             released[index] = LockLease.GiveBackAsync(leases[order[index]]).AsTask();
         return Task.WhenAll(released);
+    }
+
+    protected override ILockLease?[]? FindSharedParts()
+    {
+        if (!Array.Exists(Locks, static part => part.SharesHeld))
+            return null;
+        var shared = Array.ConvertAll(Locks, static part => part.FindShared());
+        return Array.Exists(shared, static lease => lease is not null) ? shared : null;
+    }
+
+    protected override ValueTask<ILockLease?> AcquireSharingAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        foreach (var part in Locks.Where((_, index) => shared[index] is null))
+            part.ThrowIfAgainstRules(wait);
+        return FlowEntry.Add().CompleteAsync(AcquireOthersAsync(shared, wait, onConflict, cancellationToken));
     }
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
@@ -104,12 +104,8 @@ internal abstract class JointLock : DistributedLock
     protected ValueTask<JointAttempt> TakeInOrderAsync(CancellationToken cancellationToken) =>
         TakeInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
 
-    private async ValueTask<ILockLease?> AcquireOthersAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        var attempt = await TakeInOrderAsync(new WaitBudget(_time, wait), onConflict, cancellationToken, shared).ConfigureAwait(false);
-        return attempt.ToLease(Order, wait, onConflict);
-    }
+    private async ValueTask<ILockLease?> AcquireOthersAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
+        (await TakeInOrderAsync(new WaitBudget(_time, wait), onConflict, cancellationToken, shared).ConfigureAwait(false)).ToLease(Order, wait, onConflict);
 
     private async ValueTask<JointAttempt> TakeInOrderAsync(WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken, ILockLease?[]? shared = null)
     {

@@ -141,7 +141,7 @@ internal class TestLease : LockLease, ITestHold
     // The in-memory provider never refuses a release, and completes it synchronously.
     private void ReleaseInside(bool keepsMinHold)
     {
-        _ = (keepsMinHold ? _granted.DisposeAsync() : GiveBackAsync(_granted)).AsTask();
+        _ = keepsMinHold ? _granted.DisposeAsync().AsTask() : GiveBackAsync(_granted).AsTask();
         if (LeaseId.StartsWith(LeaseIdText.Detached, StringComparison.Ordinal))
             _store.LoseOthersAttached(LeaseId, except: this);
     }
