@@ -14,10 +14,9 @@ internal static class Choices
         #region choosing-policies
         services.AddEndpointLocking(locking =>
         {
-            locking.DefaultPolicy = new LockPolicy();                             // a duplicate is refused at once; 503 when Redis is down
+            locking.DefaultPolicy = new LockPolicy { WhenLost = WhenLost.Abort };
             locking.AddPolicy("in-turn", new LockPolicy { Wait = TimeSpan.FromSeconds(2), MaxHold = TimeSpan.FromMinutes(1) });
-            locking.AddPolicy("payout", new LockPolicy { WhenLost = WhenLost.Abort });
-            locking.AddPolicy("best-effort", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });
+            locking.AddPolicy("one-click", new LockPolicy { MinHold = TimeSpan.FromSeconds(1) });
         });
         #endregion
     }

@@ -14,7 +14,7 @@ internal static class Credentials
     public static async Task UseEntraIdAsync(IServiceCollection services, TokenCredential credential)
     {
         #region entra-id
-        var entra = await new ConfigurationOptions().ConfigureForAzureWithTokenCredentialAsync(credential);    // such as a DefaultAzureCredential
+        var entra = await new ConfigurationOptions().ConfigureForAzureWithTokenCredentialAsync(credential); // such as a DefaultAzureCredential
         services.AddRedisLocking("shop.westeurope.redis.azure.net:10000,ssl=true", options => options.ConfigureClient = (client, _) =>
         {
             client.Defaults = entra.Defaults;

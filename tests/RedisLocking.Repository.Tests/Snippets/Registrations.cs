@@ -11,16 +11,12 @@ internal static class Registrations
     public static void Register(IServiceCollection services, IConfiguration configuration)
     {
         #region register
-        services.AddRedisLocking("localhost:6379", options => options.Ttl = TimeSpan.FromMinutes(2));    // a connection of its own
-        services.AddRedisLocking(configuration.GetSection("Locks"));                                     // options from the configuration
-        services.AddRedisLocking();                                                                      // the IConnectionMultiplexer that you registered
+        services.AddRedisLocking("localhost:6379", options => options.Ttl = TimeSpan.FromMinutes(2));
+        services.AddRedisLocking(configuration.GetSection("Locks"));
+        services.AddRedisLocking(); // the IConnectionMultiplexer that you registered
         services.AddRedisLocking(provider => provider.GetRequiredKeyedService<IConnectionMultiplexer>("locks"));
-        services.AddInMemoryLocking();                                                                   // no Redis: the locks of this one process
-        #endregion
-
-        #region register-keyed
-        services.AddKeyedRedisLocking("billing", "billing-redis:6379");
-        services.AddKeyedRedisLocking("catalog", "catalog-redis:6379");
+        services.AddKeyedRedisLocking("billing", "billing-redis:6379"); // for [FromKeyedServices("billing")]
+        services.AddInMemoryLocking(); // no Redis: the locks of this process
         #endregion
     }
 

@@ -22,9 +22,7 @@ internal static class Requests
         #endregion
 
         #region mediatr-policies
-        services.Configure<LockPolicies>(policies => policies
-            .Add("patient", new LockPolicy { Wait = TimeSpan.FromSeconds(5) })
-            .Add("best-effort", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
+        services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy { Wait = TimeSpan.FromSeconds(5) }));
         #endregion
 
         #region mediatr-conflict-add
