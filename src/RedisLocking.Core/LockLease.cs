@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Flows;
 using RedisLocking.MultiLocks;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Leases;
 
@@ -116,7 +117,7 @@ internal abstract class LockLease : ILockLease, IDetachable
             return;
         try
         {
-            await release.ConfigureAwait(false);
+            await BlockedThread.Relay(release).ConfigureAwait(false);
         }
         catch (LockUnavailableException)
         {

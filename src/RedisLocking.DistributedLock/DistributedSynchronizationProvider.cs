@@ -1,5 +1,6 @@
 using Medallion.Threading;
 using RedisLocking.Locks;
+using RedisLocking.OldLibraries;
 using MedallionLock = Medallion.Threading.IDistributedLock;
 
 namespace RedisLocking;
@@ -21,44 +22,42 @@ public sealed class DistributedSynchronizationProvider : IDistributedLockProvide
 
     /// <summary>Creates the provider. It needs no disposal: <paramref name="locks"/> remains the caller's.</summary>
     /// <param name="locks">The provider of the locks.</param>
-    /// <param name="options">The options of all leases. <see cref="LeaseOptions.Ttl"/> is the <c>Expiry</c> of DistributedLock. Null uses the provider's options.</param>
+    /// <param name="options">The options of all leases. <see cref="LeaseOptions.Ttl"/> is the <c>Expiry</c> of DistributedLock, and is shortened to the provider's longest TTL. Null uses the provider's options.</param>
     /// <param name="timeProvider">The clock for the timeouts of upgradeable readers, which acquire two locks. Null uses the system clock.</param>
     public DistributedSynchronizationProvider(ILockProvider locks, LeaseOptions? options = null, TimeProvider? timeProvider = null)
     {
         ArgumentNullException.ThrowIfNull(locks);
         _locks = locks;
-        _options = options;
+        var redis = RedisProviders.Adopt(locks);
+        _options = options?.Ttl is { } expiry ? options with { Ttl = redis.NearestTtl(expiry) } : options;
         _time = timeProvider ?? TimeProvider.System;
     }
 
     /// <summary>A lock with one holder at a time: <see cref="ILockProvider.Mutex"/>.</summary>
-    /// <param name="name">1 to 1,024 bytes of UTF-8.</param>
-    /// <exception cref="ArgumentException">The name is empty or too long.</exception>
-    public MedallionLock CreateLock(string name) => new MutexAdapter(_locks.Mutex(name, _options));
+    /// <param name="name">Any text. If it is no valid <see cref="LockName"/>, the lock is named by its beginning and its hash.</param>
+    public MedallionLock CreateLock(string name) => new MutexAdapter(_locks.Mutex(NameOf(name), _options));
 
     /// <summary>Readers and writers: <see cref="ILockProvider.ReadLock"/> and <see cref="ILockProvider.WriteLock"/>.</summary>
     /// <inheritdoc cref="CreateLock"/>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) => CreateUpgradeableReaderWriterLock(name);
 
     /// <summary>Readers and writers, and one reader at a time that can become the writer.</summary>
-    /// <param name="name">
-    /// 1 to 1,024 bytes of UTF-8. An upgradeable reader also holds the mutex with this name and <c>/upgradeable</c>
-    /// after it, which must fit into 1,024 bytes as well.
-    /// </param>
-    /// <exception cref="ArgumentException">The name is empty or too long.</exception>
-    public IDistributedUpgradeableReaderWriterLock CreateUpgradeableReaderWriterLock(string name) => new ReaderWriterLockAdapter(_locks, name, _options, _time);
+    /// <param name="name">Any text. An upgradeable reader also holds the mutex with this name and <c>/upgradeable</c> after it.</param>
+    public IDistributedUpgradeableReaderWriterLock CreateUpgradeableReaderWriterLock(string name) => new ReaderWriterLockAdapter(_locks, NameOf(name), _options, _time);
 
     /// <summary>A lock that several callers can hold at a time: <see cref="ILockProvider.Semaphore"/>.</summary>
-    /// <param name="name">1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="maxCount">1 to <see cref="ILockProvider.MaxPermits"/>.</param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="maxCount"/> is out of its range.</exception>
-    /// <exception cref="ArgumentException">The name is empty or too long.</exception>
+    /// <param name="name">Any text.</param>
+    /// <param name="maxCount">1 or more. At most <see cref="ILockProvider.MaxPermits"/> callers hold the lock at a time.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="maxCount"/> is below 1.</exception>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount)
     {
-        if (maxCount is < 1 or > ILockProvider.MaxPermits)
-            throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, $"The {nameof(maxCount)} of semaphore '{name}' must be 1 to 1,000,000.");
-        return new SemaphoreAdapter(_locks.Semaphore(name, maxCount, _options), maxCount);
+        var lockName = NameOf(name);
+        if (maxCount < 1)
+            throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, $"The {nameof(maxCount)} of semaphore '{lockName}' must be 1 or more.");
+        return new SemaphoreAdapter(_locks.Semaphore(lockName, Math.Min(maxCount, ILockProvider.MaxPermits), _options), maxCount);
     }
 
     internal bool IsOn(ILockProvider locks) => _locks == locks;
+
+    private static LockName NameOf(string name) => OldNames.ToLockName(name ?? throw new ArgumentNullException(nameof(name)));
 }

@@ -1,6 +1,7 @@
 using RedisLocking.Locks;
 using RedisLocking.MultiLocks;
 using RedisLocking.OldLibraries;
+using RedisLocking.Timing;
 using RedLockNet;
 
 namespace RedisLocking;
@@ -22,36 +23,48 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     // No timer is longer than this. Such a wait has no end in practice.
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(int.MaxValue);
 
+    // A wait that is this much overdue has a clock that stands still.
+    private static readonly TimeSpan StoppedClock = TimeSpan.FromSeconds(1);
+
     private readonly ILockProvider _locks;
+    private readonly IRedisProvider? _redis;
     private readonly TimeProvider _time;
     private volatile bool _isDisposed;
 
     /// <summary>Creates the factory.</summary>
     /// <param name="locks">The provider of the locks. The factory does not dispose it.</param>
-    /// <param name="timeProvider">The clock for attempts while the store does not answer. Null uses the system clock.</param>
+    /// <param name="timeProvider">The clock for attempts while the store does not answer, and for <see cref="IRedLock.ExtendCount"/>. Null uses the system clock.</param>
     public DistributedLockFactory(ILockProvider locks, TimeProvider? timeProvider = null)
     {
         ArgumentNullException.ThrowIfNull(locks);
         _locks = locks;
+        _redis = RedisProviders.Adopt(locks);
         _time = timeProvider ?? TimeProvider.System;
     }
 
-    /// <summary>Takes the lock if it is free now.</summary>
-    /// <param name="resource">The name of the mutex: 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="expiryTime">How long the lock outlives a crashed process: 100 ms to 24 h. The nearest allowed value replaces any other.</param>
-    /// <exception cref="ArgumentException">The name is empty or too long.</exception>
+    /// <summary>
+    /// How long a call without a wait waits for a held lock. RedLock.net makes three attempts for such a call, and programs rely on
+    /// getting a lock that is held only briefly.
+    /// </summary>
+    /// <value>0 (one attempt) to 1 min. Default: 400 ms, the average time of these attempts. Ignored for calls with a wait.</value>
+    /// <exception cref="ArgumentOutOfRangeException">The value is out of its range.</exception>
+    public TimeSpan DefaultWait { get; init => field = CheckDefaultWait(value, nameof(value)); } = TimeSpan.FromMilliseconds(400);
+
+    /// <summary>Takes the lock if it becomes free within <see cref="DefaultWait"/>.</summary>
+    /// <param name="resource">Any text. If it is no valid <see cref="LockName"/>, the mutex is named by its beginning and its hash.</param>
+    /// <param name="expiryTime">How long the lock outlives a crashed process: 100 ms to the provider's longest TTL. The nearest allowed value replaces any other.</param>
     /// <exception cref="ObjectDisposedException">The factory or the provider is disposed.</exception>
     /// <exception cref="LockUnavailableException">The name is held as another kind of lock. Trying again does not help.</exception>
     public Task<IRedLock> CreateLockAsync(string resource, TimeSpan expiryTime) =>
         CreateLockAsync(resource, expiryTime, TimeSpan.Zero, TimeSpan.Zero);
 
     /// <summary>Takes the lock if it becomes free within <paramref name="waitTime"/>.</summary>
-    /// <param name="resource">The name of the mutex: 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="expiryTime">How long the lock outlives a crashed process: 100 ms to 24 h. The nearest allowed value replaces any other.</param>
-    /// <param name="waitTime">How long to wait. 0 or less tries once.</param>
+    /// <param name="resource">Any text. If it is no valid <see cref="LockName"/>, the mutex is named by its beginning and its hash.</param>
+    /// <param name="expiryTime">How long the lock outlives a crashed process: 100 ms to the provider's longest TTL. The nearest allowed value replaces any other.</param>
+    /// <param name="waitTime">How long to wait. 0 or less waits for <see cref="DefaultWait"/>.</param>
     /// <param name="retryTime">
-    /// The pause between attempts while the store does not answer: at least 10 ms. 0 or less tries once. A waiter for a
-    /// held lock needs no attempts, because the release gives it the lock.
+    /// The pause between attempts while the store does not answer: at least 10 ms. A waiter for a held lock needs no
+    /// attempts, because the release gives it the lock.
     /// </param>
     /// <param name="cancellationToken">Stops waiting.</param>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
@@ -59,25 +72,31 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     public Task<IRedLock> CreateLockAsync(string resource, TimeSpan expiryTime, TimeSpan waitTime, TimeSpan retryTime, CancellationToken? cancellationToken = null)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
-        var mutex = _locks.Mutex(resource, new LeaseOptions { Ttl = TimeSpan.FromTicks(Math.Clamp(expiryTime.Ticks, LeaseOptions.MinTtl.Ticks, LeaseOptions.MaxTtl.Ticks)) });
-        var wait = waitTime <= TimeSpan.Zero || retryTime <= TimeSpan.Zero ? TimeSpan.Zero
-            : waitTime > LongestWait ? Timeout.InfiniteTimeSpan
-            : waitTime;
+        ArgumentNullException.ThrowIfNull(resource);
+        var mutex = _locks.Mutex(OldNames.ToLockName(resource), new LeaseOptions { Ttl = _redis.NearestTtl(expiryTime) });
+        if (waitTime <= TimeSpan.Zero)
+            return AcquireWithDefaultWaitAsync(mutex, cancellationToken ?? CancellationToken.None);
+
+        var wait = waitTime > LongestWait ? Timeout.InfiniteTimeSpan : waitTime;
         return AcquireAsync(mutex, wait, retryTime < ShortestRetry ? ShortestRetry : retryTime, cancellationToken ?? CancellationToken.None);
     }
 
     /// <summary>Same as <see cref="CreateLockAsync(string, TimeSpan)"/>, but blocks the thread.</summary>
     /// <inheritdoc cref="CreateLockAsync(string, TimeSpan)"/>
     public IRedLock CreateLock(string resource, TimeSpan expiryTime) =>
-        Blocking.Wait(() => new ValueTask<IRedLock>(CreateLockAsync(resource, expiryTime)));
+        BlockedThread.Wait(() => new ValueTask<IRedLock>(CreateLockAsync(resource, expiryTime)));
 
     /// <summary>Same as <see cref="CreateLockAsync(string, TimeSpan, TimeSpan, TimeSpan, CancellationToken?)"/>, but blocks the thread.</summary>
     /// <inheritdoc cref="CreateLockAsync(string, TimeSpan, TimeSpan, TimeSpan, CancellationToken?)"/>
     public IRedLock CreateLock(string resource, TimeSpan expiryTime, TimeSpan waitTime, TimeSpan retryTime, CancellationToken? cancellationToken = null) =>
-        Blocking.Wait(() => new ValueTask<IRedLock>(CreateLockAsync(resource, expiryTime, waitTime, retryTime, cancellationToken)));
+        BlockedThread.Wait(() => new ValueTask<IRedLock>(CreateLockAsync(resource, expiryTime, waitTime, retryTime, cancellationToken)));
 
     /// <summary>Ends the factory, which creates no locks after that. Held locks stay held until they are disposed.</summary>
     public void Dispose() => _isDisposed = true;
+
+    internal static TimeSpan CheckDefaultWait(TimeSpan wait, string parameter) => wait >= TimeSpan.Zero && wait <= TimeSpan.FromMinutes(1)
+        ? wait
+        : throw new ArgumentOutOfRangeException(parameter, wait, $"{nameof(DefaultWait)} must be between 0 and 1 min.");
 
     internal bool IsOn(ILockProvider locks) => _locks == locks;
 
@@ -88,9 +107,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         {
             try
             {
-                return await mutex.TryAcquireAsync(wait.Left, cancellationToken).ConfigureAwait(false) is { } lease
-                    ? new AcquiredRedLock(lease)
-                    : new RefusedRedLock(mutex.Name, RedLockStatus.Conflicted);
+                return Outcome(mutex, await mutex.TryAcquireAsync(wait.Left, cancellationToken).ConfigureAwait(false));
             }
             catch (LockUnavailableException unavailable) when (!unavailable.IsOtherKind)
             {
@@ -101,4 +118,31 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
             await Task.Delay(retryTime, _time, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    /// <summary>The caller has not asked for this wait, so neither the order of its locks nor a test's clock that stands still may fail it.</summary>
+    private async Task<IRedLock> AcquireWithDefaultWaitAsync(IDistributedLock mutex, CancellationToken cancellationToken)
+    {
+        using var realTime = _redis is null && DefaultWait > TimeSpan.Zero ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
+        try
+        {
+            try
+            {
+                var attempt = mutex.TryAcquireAsync(DefaultWait, realTime?.Token ?? cancellationToken);
+                if (!attempt.IsCompleted)
+                    realTime?.CancelAfter(DefaultWait + StoppedClock);
+                return Outcome(mutex, await attempt.ConfigureAwait(false));
+            }
+            catch (Exception refusal) when (refusal is LockOrderException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+            {
+                return Outcome(mutex, await mutex.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false));
+            }
+        }
+        catch (LockUnavailableException unavailable) when (!unavailable.IsOtherKind)
+        {
+            return new RefusedRedLock(mutex.Name, RedLockStatus.NoQuorum);
+        }
+    }
+
+    private IRedLock Outcome(IDistributedLock mutex, ILockLease? lease) =>
+        lease is null ? new RefusedRedLock(mutex.Name, RedLockStatus.Conflicted) : new AcquiredRedLock(lease, _time);
 }

@@ -14,6 +14,7 @@ using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.MultiLocks;
 using RedisLocking.Mutexes;
+using RedisLocking.OldLibraries;
 using RedisLocking.Permits;
 using RedisLocking.Providers;
 using RedisLocking.Replicas;
@@ -32,7 +33,7 @@ namespace RedisLocking;
 /// them. Locks that are not released end by their TTL, so no lock passes to another caller while the holder's code may
 /// still be running.
 /// </remarks>
-public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsafeStore, IAsyncDisposable, IDisposable
+public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsafeStore, IRedisProvider, IAsyncDisposable, IDisposable
 {
     private readonly RedisLockOptions _options;
     private readonly LeaseTerms _defaults;
@@ -150,6 +151,8 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
     public IAnswerStore Answers { get; }
 
     IJobRecords IKeepsJobs.JobRecords => _jobs;
+
+    TimeSpan? IRedisProvider.LongestTtl => _options.RestartHoldOff;
 
     /// <summary>The number of lease ids that are being swept. Tests use it to check that nothing is left behind.</summary>
     internal int Sweeping => _sweeper.Count;
@@ -270,6 +273,11 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
     }
 
     Task<string?> IWarnsOfUnsafeStore.GetWarningAsync(CancellationToken cancellationToken) => _connection.Eviction!.GetWarningAsync(cancellationToken);
+
+    void IRedisProvider.ExpectUnusedServers()
+    {
+        // One server holds off only if the application has asked for that.
+    }
 
     private RedisLock Lock(LockKind kind, LockName name, LeaseOptions? options)
     {

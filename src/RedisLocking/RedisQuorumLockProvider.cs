@@ -7,6 +7,7 @@ using RedisLocking.Deadlocks;
 using RedisLocking.Jobs;
 using RedisLocking.Leases;
 using RedisLocking.MultiLocks;
+using RedisLocking.OldLibraries;
 using RedisLocking.Providers;
 using RedisLocking.Quorum;
 using RedisLocking.Scripting;
@@ -29,7 +30,7 @@ namespace RedisLocking;
 /// passed. Before the first use no lock can be held, and <see cref="InitializeAsync"/> skips this time.
 /// </para>
 /// </remarks>
-public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore, IAsyncDisposable, IDisposable
+public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore, IRedisProvider, IAsyncDisposable, IDisposable
 {
     private readonly RedisLockOptions _options;
     private readonly LeaseTerms _defaults;
@@ -39,6 +40,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
     private readonly KeySpace _keys;
     private readonly FreedChannel _freed;
     private readonly ServerRejoin _admission;
+    private readonly FirstUse _firstUse;
     private readonly QuorumServer[] _servers;
     private readonly ContentionServices _services;
     private readonly LockTable _table;
@@ -71,6 +73,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
         }
 
         _admission = new ServerRejoin(_servers, clock, _options.HoldOff);
+        _firstUse = new FirstUse(_servers, clock, _options.HoldOff, logger);
         var ids = new LeaseIds(clock.Provider);
         var reports = _servers.OrderBy(server => server.Name, StringComparer.Ordinal).Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
         _services = new ContentionServices(_host, ids, _freed, _sweeper, _options.LocalPassBudget)
@@ -79,8 +82,10 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
             Deadlocks = new DeadlockDetector([.. reports], _host, ids.Random),
         };
         _table = new LockTable(_services);
-        _mutex = new QuorumKind(new QuorumStore(_servers, clock, _freed, _admission, _options.OperationDeadline), _services);
+        _mutex = new QuorumKind(new QuorumStore(_servers, clock, _freed, _admission, _firstUse, _options.OperationDeadline), _services);
     }
+
+    TimeSpan? IRedisProvider.LongestTtl => _options.HoldOff;
 
     /// <summary>
     /// Lets unused servers vote at once. Call it only before the first use: if a server has lost its data, its earlier
@@ -176,6 +181,8 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
         var warnings = await Task.WhenAll(_servers.Select(server => server.Connection.Eviction!.GetWarningAsync(cancellationToken))).ConfigureAwait(false);
         return string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } all ? all : null;
     }
+
+    void IRedisProvider.ExpectUnusedServers() => _firstUse.Expect();
 
     private static NotSupportedException Unsupported(string what) =>
         new($"{what} are not offered on a quorum of Redis servers, only mutexes: use a provider on one Redis (or Sentinel or Cluster) for them.");

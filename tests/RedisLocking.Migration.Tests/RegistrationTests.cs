@@ -31,6 +31,18 @@ public sealed class RegistrationTests
     }
 
     [Fact]
+    public async Task With_a_default_wait_of_0_a_held_lock_is_refused_at_once()
+    {
+        await using var services = new ServiceCollection().AddTestLocking().AddRedLockFactory(TimeSpan.Zero).BuildServiceProvider();
+        using var somebodyElse = services.GetRequiredService<TestLocks>().Hold("a");
+
+        var refused = services.GetRequiredService<IDistributedLockFactory>().CreateLockAsync("a", TimeSpan.FromSeconds(30));
+
+        refused.IsCompleted.ShouldBeTrue();
+        (await refused).Status.ShouldBe(RedLockStatus.Conflicted);
+    }
+
+    [Fact]
     public async Task TogetherWith_lets_the_registered_provider_take_both_locks()
     {
         using var old = new TestLocks();

@@ -48,6 +48,11 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
         }).WithPatience();
     }
 
+    // The answer of the inner call is meant for the thread that the provider blocks.
+    [Fact]
+    public Task A_provider_of_the_application_may_block_the_calling_thread() =>
+        OnAThreadThatPostsToItselfAsync(() => new DistributedSynchronizationProvider(new BlockingProvider(_locks)).AcquireLock("wrapped").Dispose()).WithPatience();
+
     // More callers than the pool has threads, and each blocks one until it has had the lock.
     private static async Task OnEveryThreadAsync(Func<IDisposable> acquire)
     {
@@ -82,6 +87,26 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
                 ended.SetException(failure);
             }
         }
+    }
+
+    private sealed class BlockingProvider(ILockProvider inner) : ILockProvider, IDistributedLock
+    {
+        public LockName Name => "wrapped";
+
+        public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => this;
+
+        public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => throw new NotSupportedException();
+
+        public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => throw new NotSupportedException();
+
+        public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) => throw new NotSupportedException();
+
+        public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks) => throw new NotSupportedException();
+
+        public ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+        public ValueTask<ILockLease> AcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
+            new(inner.Mutex(Name).AcquireAsync(wait, cancellationToken).AsTask().GetAwaiter().GetResult());
     }
 
     /// <summary>The context of a thread that is blocked: what is posted to it never runs.</summary>

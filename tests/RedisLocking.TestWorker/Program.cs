@@ -17,6 +17,7 @@ using StackExchange.Redis;
 // With "starved" as the second argument it blocks its thread pool while it holds locks: see Starvation/StarvedHolder.cs.
 // With "migrate" as the second argument it takes locks during a migration: see Migration/MigratingWorker.cs.
 // With "job" as the second argument it runs a job each second: see Jobs/JobWorker.cs.
+// With "blocking" as the second argument it calls the adapters on every thread of its pool: see Migration/BlockingCallers.cs.
 // With "campaign" as the second argument it is one of a fault campaign's, which takes no commands: see Campaign/CampaignOptions.cs.
 if (args is [var redis, "campaign", .. var campaign])
 {
@@ -39,6 +40,12 @@ if (args is [var old, "migrate", "starved", var expiry])
 if (args is [var store, "job", var scheduler, var ahead, var first])
 {
     await JobWorker.RunAsync(store, scheduler, Milliseconds(ahead), DateTimeOffset.FromUnixTimeSeconds(long.Parse(first, CultureInfo.InvariantCulture)));
+    return;
+}
+
+if (args is [var servers, "blocking", var setUp])
+{
+    BlockingCallers.Run(servers, setUp);
     return;
 }
 

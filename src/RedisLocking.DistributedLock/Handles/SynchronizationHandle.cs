@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Medallion.Threading;
-using RedisLocking.OldLibraries;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Handles;
 
@@ -34,7 +34,7 @@ internal abstract class SynchronizationHandle : IDistributedSynchronizationHandl
     {
         GC.SuppressFinalize(this);
         if (TryEnd())
-            Blocking.Wait(ReleaseAsync);
+            BlockedThread.Wait(ReleaseAsync);
     }
 
     public ValueTask DisposeAsync()

@@ -1,6 +1,6 @@
 using Medallion.Threading;
 using RedisLocking.Locks;
-using RedisLocking.OldLibraries;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Handles;
 
@@ -41,10 +41,10 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
     }
 
     public bool TryUpgradeToWriteLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => TryUpgradeToWriteLockAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => TryUpgradeToWriteLockAsync(timeout, cancellationToken));
 
     public void UpgradeToWriteLock(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => UpgradeToWriteLockAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => UpgradeToWriteLockAsync(timeout, cancellationToken));
 
     protected override async ValueTask ReleaseAsync()
     {

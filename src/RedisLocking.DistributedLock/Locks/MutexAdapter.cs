@@ -1,5 +1,6 @@
 using Medallion.Threading;
 using RedisLocking.OldLibraries;
+using RedisLocking.Timing;
 using MedallionLock = Medallion.Threading.IDistributedLock;
 
 namespace RedisLocking.Locks;
@@ -7,7 +8,7 @@ namespace RedisLocking.Locks;
 /// <summary>A lock with one holder at a time.</summary>
 internal sealed class MutexAdapter(IDistributedLock mutex) : MedallionLock
 {
-    public string Name => mutex.Name.Value;
+    public string Name => OldNames.TextOf(mutex.Name);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         Acquisition.TryAcquireAsync(mutex, timeout, cancellationToken);
@@ -16,8 +17,8 @@ internal sealed class MutexAdapter(IDistributedLock mutex) : MedallionLock
         Acquisition.AcquireAsync(mutex, timeout, cancellationToken);
 
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => TryAcquireAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => TryAcquireAsync(timeout, cancellationToken));
 
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => AcquireAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => AcquireAsync(timeout, cancellationToken));
 }

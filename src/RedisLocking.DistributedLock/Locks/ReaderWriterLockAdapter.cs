@@ -2,6 +2,7 @@ using Medallion.Threading;
 using RedisLocking.Handles;
 using RedisLocking.MultiLocks;
 using RedisLocking.OldLibraries;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Locks;
 
@@ -24,11 +25,11 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
         _writer = locks.WriteLock(name, options);
     }
 
-    public string Name => _readers.Name.Value;
+    public string Name => OldNames.TextOf(_readers.Name);
 
     // Any reader of RedisLocking may ask for an upgrade. Upgradeable readers of DistributedLock exclude each other, so
     // that no upgrade can fail because of another one.
-    private IDistributedLock Upgradeable => _locks.Mutex(Name + "/upgradeable", _options);
+    private IDistributedLock Upgradeable => _locks.Mutex(OldNames.ToLockName(Name + "/upgradeable"), _options);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         Acquisition.TryAcquireAsync(_readers, timeout, cancellationToken);
@@ -55,22 +56,22 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
     }
 
     public IDistributedSynchronizationHandle? TryAcquireReadLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => TryAcquireReadLockAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => TryAcquireReadLockAsync(timeout, cancellationToken));
 
     public IDistributedSynchronizationHandle AcquireReadLock(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => AcquireReadLockAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => AcquireReadLockAsync(timeout, cancellationToken));
 
     public IDistributedSynchronizationHandle? TryAcquireWriteLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => TryAcquireWriteLockAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => TryAcquireWriteLockAsync(timeout, cancellationToken));
 
     public IDistributedSynchronizationHandle AcquireWriteLock(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => AcquireWriteLockAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => AcquireWriteLockAsync(timeout, cancellationToken));
 
     public IDistributedLockUpgradeableHandle? TryAcquireUpgradeableReadLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => TryAcquireUpgradeableReadLockAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => TryAcquireUpgradeableReadLockAsync(timeout, cancellationToken));
 
     public IDistributedLockUpgradeableHandle AcquireUpgradeableReadLock(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => AcquireUpgradeableReadLockAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => AcquireUpgradeableReadLockAsync(timeout, cancellationToken));
 
     // The mutex comes first. A reader that waited for it would keep its holder from becoming the writer.
     private async ValueTask<IDistributedLockUpgradeableHandle?> AcquireUpgradeableAsync(WaitBudget timeout, CancellationToken cancellationToken)
@@ -106,7 +107,7 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
             return (IReadWriteLease?)reader;
 
         await reader.DisposeAsync().ConfigureAwait(false);
-        throw new NotSupportedException($"A reader of lock '{Name}' cannot become the writer: {_locks.GetType().Name} has no upgrades.");
+        throw new NotSupportedException($"A reader of lock '{_readers.Name}' cannot become the writer: {_locks.GetType().Name} has no upgrades.");
     }
 
     private async ValueTask<IDistributedLockUpgradeableHandle> OrThrowAsync(ValueTask<IDistributedLockUpgradeableHandle?> acquire, TimeSpan timeout) =>

@@ -1,12 +1,13 @@
 using Medallion.Threading;
 using RedisLocking.OldLibraries;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Locks;
 
 /// <summary>A lock that several callers can hold at a time.</summary>
 internal sealed class SemaphoreAdapter(IDistributedLock semaphore, int maxCount) : IDistributedSemaphore
 {
-    public string Name => semaphore.Name.Value;
+    public string Name => OldNames.TextOf(semaphore.Name);
 
     public int MaxCount => maxCount;
 
@@ -17,8 +18,8 @@ internal sealed class SemaphoreAdapter(IDistributedLock semaphore, int maxCount)
         Acquisition.AcquireAsync(semaphore, timeout, cancellationToken);
 
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => TryAcquireAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => TryAcquireAsync(timeout, cancellationToken));
 
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Blocking.Wait(() => AcquireAsync(timeout, cancellationToken));
+        BlockedThread.Wait(() => AcquireAsync(timeout, cancellationToken));
 }

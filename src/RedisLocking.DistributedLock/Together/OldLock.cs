@@ -1,17 +1,23 @@
 using Medallion.Threading;
 using RedisLocking.OldLibraries.Together;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Together;
 
-/// <summary>A lock of DistributedLock, of any kind.</summary>
-internal sealed class OldLock(Func<TimeSpan, CancellationToken, ValueTask<IDistributedSynchronizationHandle?>> tryAcquire, OldProvider provider) : IOldLock
+/// <summary>A lock of DistributedLock, of any kind. A synchronous caller gets the synchronous methods, which need no thread of the pool.</summary>
+internal sealed class OldLock(
+    Func<TimeSpan, CancellationToken, ValueTask<IDistributedSynchronizationHandle?>> tryAcquireAsync,
+    Func<TimeSpan, CancellationToken, IDistributedSynchronizationHandle?> tryAcquire,
+    OldProvider provider) : IOldLock
 {
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(int.MaxValue);
 
     public async ValueTask<IOldHold?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         var requested = TimeProvider.System.GetTimestamp();
-        if (await tryAcquire(wait > Longest ? Longest : wait, cancellationToken).ConfigureAwait(false) is not { } handle)
+        var timeout = wait > Longest ? Longest : wait;
+        var handle = BlockedThread.MayBlock ? tryAcquire(timeout, cancellationToken) : await tryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
+        if (handle is null)
             return null;
         if (!RedisHandleState.IsOfRedis(handle))
             return new Hold(handle);
@@ -30,6 +36,6 @@ internal sealed class OldLock(Func<TimeSpan, CancellationToken, ValueTask<IDistr
 
         public bool IsHeld => !Lost.IsCancellationRequested;
 
-        public ValueTask ReleaseAsync() => handle.DisposeAsync();
+        public ValueTask ReleaseAsync() => OldHandles.ReleaseAsync(handle);
     }
 }

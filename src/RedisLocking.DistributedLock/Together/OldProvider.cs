@@ -1,5 +1,6 @@
 using Medallion.Threading;
 using Microsoft.Extensions.Logging;
+using RedisLocking.OldLibraries;
 using RedisLocking.OldLibraries.Together;
 
 namespace RedisLocking.Together;
@@ -11,26 +12,26 @@ internal sealed class OldProvider(IDistributedLockProvider provider, ILoggerFact
 
     public IOldLock Mutex(LockName name, LeaseOptions? options)
     {
-        var one = provider.CreateLock(name.Value);
-        return new OldLock(one.TryAcquireAsync, this);
+        var one = provider.CreateLock(OldNames.TextOf(name));
+        return new OldLock(one.TryAcquireAsync, one.TryAcquire, this);
     }
 
     public IOldLock ReadLock(LockName name)
     {
-        var one = Provider<IDistributedReaderWriterLockProvider>("readers and writers").CreateReaderWriterLock(name.Value);
-        return new OldLock(one.TryAcquireReadLockAsync, this);
+        var one = Provider<IDistributedReaderWriterLockProvider>("readers and writers").CreateReaderWriterLock(OldNames.TextOf(name));
+        return new OldLock(one.TryAcquireReadLockAsync, one.TryAcquireReadLock, this);
     }
 
     public IOldLock WriteLock(LockName name)
     {
-        var one = Provider<IDistributedReaderWriterLockProvider>("readers and writers").CreateReaderWriterLock(name.Value);
-        return new OldLock(one.TryAcquireWriteLockAsync, this);
+        var one = Provider<IDistributedReaderWriterLockProvider>("readers and writers").CreateReaderWriterLock(OldNames.TextOf(name));
+        return new OldLock(one.TryAcquireWriteLockAsync, one.TryAcquireWriteLock, this);
     }
 
     public IOldLock Semaphore(LockName name, int permits)
     {
-        var one = Provider<IDistributedSemaphoreProvider>("semaphores").CreateSemaphore(name.Value, permits);
-        return new OldLock(one.TryAcquireAsync, this);
+        var one = Provider<IDistributedSemaphoreProvider>("semaphores").CreateSemaphore(OldNames.TextOf(name), permits);
+        return new OldLock(one.TryAcquireAsync, one.TryAcquire, this);
     }
 
     // In the background, because a logger that throws must not leave the lock without a holder.

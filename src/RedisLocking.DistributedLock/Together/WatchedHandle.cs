@@ -22,7 +22,7 @@ internal sealed class WatchedHandle : WatchedHold
     protected override TimeSpan? Look(TimeSpan previousLook) =>
         _servers.Zip(_calls, (server, call) => server.Look(call, previousLook)).OrderDescending().ElementAt(_servers.Length / 2);
 
-    protected override ValueTask ReleaseCoreAsync() => _handle.DisposeAsync();
+    protected override ValueTask ReleaseCoreAsync() => OldHandles.ReleaseAsync(_handle);
 
     private sealed class Server
     {

@@ -3,6 +3,7 @@ using RedisLocking.Elections;
 using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Contention;
 
@@ -50,7 +51,7 @@ internal sealed partial class LockTable : ILeaseTable
         using var cancellation = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), null);
         try
         {
-            return (await waiter.Outcome.ConfigureAwait(false)).ToLease(waiter.Name, wait, onConflict);
+            return (await BlockedThread.Relay(waiter.Outcome).ConfigureAwait(false)).ToLease(waiter.Name, wait, onConflict);
         }
         catch (LockDeadlockException deadlock)
         {

@@ -78,7 +78,7 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
             if (!mayHaveHappened && call.CancellationToken.IsCancellationRequested)
                 call.Cancel();
             else if (sending.IsRefused || call.Deadline - runner.Clock.Now <= ScriptRunner.TooShort)
-                call.OnFailure(new StoreUnavailableException(call.Name, failure?.Message ?? runner.WhyNoAnswer ?? "Redis did not answer in time", mayHaveHappened, failure));
+                call.OnFailure(new StoreUnavailableException(call.Name, failure?.Message ?? runner.WhyNoAnswer ?? ServerErrors.NoAnswer, mayHaveHappened, failure));
         }
     }
 }

@@ -19,6 +19,18 @@ public static class RedLockServiceCollectionExtensions
             static provider => new DistributedLockFactory(provider.GetRequiredService<ILockProvider>(), provider.GetService<TimeProvider>()));
     }
 
+    /// <summary>Same as <see cref="AddRedLockFactory(IServiceCollection)"/>, with another <see cref="DistributedLockFactory.DefaultWait"/>.</summary>
+    /// <param name="services">The services to add to.</param>
+    /// <param name="defaultWait">How long a call without a wait waits for a held lock: 0 (one attempt) to 1 min.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="defaultWait"/> is out of its range.</exception>
+    public static IServiceCollection AddRedLockFactory(this IServiceCollection services, TimeSpan defaultWait)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        DistributedLockFactory.CheckDefaultWait(defaultWait, nameof(defaultWait));
+        return services.AddSingleton<IDistributedLockFactory>(
+            provider => new DistributedLockFactory(provider.GetRequiredService<ILockProvider>(), provider.GetService<TimeProvider>()) { DefaultWait = defaultWait });
+    }
+
     /// <summary>
     /// Lets the last registered <see cref="ILockProvider"/> take every lock in both libraries, so that servers with only
     /// one of them are excluded too. Call it after <c>AddRedisLocking</c>, and remove it when no server uses the old

@@ -1,14 +1,19 @@
 using RedisLocking.OldLibraries;
+using RedisLocking.Timing;
 using RedLockNet;
 
 namespace RedisLocking.Locks;
 
 /// <summary>A lease as a lock of RedLock.net.</summary>
-internal sealed class AcquiredRedLock(ILockLease lease) : IRedLock
+internal sealed class AcquiredRedLock(ILockLease lease, TimeProvider time) : IRedLock
 {
+    private const int RenewalsPerTtl = 3;
+
+    private readonly long _acquiredAt = time.GetTimestamp();
+    private int _extensions;
     private int _isDisposed;
 
-    public string Resource => lease.Name.Value;
+    public string Resource => OldNames.TextOf(lease.Name);
 
     public string LockId => lease.LeaseId;
 
@@ -41,16 +46,28 @@ internal sealed class AcquiredRedLock(ILockLease lease) : IRedLock
         _ => default,
     };
 
-    /// <summary>Always 0, because the provider renews all leases together. Its metrics count the renewals.</summary>
-    public int ExtendCount => 0;
+    /// <summary>The renewals that were due while the lock was known to be held. Providers do not count them for each lease, and the one in memory needs none.</summary>
+    public int ExtendCount => CountExtensions();
 
     public void Dispose()
     {
         if (TryDispose())
-            Blocking.Wait(lease.DisposeAsync);
+            BlockedThread.Wait(lease.DisposeAsync);
     }
 
     public ValueTask DisposeAsync() => TryDispose() ? lease.DisposeAsync() : ValueTask.CompletedTask;
 
-    private bool TryDispose() => Interlocked.Exchange(ref _isDisposed, 1) == 0;
+    private bool TryDispose()
+    {
+        CountExtensions();
+        return Interlocked.Exchange(ref _isDisposed, 1) == 0;
+    }
+
+    private int CountExtensions()
+    {
+        var due = (int)(time.GetElapsedTime(_acquiredAt) * RenewalsPerTtl / (lease.Ttl ?? LeaseOptions.DefaultTtl));
+        if (due > _extensions && IsAcquired)
+            _extensions = due;
+        return _extensions;
+    }
 }

@@ -1,3 +1,4 @@
+using RedisLocking.OldLibraries;
 using RedLockNet;
 
 namespace RedisLocking.Locks;
@@ -7,7 +8,7 @@ internal sealed class RefusedRedLock(LockName name, RedLockStatus why) : IRedLoc
 {
     private volatile bool _isDisposed;
 
-    public string Resource => name.Value;
+    public string Resource => OldNames.TextOf(name);
 
     public string LockId { get; } = Guid.NewGuid().ToString();
 

@@ -1,9 +1,11 @@
+using RedisLocking.OldLibraries;
 using RedisLocking.OldLibraries.Together;
+using RedisLocking.Timing;
 using RedLockNet;
 
 namespace RedisLocking.Together;
 
-/// <summary>A lock of RedLock.net.</summary>
+/// <summary>A lock of RedLock.net. A synchronous caller gets the synchronous methods, which need no thread of the pool.</summary>
 internal sealed class OldLock(IDistributedLockFactory factory, LockName name, TimeSpan expiry, TimeProvider time) : IOldLock
 {
     private static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(100);
@@ -12,14 +14,29 @@ internal sealed class OldLock(IDistributedLockFactory factory, LockName name, Ti
     {
         var longest = wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait;
         var requested = time.GetTimestamp();
-        var redLock = await factory.CreateLockAsync(name.Value, expiry, longest, Retry, cancellationToken).ConfigureAwait(false);
+        var redLock = BlockedThread.MayBlock
+            ? Create(longest, cancellationToken)
+            : await factory.CreateLockAsync(OldNames.TextOf(name), expiry, longest, Retry, cancellationToken).ConfigureAwait(false);
         if (redLock.IsAcquired)
             return new WatchedRedLock(redLock, expiry, time).Start(requested);
 
         var status = redLock.Status;
-        await redLock.DisposeAsync().ConfigureAwait(false);
+        await OldHandles.ReleaseAsync(redLock).ConfigureAwait(false);
         return status == RedLockStatus.Conflicted
             ? null
             : throw new LockUnavailableException(name, $"RedLock.net could not take lock '{name}': its status is {status}.");
+    }
+
+    private IRedLock Create(TimeSpan wait, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return factory.CreateLock(OldNames.TextOf(name), expiry, wait, Retry, cancellationToken);
+        }
+        catch (AggregateException) when (cancellationToken.IsCancellationRequested)
+        {
+            // RedLock.net waits for a delay that was cancelled.
+            throw new OperationCanceledException(cancellationToken);
+        }
     }
 }

@@ -23,5 +23,5 @@ internal sealed class WatchedRedLock(IRedLock redLock, TimeSpan expiry, TimeProv
         return _extensions == before ? null : previousLook;
     }
 
-    protected override ValueTask ReleaseCoreAsync() => redLock.DisposeAsync();
+    protected override ValueTask ReleaseCoreAsync() => OldHandles.ReleaseAsync(redLock);
 }

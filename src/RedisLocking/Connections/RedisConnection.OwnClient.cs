@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RedisLocking.Configuration;
 using RedisLocking.Timing;
+using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
@@ -12,7 +13,7 @@ internal sealed partial class RedisConnection
         Current is not { } client ? Trouble()
         : (client.GetServers().All(static server => server.IsConnected) ? null : Trouble()) ?? (Follower is null ? ClientView.Diagnose(client, _ours) : null);
 
-    /// <summary>The client for renewals while the thread pool is blocked. Null for the application's client.</summary>
+    /// <summary>The client for renewals and synchronous calls while the thread pool is blocked. Null for the application's client.</summary>
     public SpareClient? Spare { get; private init; }
 
     /// <summary>Finds the primary through Sentinels. Null without Sentinels.</summary>
@@ -35,6 +36,10 @@ internal sealed partial class RedisConnection
         connection.WhenRestored(connection.Spare.Suspect);
         return connection;
     }
+
+    /// <summary>The client for a call that is sent now. A <see cref="BlockedThread"/> gets the spare one, whose answers need no thread of the pool.</summary>
+    /// <param name="client">The result of <see cref="OpenAsync"/>.</param>
+    public IConnectionMultiplexer ForThisThread(IConnectionMultiplexer client) => BlockedThread.Current is null ? client : Spare?.Replacing(client) ?? client;
 
     /// <summary>Checks that our client is still with a primary. Calls do this by themselves, but subscriptions do not.</summary>
     public void CheckRole()

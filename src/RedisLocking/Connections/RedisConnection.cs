@@ -82,6 +82,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     {
         Follower?.LookAgain();
         Watch?.Suspect();
+        Spare?.OnUnanswered();
     }
 
     public ClusterDetection Cluster { get; } = new();
@@ -131,7 +132,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private async Task<IConnectionMultiplexer> OpenOnceAsync()
     {
         // Connecting and the actions below must run outside the lock.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await BlockedThread.Yield();
         var multiplexer = await _open().ConfigureAwait(false);
         Subscribe(multiplexer);
         SignalChange();

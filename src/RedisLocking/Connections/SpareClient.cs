@@ -4,11 +4,11 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// A second client beside our own. It sends renewals if the first client cannot, because all threads of the thread pool are blocked. It uses
-/// <see cref="ClientThreads"/>. The first client does not, because calls are faster on the thread pool.
+/// A second client beside our own. It sends renewals if the first client cannot, because all threads of the thread pool are blocked, and the
+/// calls of a <see cref="BlockedThread"/>. It uses <see cref="ClientThreads"/>. The first client does not, because calls are faster on the pool.
 /// </summary>
 /// <remarks>
-/// It is rarely used, so no failed call would show that it is stuck, refused or left with a former primary. It is therefore replaced together with
+/// It may be rarely used, so no failed call would show that it is stuck, refused or left with a former primary. It is therefore replaced together with
 /// the first client, and compared with it after either of them has lost a connection.
 /// </remarks>
 internal sealed class SpareClient : IAsyncDisposable
@@ -20,6 +20,7 @@ internal sealed class SpareClient : IAsyncDisposable
     private volatile IConnectionMultiplexer? _first;
     private Task<IConnectionMultiplexer>? _connecting;
     private bool _isClosed;
+    private bool _hasReplaced;
 
     public SpareClient(ClientFactory ofFirst, MonotonicClock clock)
     {
@@ -30,6 +31,23 @@ internal sealed class SpareClient : IAsyncDisposable
     /// <summary>The client. Null while it is not connected.</summary>
     public IConnectionMultiplexer? Connected =>
         Volatile.Read(ref _connecting) is { IsCompletedSuccessfully: true, Result: { IsConnected: true } client } ? client : null;
+
+    /// <summary>The client, for a call that only it sends. Null while it is not connected, or follows another client than <paramref name="first"/>.</summary>
+    public IConnectionMultiplexer? Replacing(IConnectionMultiplexer first)
+    {
+        lock (_gate)
+        {
+            _hasReplaced = true;
+            return first == _first ? Connected : null;
+        }
+    }
+
+    /// <summary>Called when a call was not answered, which this client may have sent.</summary>
+    public void OnUnanswered()
+    {
+        if (Volatile.Read(ref _hasReplaced))
+            Suspect();
+    }
 
     /// <summary>Connects a new client to the servers of <paramref name="first"/>.</summary>
     public void Follow(IConnectionMultiplexer first)

@@ -1,3 +1,5 @@
+using RedisLocking.Timing;
+
 namespace RedisLocking.Contention;
 
 /// <summary>
@@ -58,7 +60,7 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
             _runner = PoolThread;
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        BlockedThread.Enqueue(this);
         return false;
     }
 

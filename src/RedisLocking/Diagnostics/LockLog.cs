@@ -72,4 +72,7 @@ internal static partial class LockLog
 
     [LoggerMessage(25, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' was lost before its release, and its holder has not waited for this answer; somebody else may have held the lock during its work")]
     public static partial void LostBeforeRelease(this ILogger logger, LockName name, string leaseId);
+
+    [LoggerMessage(40, LogLevel.Warning, "None of the {Count} servers of the quorum has data of RedisLocking or shows a loss of data, so they vote without waiting for {HoldOff}. This is expected once, when RedisLocking replaces another library")]
+    public static partial void UnusedServersAdmitted(this ILogger logger, int count, TimeSpan holdOff);
 }

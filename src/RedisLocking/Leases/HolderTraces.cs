@@ -51,7 +51,7 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
     {
         try
         {
-            return connection.Current is { } client ? await send(client.GetDatabase()).ConfigureAwait(false) : default;
+            return connection.Current is { } client ? await BlockedThread.Relay(send(connection.ForThisThread(client).GetDatabase())).ConfigureAwait(false) : default;
         }
         catch (Exception)
         {

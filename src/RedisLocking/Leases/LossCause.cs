@@ -8,7 +8,7 @@ internal sealed class LossCause
     public static readonly LossCause Expired = new(1, LockResults.Expired, "its TTL passed before a renewal was acknowledged");
     public static readonly LossCause MaxHold = new(2, LockResults.MaxHold, "it was held for its MaxHold, the longest allowed time");
     public static readonly LossCause Refused = new(3, LockResults.Refused, "a renewal found the lock deleted or taken by somebody else");
-    public static readonly LossCause Unanswered = new(4, LockResults.Unavailable, "Redis did not answer, so another lease may have replaced it");
+    public static readonly LossCause Unanswered = new(4, LockResults.Unavailable, "a call got no answer in time, so another lease may have replaced it");
     public static readonly LossCause Forced = new(5, LockResults.Forced, "an administrator took the lock away");
     public static readonly LossCause Shutdown = new(6, LockResults.Shutdown, "its provider was closed");
     public static readonly LossCause Session = new(7, LockResults.Session, "its session is over");

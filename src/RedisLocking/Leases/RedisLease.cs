@@ -3,6 +3,7 @@ using RedisLocking.DetachedLeases;
 using RedisLocking.Diagnostics;
 using RedisLocking.Flows;
 using RedisLocking.Scripting;
+using RedisLocking.Timing;
 using StackExchange.Redis;
 
 namespace RedisLocking.Leases;
@@ -162,7 +163,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
         _hold.Owner.Release(_hold, released);
         try
         {
-            var ours = await released.Task.ConfigureAwait(false);
+            var ours = await BlockedThread.Relay(released.Task).ConfigureAwait(false);
             span.Activity.Ended(ours ? LockResults.Released : LockResults.NotOurs);
             answer.SetResult(ours);
         }

@@ -62,7 +62,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
     }
 
     /// <summary>Ends the request after its timeout.</summary>
-    public void GiveUp() => Do(() => End(GrantOutcome.Unavailable(Failure("no majority answered in time"))));
+    public void GiveUp() => Do(() => End(GrantOutcome.Unavailable(Failure(PoolProbe.Starvation ?? "no majority answered in time"))));
 
     public void OnReply(QuorumRequest vote, long reply) => Do(() => vote.Kind switch
     {

@@ -50,11 +50,28 @@ internal sealed class QuorumServer
 
     /// <summary>Reads the membership of the server, or makes it a member. The script describes the arguments.</summary>
     /// <exception cref="StoreFailure">The server did not answer.</exception>
-    public async Task<Membership> AdmitAsync(TimeSpan holdOff, string mark = "", long othersLast = 0)
+    public async Task<Membership> AdmitAsync(TimeSpan holdOff, string mark = "", long othersLast = 0, bool isUnused = false)
     {
         var reply = (RedisResult[])(await Runner.RunAsync(
             QuorumScripts.Admit, _ => [Runner.Keys.TokenOfSlot(slot: 0, cluster: false)],
-            [LeaseClock.Milliseconds(holdOff), mark, othersLast], Runner.Clock.Now + _operationDeadline).ConfigureAwait(false))!;
+            [LeaseClock.Milliseconds(holdOff), mark, othersLast, isUnused ? 1 : 0], Runner.Clock.Now + _operationDeadline).ConfigureAwait(false))!;
         return new Membership((int)reply[0] == 1, (long)reply[1], TimeSpan.FromMilliseconds((long)reply[2]), (string)reply[3]!);
+    }
+
+    /// <summary>Reads all fields of <c>INFO</c>.</summary>
+    /// <exception cref="StoreFailure">The server did not answer.</exception>
+    public async Task<IReadOnlyDictionary<string, string>> InfoAsync()
+    {
+        var deadline = Runner.Clock.Now + _operationDeadline;
+        var info = await Runner.RunAsync(
+            deadline, (client, until) => Runner.AnswerAsync(client.GetDatabase().ExecuteAsync("INFO", (object[])["all"], ScriptRunner.OnPrimary), until), deadline).ConfigureAwait(false);
+        Dictionary<string, string> fields = new(StringComparer.Ordinal);
+        foreach (var line in info.ToString().Split('\n', StringSplitOptions.TrimEntries))
+        {
+            if (line.Split(':', 2) is [var name, var value])
+                fields[name] = value;
+        }
+
+        return fields;
     }
 }

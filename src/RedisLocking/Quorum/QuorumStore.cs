@@ -21,16 +21,18 @@ internal sealed class QuorumStore : ILockStore
     private readonly MonotonicClock _clock;
     private readonly FreedChannel _freed;
     private readonly ServerRejoin _admission;
+    private readonly FirstUse _firstUse;
 
     // Locks that this process has just released while other processes were waiting. It lets them ask first.
     private readonly ConcurrentDictionary<string, TimeSpan> _yielding = new(StringComparer.Ordinal);
 
-    public QuorumStore(IReadOnlyList<QuorumServer> servers, MonotonicClock clock, FreedChannel freed, ServerRejoin admission, TimeSpan operationDeadline)
+    public QuorumStore(IReadOnlyList<QuorumServer> servers, MonotonicClock clock, FreedChannel freed, ServerRejoin admission, FirstUse firstUse, TimeSpan operationDeadline)
     {
         _servers = servers;
         _clock = clock;
         _freed = freed;
         _admission = admission;
+        _firstUse = firstUse;
         OperationDeadline = operationDeadline;
         Acquires = new QuorumQueue(clock, operationDeadline, call => _ = AcquireAsync(call));
         Renewals = new QuorumQueue(clock, operationDeadline, call => AskAll(call, QuorumRequestKind.Renew, new QuorumCall(call, servers.Count)));
@@ -107,6 +109,7 @@ internal sealed class QuorumStore : ILockStore
     // one of them must succeed.
     private async Task AcquireAsync(BatchedCall call)
     {
+        var mayBeFirstUse = _firstUse.IsExpected;
         for (var attempt = 1; ; attempt++)
         {
             call.OnSending(_clock.Now);
@@ -114,8 +117,14 @@ internal sealed class QuorumStore : ILockStore
             switch (outcome.What)
             {
                 case GrantOutcome.Kind.Granted:
+                    _firstUse.End();
                     call.OnReply(outcome.Token.Value);
                     return;
+                case GrantOutcome.Kind.Unavailable when mayBeFirstUse && outcome.Failure!.IsLasting && await _firstUse.TryAsync(call.Deadline).ConfigureAwait(false):
+                    // Also if the servers were found in use, because another process may just have admitted them.
+                    mayBeFirstUse = false;
+                    call.ChangeId();
+                    continue;
                 case GrantOutcome.Kind.Unavailable:
                     call.OnFailure(outcome.Failure!);
                     return;
@@ -138,7 +147,7 @@ internal sealed class QuorumStore : ILockStore
     private async Task<GrantOutcome> GrantAsync(BatchedCall call, bool extends, TimeSpan deadline)
     {
         var ballot = new QuorumAcquire(call, _servers, _clock, extends, _admission.Begin);
-        var end = ballot.RunAsync();
+        var end = BlockedThread.Relay(ballot.RunAsync());
         try
         {
             var left = deadline - _clock.Now;

@@ -8,6 +8,7 @@
 -- ARGV[1]  the waiting time in ms: the longest TTL
 -- ARGV[2]  the mark for which the tokens of the other servers were read, after its time had ended; '' to start, or to read the state
 -- ARGV[3]  the greatest of those tokens
+-- ARGV[4]  1: no server has ever voted, so the time of that mark need not have ended (see Quorum/FirstUse.cs); otherwise 0
 -- Returns  { 1, last, 0, '' }     the server is a member; its last token
 --          { 0, last, ms, mark }  the server waits for this time; 0: it needs the tokens of the other servers now
 -- Errors   LAYOUT: a key holds what this version did not write.
@@ -30,7 +31,7 @@ if marked_run ~= run then
   redis.call('SET', held_off, mark)
 end
 local left = math.max(tonumber(ready) - now, 0)
-if left > 0 or ARGV[2] ~= mark then
+if (left > 0 and ARGV[4] ~= '1') or ARGV[2] ~= mark then
   return { 0, string.format('%.0f', last), left, mark }
 end
 

@@ -17,6 +17,7 @@ namespace RedisLocking.Scripting;
 /// Otherwise they wait for an answer to an earlier dispatch, or for more calls. On a network that answer is far away, so they are
 /// flushed when the thread pool has run the callers that were woken with them. In a Cluster, each call is sent at once and
 /// alone, because a script must stay in one slot.
+/// <para>The call of a <see cref="BlockedThread"/> never waits, because the earlier answers and the flush may need a starved thread pool.</para>
 /// <para>The gate of the scheduler also guards the <see cref="PendingCalls"/> of all its queues.</para>
 /// </remarks>
 /// <param name="cluster">Whether the server is a Cluster.</param>
@@ -69,7 +70,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             pending.Add(call, alone);
             if (!_waiting.Contains(pending))
                 _waiting.Insert(pending.GoesFirst ? 0 : _waiting.Count, pending);
-            var next = TakeNext_NeedsGate(now, ref late);
+            var next = TakeNext_NeedsGate(now, ref late, takesAll: !pending.InBackground && BlockedThread.Current is not null);
             pending.StartTimer(now);
             needsFlush = next is null && !_awaitsFlush && _dispatches < maxInFlight && _slowAnswers == SlowAnswersOfNetwork;
             _awaitsFlush |= needsFlush;
@@ -133,9 +134,9 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             batch.Pending.Recycle(batch);
     }
 
-    private ScriptBatch? TakeNext_NeedsGate(TimeSpan now, ref List<BatchedCall>? late)
+    private ScriptBatch? TakeNext_NeedsGate(TimeSpan now, ref List<BatchedCall>? late, bool takesAll = false)
     {
-        if (_waiting.Count == 0 || !IsTime_NeedsGate(now))
+        if (_waiting.Count == 0 || !(takesAll || IsTime_NeedsGate(now)))
             return null;
 
         ScriptBatch? next = null;
@@ -147,7 +148,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
                 dispatch.Add(batch);
                 batch.Next = next;
                 next = batch;
-                if (!cluster.IsKnownToBeCluster)
+                if (!takesAll && !cluster.IsKnownToBeCluster)
                     break;
             }
 

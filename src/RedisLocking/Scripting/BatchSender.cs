@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RedisLocking.Timing;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -15,6 +16,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var multiplexer = await runner.OpenAsync(batch.Deadline).ConfigureAwait(false);
         var now = runner.Clock.Now;
         runner.ThrowIfLate(now, batch.Deadline);
+        if (!script.InBackground)
+            multiplexer = runner.Connection.ForThisThread(multiplexer);
 
         // For several locks, one script call costs less than a command for each.
         if (script.Script.IsDeleteIfEqual && runner.Delete is { IsAvailable: true } delete && batch.OnlyCall is { IsProbablyUnmarked: true } only)
@@ -44,7 +47,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         try
         {
             var call = database.ScriptEvaluateAsync(script.Script.Hash, batch.Keys, batch.Arguments, ScriptRunner.OnPrimary);
-            var answer = script.InBackground ? await WithoutThreadPool(call, batch) : await call.ConfigureAwait(false);
+            var answer = script.InBackground ? await WithoutThreadPool(call, batch) : await BlockedThread.Relay(call).ConfigureAwait(false);
             runner.OnAnswered();
             return answer;
         }

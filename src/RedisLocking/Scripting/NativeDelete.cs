@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RedisLocking.Timing;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -54,7 +55,8 @@ internal sealed class NativeDelete(KeySpace keys)
 
         try
         {
-            if ((long)await client.GetDatabase().ExecuteAsync(command.Name, command.Arguments(key, value), ScriptRunner.OnPrimary).ConfigureAwait(false) == 1)
+            var call = client.GetDatabase().ExecuteAsync(command.Name, command.Arguments(key, value), ScriptRunner.OnPrimary);
+            if ((long)await BlockedThread.Relay(call).ConfigureAwait(false) == 1)
                 return true;
             _pause = PauseAfterMiss;
         }

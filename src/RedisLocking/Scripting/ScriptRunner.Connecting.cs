@@ -1,3 +1,4 @@
+using RedisLocking.Timing;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -51,11 +52,11 @@ internal sealed partial class ScriptRunner
             string why;
             try
             {
-                return await opening.WaitAsync(Left(deadline), clock.Provider).ConfigureAwait(false);
+                return await AnswerAsync(opening, deadline).ConfigureAwait(false);
             }
             catch (TimeoutException error)
             {
-                throw new StoreFailure(connection.Diagnosis ?? WhyNoAnswer ?? "there is no connection to Redis yet", mayHaveRun: false, error);
+                throw new StoreFailure(connection.Diagnosis ?? WhyNoAnswer ?? PoolProbe.Starvation ?? "there is no connection to Redis yet", mayHaveRun: false, error);
             }
             catch (Exception error) when (ServerErrors.IsPassing(error))
             {

@@ -50,7 +50,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <exception cref="StoreFailure">No answer until the deadline, or an error as the answer.</exception>
     public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> fill, RedisValue[] arguments, TimeSpan deadline) => RunAsync(
         (Runner: this, Script: script, Fill: fill, Arguments: arguments, Deadline: deadline),
-        static (multiplexer, call) => call.Runner.SendAsync(multiplexer, call.Script, call.Fill(call.Runner.IsCluster()), call.Arguments, call.Deadline),
+        static (multiplexer, call) => call.Runner.SendAsync(call.Runner.Connection.ForThisThread(multiplexer), call.Script, call.Fill(call.Runner.IsCluster()), call.Arguments, call.Deadline),
         deadline, script);
 
     /// <summary>Same, but <paramref name="send"/> sends <paramref name="call"/> once per attempt. Errors name the files of <paramref name="script"/>.</summary>
@@ -122,7 +122,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             throw NotInTime(mayHaveRun: false);
     }
 
-    public StoreFailure NotInTime(bool mayHaveRun) => new(WhyNoAnswer ?? connection.Diagnosis ?? "Redis did not answer in time", mayHaveRun, innerException: null);
+    public StoreFailure NotInTime(bool mayHaveRun) => new(WhyNoAnswer ?? connection.Diagnosis ?? ServerErrors.NoAnswer, mayHaveRun, innerException: null);
 
     /// <summary>Called when a script has returned an answer.</summary>
     public void OnAnswered() => WhyNoAnswer = null;
@@ -179,6 +179,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <exception cref="TimeoutException">There was no answer.</exception>
     public async Task<TAnswer> AnswerAsync<TAnswer>(Task<TAnswer> answer, TimeSpan deadline)
     {
+        PoolProbe.Send();
+        answer = BlockedThread.Relay(answer);
         try
         {
             return await answer.WaitAsync(Left(deadline), clock.Provider).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using RedisLocking.Connections;
+using RedisLocking.Timing;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -35,6 +36,9 @@ internal static partial class ServerErrors
 
     // The client's message for a node that it still treats as a replica, although another node has just named it as the owner of the slot.
     private const string ForPrimaries = "Command cannot be issued to a ";
+
+    /// <summary>Why a call has no answer at its deadline.</summary>
+    public static string NoAnswer => PoolProbe.Starvation ?? "Redis did not answer in time";
 
     public static bool IsUnknownScript(Exception error) => error is RedisServerException && Begins(error, "NOSCRIPT");
 
@@ -87,7 +91,7 @@ internal static partial class ServerErrors
         NoPrimaryException => new StoreFailure(error.Message, mayHaveRun: false, error),
         RedisServerException => new StoreFailure(Explain(error, script), mayHaveRun: false, error) { OfLock = RestOfLock(error.Message), IsSessionOver = Begins(error, OfSession), IsLasting = !IsPassing(error) },
         RedisCommandException => new StoreFailure(Explain(error), mayHaveRun: false, error) { IsLasting = !IsPassing(error) },
-        TimeoutException => new StoreFailure("Redis did not answer in time", mayHaveRun: true, error),
+        TimeoutException => new StoreFailure(NoAnswer, mayHaveRun: true, error),
         _ => new StoreFailure($"the connection to Redis broke before the answer ({error.Message})", mayHaveRun: true, error),
     };
 

@@ -1,4 +1,5 @@
 using RedisLocking.Connections;
+using RedisLocking.Timing;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -56,7 +57,8 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     {
         try
         {
-            await client.GetDatabase().ExecuteAsync("EVAL", (object[])["return 1", together.Length, .. together.Cast<object>()], ScriptRunner.OnPrimary).ConfigureAwait(false);
+            var call = client.GetDatabase().ExecuteAsync("EVAL", (object[])["return 1", together.Length, .. together.Cast<object>()], ScriptRunner.OnPrimary);
+            await BlockedThread.Relay(call).ConfigureAwait(false);
             return false;
         }
         catch (Exception error) when (ServerErrors.IsCrossSlot(error))

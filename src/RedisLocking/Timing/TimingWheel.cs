@@ -93,6 +93,9 @@ internal sealed class TimingWheel : IDisposable
         // The timers of an injected clock fire on other threads than ours.
         using var critical = TimeCritical.Enter();
 
+        // An unanswered call has an entry, so the wheel turns several times before its deadline.
+        PoolProbe.Send();
+
         // Only one turn at a time, because a timer may fire again while its callback runs.
         lock (_due)
         {

@@ -1,9 +1,10 @@
 using System.Threading.Tasks.Sources;
 using RedisLocking.Locks;
+using RedisLocking.Timing;
 
 namespace RedisLocking.Waiting;
 
-/// <summary>A caller that waits for one lock. It continues on the thread pool and never on the thread that ended its wait.</summary>
+/// <summary>A caller that waits for one lock. It continues on the thread pool or on its own blocked thread, and never on the thread that ended its wait.</summary>
 internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationToken cancellation) : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
 {
     private ManualResetValueTaskSourceCore<LockAttempt> _end = new() { RunContinuationsAsynchronously = true };
@@ -30,6 +31,15 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
 
     public ValueTaskSourceStatus GetStatus(short token) => _end.GetStatus(token);
 
-    public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _end.OnCompleted(continuation, state, token, flags);
+    public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
+    {
+        if (BlockedThread.Current is not { } thread)
+        {
+            _end.OnCompleted(continuation, state, token, flags);
+            return;
+        }
+
+        using (thread.Capture())
+            _end.OnCompleted(continuation, state, token, flags | ValueTaskSourceOnCompletedFlags.UseSchedulingContext);
+    }
 }

@@ -155,12 +155,7 @@ public sealed class LockTests : IDisposable
     }
 
     [Fact]
-    public void A_name_that_no_lock_can_have_is_refused_at_once()
-    {
-        Should.Throw<ArgumentNullException>(() => _provider.CreateLock(null!));
-        Should.Throw<ArgumentException>(() => _provider.CreateLock("")).Message.ShouldContain("must not be empty");
-        Should.Throw<ArgumentException>(() => _provider.CreateReaderWriterLock(new string('x', 1025))).Message.ShouldContain("1 to 1,024 bytes");
-    }
+    public void Null_is_no_name() => Should.Throw<ArgumentNullException>(() => _provider.CreateLock(null!)).ParamName.ShouldBe("name");
 
     [Fact]
     public async Task A_handle_that_is_collected_without_a_disposal_frees_its_lock()

@@ -26,7 +26,7 @@ public sealed class SemaphoreTests : IDisposable
 
     [Theory]
     [InlineData(0)]
-    [InlineData(1_000_001)]
+    [InlineData(-1)]
     public void A_number_of_places_out_of_range_is_refused_at_once(int maxCount) =>
         Should.Throw<ArgumentOutOfRangeException>(() => new DistributedSynchronizationProvider(_locks).CreateSemaphore("mail", maxCount)).ParamName.ShouldBe("maxCount");
 

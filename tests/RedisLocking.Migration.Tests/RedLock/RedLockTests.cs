@@ -34,7 +34,8 @@ public sealed class RedLockTests : IDisposable
         State(held).ShouldBe((true, RedLockStatus.Acquired, "Acquired: 1, Conflicted: 0, Error: 0"));
         held.Resource.ShouldBe("report");
 
-        var refused = await _factory.CreateLockAsync("report", Expiry);
+        // The clock stands still, as in the tests of an application.
+        var refused = await _factory.CreateLockAsync("report", Expiry).WithPatience();
 
         State(refused).ShouldBe((false, RedLockStatus.Conflicted, "Acquired: 0, Conflicted: 1, Error: 0"));
         refused.LockId.ShouldNotBe(held.LockId);
@@ -76,11 +77,56 @@ public sealed class RedLockTests : IDisposable
     [InlineData(0, 1)]
     [InlineData(-1, 1)]
     [InlineData(1, 0)]
-    public async Task Without_a_wait_or_a_retry_it_tries_once(int wait, int retry)
+    public async Task Without_a_wait_or_a_retry_it_still_gets_a_lock_that_is_held_briefly(int wait, int retry)
     {
-        using var somebodyElse = _locks.Hold("report");
+        var somebodyElse = _locks.Hold("report");
+        var waiting = _factory.CreateLockAsync("report", Expiry, TimeSpan.FromSeconds(wait), TimeSpan.FromSeconds(retry));
+        _time.Advance(TimeSpan.FromMilliseconds(399));
 
-        (await _factory.CreateLockAsync("report", Expiry, TimeSpan.FromSeconds(wait), TimeSpan.FromSeconds(retry)).WithPatience()).IsAcquired.ShouldBeFalse();
+        somebodyElse.Dispose();
+
+        await using var next = await waiting.WithPatience();
+        next.IsAcquired.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task A_call_without_a_wait_gives_up_after_the_default_wait()
+    {
+        var somebodyElse = _locks.Hold("report");
+        var waiting = _factory.CreateLockAsync("report", Expiry);
+
+        _time.Advance(TimeSpan.FromMilliseconds(400));
+        somebodyElse.Dispose();
+
+        (await waiting.WithPatience()).Status.ShouldBe(RedLockStatus.Conflicted);
+    }
+
+    [Fact]
+    public async Task A_call_without_a_wait_may_take_locks_in_any_order()
+    {
+        using var locks = new TestLocks(_time, new DeadlockOptions { Order = { "a", "b" } });
+        using var factory = new DistributedLockFactory(locks);
+        await using var later = await locks.Mutex("b").AcquireAsync(Wait);
+
+        await using var earlier = await factory.CreateLockAsync("a", Expiry);
+
+        earlier.IsAcquired.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Extensions_are_counted_while_the_lock_is_held()
+    {
+        var (released, lost) = (await _factory.CreateLockAsync("released", Expiry), await _factory.CreateLockAsync("lost", Expiry));
+        released.ExtendCount.ShouldBe(0);
+        _time.Advance(Expiry / 3);
+        lost.ExtendCount.ShouldBe(1);
+        _locks.Lose("lost");
+
+        _time.Advance(Expiry);
+        await released.DisposeAsync();
+        _time.Advance(Expiry);
+
+        (released.ExtendCount, lost.ExtendCount).ShouldBe((4, 1));
     }
 
     [Fact]
@@ -161,7 +207,7 @@ public sealed class RedLockTests : IDisposable
     public async Task Mistakes_are_exceptions()
     {
         await Should.ThrowAsync<ArgumentNullException>(() => _factory.CreateLockAsync(null!, Expiry));
-        Should.Throw<ArgumentException>(() => _factory.CreateLock("", Expiry)).Message.ShouldContain("must not be empty");
+        Should.Throw<ArgumentOutOfRangeException>(() => new DistributedLockFactory(_locks) { DefaultWait = Timeout.InfiniteTimeSpan }).Message.ShouldContain("between 0 and 1 min");
         await using var reader = await _locks.ReadLock("report").AcquireAsync(TimeSpan.Zero);
         (await Should.ThrowAsync<LockUnavailableException>(() => _factory.CreateLockAsync("report", Expiry))).IsOtherKind.ShouldBeTrue();
 

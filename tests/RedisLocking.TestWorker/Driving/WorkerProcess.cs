@@ -16,10 +16,10 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     private static readonly string Built = typeof(WorkerProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "TestWorker").Value!;
 
+    private static readonly string OnLeastClient = Path.GetFullPath(Path.Combine(Built, "..", "..", "least-client", Path.GetFileName(Built)));
+
     // The worker runs on the same client as the tests; see LeastClient.targets.
-    private static readonly string Assembly = new DirectoryInfo(AppContext.BaseDirectory).Name is "least-client" and var folder
-        ? Path.GetFullPath(Path.Combine(Built, "..", "..", folder, Path.GetFileName(Built)))
-        : Built;
+    private static readonly string Assembly = new DirectoryInfo(AppContext.BaseDirectory).Name is "least-client" ? OnLeastClient : Built;
 
     private readonly Process _process;
 
@@ -30,9 +30,14 @@ internal sealed class WorkerProcess : IAsyncDisposable
         StartAsync(server.ConnectionString, arguments);
 
     /// <summary>The same, over several servers.</summary>
-    public static async Task<WorkerProcess> StartAsync(string connectionString, params IEnumerable<string> arguments)
+    public static Task<WorkerProcess> StartAsync(string connectionString, params IEnumerable<string> arguments) => LaunchAsync(Assembly, connectionString, arguments);
+
+    /// <summary>The same, on the least client, whichever the tests have.</summary>
+    public static Task<WorkerProcess> StartOnLeastClientAsync(string connectionString, params IEnumerable<string> arguments) => LaunchAsync(OnLeastClient, connectionString, arguments);
+
+    private static async Task<WorkerProcess> LaunchAsync(string assembly, string connectionString, IEnumerable<string> arguments)
     {
-        string[] command = ["-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), "dotnet", Assembly, connectionString, .. arguments];
+        string[] command = ["-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), "dotnet", assembly, connectionString, .. arguments];
         var start = new ProcessStartInfo("/bin/sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true };
         var worker = new WorkerProcess(Process.Start(start)!);
         (await worker.NextLineAsync()).ShouldBe("ready");

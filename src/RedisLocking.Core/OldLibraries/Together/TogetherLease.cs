@@ -1,6 +1,7 @@
 using RedisLocking.DetachedLeases;
 using RedisLocking.Flows;
 using RedisLocking.Leases;
+using RedisLocking.Timing;
 
 namespace RedisLocking.OldLibraries.Together;
 
@@ -68,7 +69,7 @@ internal sealed class TogetherLease : LockLease
         var failure = await _oldRelease.Value.ConfigureAwait(false);
         try
         {
-            var wasOurs = await _ours.ReleaseAsync().ConfigureAwait(false);
+            var wasOurs = await BlockedThread.Relay(_ours.ReleaseAsync().AsTask()).ConfigureAwait(false);
             if (failure is null)
                 answer.SetResult(wasOurs && wasHeld);
             else

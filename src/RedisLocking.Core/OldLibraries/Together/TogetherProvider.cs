@@ -24,6 +24,9 @@ internal sealed class TogetherProvider(ILockProvider ours, IOldLibrary old, Time
 {
     public FlowRules Rules { get; } = new();
 
+    /// <summary>Our provider, if it is in Redis.</summary>
+    public IRedisProvider? Redis { get; } = RedisProviders.Adopt(ours);
+
     public TimeProvider Time => time;
 
     public ILogger Logger { get; } = loggerFactory?.CreateLogger(TogetherLog.Category) ?? NullLogger.Instance;

@@ -1,0 +1,113 @@
+using Medallion.Threading;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Testing;
+using RedisLocking.TestSupport;
+using RedLockNet;
+
+namespace RedisLocking.Migration.Tests;
+
+/// <summary>The old libraries have no hold-off, so their calls must work on a provider that has one.</summary>
+public sealed class HoldOffTests : IDisposable
+{
+    private const string Admitted = "they vote without waiting";
+
+    private static readonly TimeSpan Short = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+
+    private readonly RecordedLog _log = new(LogLevel.Warning);
+
+    public void Dispose() => _log.Dispose();
+
+    [Fact]
+    public async Task Servers_that_only_the_old_library_has_used_grant_the_first_locks_until_they_are_emptied()
+    {
+        await using var servers = await ThreeServers.StartAsync();
+        await servers.UntilUpForAsync(Short);
+        await using var locks = Quorum(servers, Short);
+        using var factory = new DistributedLockFactory(locks);
+
+        var first = await Task.WhenAll(Enumerable.Range(0, 20).Select(number => factory.CreateLockAsync($"first:{number}", Long)));
+
+        first.ShouldAllBe(redLock => redLock.IsAcquired);
+        await Task.WhenAll(first.Select(redLock => redLock.DisposeAsync().AsTask()));
+        _log.Count(Admitted).ShouldBe(1);
+
+        // Not even the statistics show this loss, but the process knows that the servers have voted.
+        foreach (var server in servers.All)
+        {
+            await server.CliAsync("FLUSHALL");
+            await server.CliAsync("CONFIG", "RESETSTAT");
+        }
+
+        (await factory.CreateLockAsync("second", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
+    }
+
+    [Fact]
+    public async Task Servers_that_were_started_within_the_hold_off_still_wait()
+    {
+        await using var servers = await ThreeServers.StartAsync();
+        await using var locks = Quorum(servers, Long);
+        using var factory = new DistributedLockFactory(locks);
+
+        (await factory.CreateLockAsync("report", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
+    }
+
+    [Fact]
+    public async Task Servers_still_wait_if_one_may_have_lost_data_or_no_adapter_asks()
+    {
+        await using var servers = await ThreeServers.StartAsync();
+        await servers.UntilUpForAsync(Short);
+        await using (var plain = Quorum(servers, Short, "plain"))
+            await Should.ThrowAsync<LockUnavailableException>(async () => await plain.Mutex("report").TryAcquireAsync());
+
+        await servers.All[0].CliAsync("SET", "counted:token", "7");
+        await IsNotAdmittedAsync("counted");
+        await servers.All[1].CliAsync("FLUSHALL");
+        await IsNotAdmittedAsync("flushed");
+        await servers.All[1].CliAsync("CONFIG", "RESETSTAT");
+        await servers.All[2].CliAsync("REPLICAOF", "127.0.0.1", servers.All[1].Endpoint.Split(':')[1]);
+        await servers.All[2].CliAsync("REPLICAOF", "NO", "ONE");
+        await IsNotAdmittedAsync("promoted");
+
+        async Task IsNotAdmittedAsync(string prefix)
+        {
+            await using var locks = Quorum(servers, Short, prefix);
+            using var factory = new DistributedLockFactory(locks);
+            await using var redLock = await factory.CreateLockAsync("report", Long);
+            _log.Count(Admitted).ShouldBe(0, prefix);
+        }
+    }
+
+    [Fact]
+    public async Task A_long_expiry_is_shortened_to_the_longest_TTL()
+    {
+        await using var servers = await ThreeServers.StartAsync();
+        await using var locks = Quorum(servers, TimeSpan.FromMinutes(1));
+        await locks.InitializeAsync();
+        using var old = new TestLocks();
+        using var factory = new DistributedLockFactory(locks.TogetherWith(new DistributedSynchronizationProvider(old)));
+
+        await using var redLock = await factory.CreateLockAsync("red", Long);
+        await using var handle = await new DistributedSynchronizationProvider(locks, new LeaseOptions { Ttl = Long }).AcquireLockAsync("other");
+
+        redLock.IsAcquired.ShouldBeTrue();
+        foreach (var key in new[] { "locks:{red}", "locks:{other}" })
+            (await Task.WhenAll(servers.All.Select(server => server.CliAsync("PTTL", key)))).Max(reply => reply.Number).ShouldBeInRange(30_001, 60_000);
+    }
+
+    [Fact]
+    public async Task One_server_with_a_hold_off_shortens_it_too()
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString, RestartHoldOff = TimeSpan.FromMinutes(1), OperationDeadline = TimeSpan.FromSeconds(30) });
+        await locks.InitializeAsync();
+        using var factory = new DistributedLockFactory(locks);
+
+        await using var redLock = await factory.CreateLockAsync("report", Long);
+
+        redLock.IsAcquired.ShouldBeTrue();
+    }
+
+    private RedisQuorumLockProvider Quorum(ThreeServers servers, TimeSpan holdOff, string prefix = "locks") => new(
+        new RedisLockOptions { Quorum = servers.Addresses, RestartHoldOff = holdOff, Ttl = Short, KeyPrefix = prefix, OperationDeadline = TimeSpan.FromSeconds(30) }, loggerFactory: _log);
+}

@@ -1,0 +1,36 @@
+using Medallion.Threading;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Migration.Tests;
+
+public sealed class StallTests
+{
+    private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
+
+    [Fact]
+    public async Task A_stall_of_Redis_that_is_longer_than_the_deadline_of_a_call_ends_no_wait()
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString });
+        var provider = new DistributedSynchronizationProvider(locks);
+        using var factory = new DistributedLockFactory(locks);
+        await using var connected = await factory.CreateLockAsync("connected", Wait, Wait, TimeSpan.Zero);
+        await using var reader = await provider.AcquireUpgradeableReadLockAsync("shelf", Wait);
+
+        await server.CliAsync("CLIENT", "PAUSE", "3500");
+        var redLock = factory.CreateLockAsync("red", Wait, Wait, Wait);
+        var upgrade = reader.UpgradeToWriteLockAsync(Wait).AsTask();
+        var handles = await Task.WhenAll(
+            provider.AcquireLockAsync("mutex", Wait).AsTask(),
+            provider.AcquireReadLockAsync("reader", Wait).AsTask(),
+            provider.AcquireWriteLockAsync("writer", Wait).AsTask(),
+            provider.AcquireSemaphoreAsync("permit", 2, Wait).AsTask(),
+            Task.Factory.StartNew(() => provider.AcquireLock("blocking", Wait), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        await upgrade;
+
+        await using var acquired = await redLock;
+        acquired.IsAcquired.ShouldBeTrue();
+        handles.ShouldAllBe(handle => !handle.HandleLostToken.IsCancellationRequested);
+        await Task.WhenAll(handles.Select(handle => handle.DisposeAsync().AsTask()));
+    }
+}

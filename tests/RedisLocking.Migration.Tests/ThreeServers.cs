@@ -1,0 +1,27 @@
+using System.Globalization;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Migration.Tests;
+
+/// <summary>The servers of a quorum.</summary>
+internal sealed class ThreeServers(RedisServer[] servers) : IAsyncDisposable
+{
+    public IReadOnlyList<RedisServer> All => servers;
+
+    public string[] Addresses => [.. servers.Select(server => server.ConnectionString)];
+
+    public static async Task<ThreeServers> StartAsync() => new(await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => RedisServer.StartAsync())));
+
+    public async Task UntilUpForAsync(TimeSpan time)
+    {
+        var line = string.Create(CultureInfo.InvariantCulture, $"return tonumber(string.match(redis.call('INFO'), 'uptime_in_seconds:(%d+)')) > {time.TotalSeconds} and 1 or 0");
+        foreach (var server in servers)
+            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EVAL", line, "0")).Number == 1, "the server was up long enough");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var server in servers)
+            await server.DisposeAsync();
+    }
+}
