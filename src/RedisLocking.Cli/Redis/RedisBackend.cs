@@ -37,6 +37,8 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
             {
                 // Redis answered when the wait began, so this is a restart or a failover.
                 await Task.Delay(Pause, clock, cancellationToken).ConfigureAwait(false);
+                if (!TimeIsLeft())
+                    throw;
             }
 
             left = request.Wait < TimeSpan.Zero ? Timeout.InfiniteTimeSpan : request.Wait - clock.GetElapsedTime(began);

@@ -25,6 +25,20 @@ public sealed class WaitTests
     }
 
     [Fact]
+    public async Task A_wait_that_ends_in_an_outage_is_no_conflict()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
+        await locks.Mutex("job").TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience();
+        await using var run = Redislock.Start(redis, "run", "--key", "job", "--wait", "6s", "--timeout", "3s", "--", "true");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("job"))?.Queue.Count > 0, "it waits");
+
+        await redis.KillAsync();
+
+        (await run.EndAsync()).ExitCode.ShouldBe(69);
+    }
+
+    [Fact]
     public async Task A_Redis_that_was_never_there_is_told_at_once_however_long_one_would_wait()
     {
         var redis = await RedisServer.StartAsync();
