@@ -28,5 +28,12 @@ public sealed record JobOptions
 
     /// <summary>The settings of the job's lease. Its TTL is the time until another server takes over after a crash, and its longest hold cancels a run that hangs.</summary>
     /// <value>Default: null, which uses the provider's options.</value>
-    public LeaseOptions? Lease { get; init; }
+    /// <exception cref="ArgumentException">It has <see cref="LeaseOptions.ShareHeld"/>.</exception>
+    public LeaseOptions? Lease
+    {
+        get;
+        init => field = value is { ShareHeld: true }
+            ? throw new ArgumentException($"A job cannot have {nameof(LeaseOptions.ShareHeld)}, because two runs under one lease would not exclude each other.", nameof(Lease))
+            : value;
+    }
 }

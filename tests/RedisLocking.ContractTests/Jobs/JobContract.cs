@@ -108,6 +108,14 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
         (await OtherJob.RunOnceAsync(now.AddMinutes(9), Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
     }
 
+    [Fact]
+    public void Options_that_cannot_work_are_refused()
+    {
+        Should.Throw<ArgumentOutOfRangeException>(() => Locks.Job("report", new() { MaxAttempts = 0 })).Message.ShouldContain("1 or more");
+        Should.Throw<ArgumentOutOfRangeException>(() => Locks.Job("report", new() { Wait = TimeSpan.FromSeconds(-1) })).Message.ShouldContain("0 or more");
+        Should.Throw<ArgumentException>(() => Locks.Job("report", new() { Lease = new() { ShareHeld = true } })).Message.ShouldContain("would not exclude each other");
+    }
+
     private static Task Succeed(JobRun run, CancellationToken cancellationToken) => Task.CompletedTask;
 
     private static Task Fail(JobRun run, CancellationToken cancellationToken) => throw new IOException("The database is away.");
