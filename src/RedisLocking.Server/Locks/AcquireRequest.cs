@@ -22,6 +22,11 @@ internal sealed record AcquireRequest
     [RegularExpression(DurationPattern)]
     public string? Wait { get; init; }
 
+    /// <summary>How long the lock stays taken after its grant, even if the lease is released sooner: up to 24h. Default: 0s.</summary>
+    /// <example>"5s"</example>
+    [RegularExpression(DurationPattern)]
+    public string? MinHold { get; init; }
+
     /// <summary>A label for people who look at the lock, such as the name of the job. Default: none.</summary>
     /// <example>"job-7"</example>
     [StringLength(128, MinimumLength = 1)]

@@ -18,7 +18,7 @@ internal sealed record AcquireTerms(LockForm Form, int Permits, TimeSpan Wait, L
             throw ProblemException.BadRequest($"permits must be from 1 to 1000000; it is {request.Permits}.");
         if (request is { Permits: not null, Mode: not null })
             throw ProblemException.BadRequest("A semaphore (permits) has no mode. Remove one of them.");
-        return new AcquireTerms(FormOf(request), request.Permits ?? 0, wait, new LeaseOptions { Ttl = ttl, Owner = Owner(request.Owner) });
+        return new AcquireTerms(FormOf(request), request.Permits ?? 0, wait, new LeaseOptions { Ttl = ttl, MinHold = MinHoldOf(request.MinHold), Owner = Owner(request.Owner) });
     }
 
     /// <summary>Takes the lock, and returns the handle of its lease. Null if somebody else held the lock for the whole wait.</summary>
@@ -32,7 +32,9 @@ internal sealed record AcquireTerms(LockForm Form, int Permits, TimeSpan Wait, L
     };
 
     /// <summary>The whole request as text. The owner may contain anything except a line break, so it comes at the end of its line.</summary>
-    public string Describe() => $"{Form} {Permits} {Wait.Ticks} {Options.Ttl?.Ticks} {Options.Owner}{(Value is null ? "" : "\n" + Value)}";
+    /// <remarks>Without a MinHold, the text is that of the released versions, because a repeated request may reach a replica of one.</remarks>
+    public string Describe() =>
+        $"{Form} {Permits} {Wait.Ticks} {Options.Ttl?.Ticks}{(Options.MinHold is { } least ? $"+{least.Ticks}" : "")} {Options.Owner}{(Value is null ? "" : "\n" + Value)}";
 
     private async ValueTask<LeaseHandle?> TryLeadAsync(IElection election, CancellationToken cancellationToken)
     {
@@ -54,6 +56,14 @@ internal sealed record AcquireTerms(LockForm Form, int Permits, TimeSpan Wait, L
     {
         var ttl = Duration("ttl", text);
         return ttl >= LeaseOptions.MinTtl && ttl <= LeaseOptions.MaxTtl ? ttl : throw ProblemException.BadRequest("ttl must be from 100ms to 24h.");
+    }
+
+    private static TimeSpan? MinHoldOf(string? text)
+    {
+        var minHold = text is null ? TimeSpan.Zero : Duration("minHold", text);
+        if (minHold > LeaseOptions.MaxTtl)
+            throw ProblemException.BadRequest("minHold must be from 0s to 24h.");
+        return minHold > TimeSpan.Zero ? minHold : null;
     }
 
     /// <summary>The refusal has the limit as a number, so that a client can split its wait.</summary>

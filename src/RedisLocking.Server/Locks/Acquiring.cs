@@ -48,7 +48,7 @@ internal sealed class Acquiring(
         // A client that has closed the connection will not release the lock. With a key, it can send the request again and get the lease.
         if (context.RequestAborted.IsCancellationRequested && !isRepeatable)
         {
-            if (await detached.ReleaseAsync())
+            if (await locks.GiveBackAsync(handle))
                 events.Report(new LockEvent(LockEventType.Released, name.Value, time.GetUtcNow(), terms.Form, detached.LeaseId, detached.Owner, detached.FencingToken));
             throw new OperationCanceledException(context.RequestAborted);
         }

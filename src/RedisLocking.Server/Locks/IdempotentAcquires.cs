@@ -82,7 +82,7 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
     {
         try
         {
-            await locks.Attach(granted.Lease!).ReleaseAsync();
+            await locks.GiveBackAsync(granted.Lease!);
         }
         catch (LockUnavailableException)
         {

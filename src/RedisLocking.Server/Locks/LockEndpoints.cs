@@ -12,7 +12,7 @@ namespace RedisLocking.Server.Locks;
 /// <summary><c>/v1/locks</c>: takes locks, reads them, and takes them away from their holders.</summary>
 internal static class LockEndpoints
 {
-    private const string Allowed = "a JSON object, optionally with ttl and wait as texts such as \"30s\", owner and mode as texts, and permits as a whole number";
+    private const string Allowed = "a JSON object, optionally with minHold, ttl and wait as texts such as \"30s\", owner and mode as texts, and permits as a whole number";
 
     public static void MapLocks(this IEndpointRouteBuilder api)
     {

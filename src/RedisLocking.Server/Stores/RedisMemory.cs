@@ -11,21 +11,15 @@ internal sealed class RedisMemory(StoreConnection connection)
     /// <summary>The primaries that have answered in time. Empty if none has.</summary>
     public async Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            var primaries = ClientView.Primaries(await connection.OpenAsync(cancellationToken));
-            return [.. (await Task.WhenAll(primaries.Select(server => ReadAsync(server, cancellationToken)))).OfType<ServerMemory>()];
-        }
-        catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ClientSetupException)
-        {
-            return [];
-        }
+        var (primaries, _) = await connection.TryAskAsync(async () => ClientView.Primaries(await connection.OpenAsync(cancellationToken)).ToList(), cancellationToken);
+        var servers = await Task.WhenAll((primaries ?? []).Select(server => ReadAsync(server, cancellationToken)));
+        cancellationToken.ThrowIfCancellationRequested();
+        return [.. servers.OfType<ServerMemory>()];
     }
 
     private async Task<ServerMemory?> ReadAsync(IServer server, CancellationToken cancellationToken)
     {
-        var (info, failure) = await connection.AskServerAsync(() => server.InfoRawAsync("memory"), cancellationToken);
-        cancellationToken.ThrowIfCancellationRequested();
+        var (info, failure) = await connection.TryAskAsync(() => server.InfoRawAsync("memory"), cancellationToken);
         if (failure is not (null or RedisCommandException) && !ServerErrors.IsRefusedCommand(failure.Message))
             return null;
 

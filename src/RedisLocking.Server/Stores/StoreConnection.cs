@@ -63,8 +63,8 @@ internal sealed class StoreConnection : IAsyncDisposable
         return await ask(redis).WaitAsync(_deadline, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
-    /// <summary>Asks one server. Returns its answer within the operation deadline, or the failure.</summary>
-    public async Task<(T? Answer, Exception? Failure)> AskServerAsync<T>(Func<Task<T>> ask, CancellationToken cancellationToken) =>
+    /// <summary>Asks a question. Returns its answer within the operation deadline, or the failure.</summary>
+    public async Task<(T? Answer, Exception? Failure)> TryAskAsync<T>(Func<Task<T>> ask, CancellationToken cancellationToken) =>
         await ServerQuestion.AskAsync(ask, _deadline, Scripts.Runner.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     public async ValueTask DisposeAsync()

@@ -20,6 +20,8 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("""{"ttl":"999999999999h"}""", "ttl must be from 100ms to 24h")]
     [InlineData("""{"wait":"61s"}""", "wait must be from 0s to 60s")]
     [InlineData("""{"wait":""}""", "wait must be a number and a unit")]
+    [InlineData("""{"minHold":"25h"}""", "minHold must be from 0s to 24h")]
+    [InlineData("""{"minHold":"-1s"}""", "minHold must be a number and a unit")]
     [InlineData("""{"mode":"shared"}""", "mode must be \"exclusive\", \"read\" or \"write\"")]
     [InlineData("""{"permits":0}""", "permits must be from 1 to 1000000")]
     [InlineData("""{"permits":1000001}""", "permits must be from 1 to 1000000")]
