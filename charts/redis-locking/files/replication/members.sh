@@ -8,7 +8,8 @@ umask 077
 # The first process of a container ignores a signal that it does not handle.
 trap 'exit 143' TERM
 
-pod=$(printenv HOSTNAME)
+# shellcheck disable=SC3028 # The container runtime sets it, not the shell.
+pod=$HOSTNAME
 members='' self=''
 while read -r service; do
   until found=$(getent hosts "$service"); do
