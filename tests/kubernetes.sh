@@ -64,7 +64,7 @@ check_cluster() {
 check_processes() {
   require redis-server
   if $builds; then build_projects Chart.Tests; fi
-  CHART_TESTS_HELM=$(command -v helm) run_tests replication Chart.Tests net10.0 -trait Category=Kubernetes -maxThreads 4
+  CHART_TESTS_HELM=$(command -v helm) run_tests replication Chart.Tests net10.0 -trait Category=Kubernetes -maxThreads 5
 }
 
 parts=() options=() builds=true only=''

@@ -91,7 +91,7 @@ fails_with() {
 # Makes the upgrade with the code that its refusal prints: confirm TEXT OPTION...
 confirm() {
   fails_with "$1" upgrade "${@:2}"
-  upgrade "${@:2}" --set "$(grep -o 'confirmUpgrade=[a-z0-9-]*' <<<"$refusal")"
+  upgrade "${@:2}" --set "$(grep -o '[a-z.-]*confirmUpgrade=[a-z0-9-]*' <<<"$refusal")"
 }
 
 has_pods() {

@@ -52,6 +52,21 @@ confirms_a_move() {
   has "deployment/$release" .spec.strategy.type RollingUpdate
 }
 
+confirms_a_move_in_a_parent_chart() {
+  local parent=${results:?}/parent
+  mkdir -p "$parent/charts"
+  cp -r "${chart:?}" "$parent/charts"
+  cat >"$parent/Chart.yaml" <<END
+{apiVersion: v2, name: shop, version: 1.0.0, dependencies: [
+  {name: redis-locking, version: "*", alias: jobs, condition: jobs.enabled}, {name: redis-locking, version: "*", alias: jobs-old}]}
+END
+  chart=$parent
+  install --set jobs.enabled=false
+  # Another alias is no former name of this one.
+  upgrade --set jobs.enabled=true
+  confirm "It moves the locks" --set jobs.locks.keyPrefix=new
+}
+
 knows_what_is_no_move() {
   install --set 'store=external,externalRedis.topology=sentinel,externalRedis.hosts={a:26379,b:26379},externalRedis.sentinel.masterName=one'
   upgrade --reuse-values --set 'externalRedis.hosts={b:26379,c:26379},externalRedis.tls.enabled=true,externalRedis.auth.existingSecret=password'
@@ -96,6 +111,7 @@ check_upgrades() {
   check "Generated Secrets stay when they are named as existing ones" keeps_secrets_in_use install
   check "Generated Secrets stay when the installation is renamed" keeps_secrets_of_a_former_name "${releases[0]}"
   check "Other lists that allow everything when they are emptied need a confirmation" confirms_emptied_lists
+  check "A parent chart can add an alias, and confirm a move" confirms_a_move_in_a_parent_chart
   check "Another Sentinel, a password and TLS are no move" knows_what_is_no_move
   check "Too much memory and immutable fields are refused before any change" refuses_before_any_change "${releases[1]}"
   check "Autoscaling keeps the number of servers, with client-side apply" keeps_replicas "${releases[0]}" false

@@ -38,7 +38,7 @@ long names stay apart. An installation whose name was cut without one keeps its 
 {{/* What a pod is found by; it never changes. Called with (dict "root" $ "component" "server"). */}}
 {{- define "redis-locking.selectorLabels" -}}
 app.kubernetes.io/name: {{ include "redis-locking.name" .root }}
-app.kubernetes.io/instance: {{ .root.Release.Name }}
+app.kubernetes.io/instance: {{ .root.Release.Name | quote }}
 app.kubernetes.io/component: {{ .component }}
 {{- end -}}
 

@@ -66,6 +66,10 @@ public sealed class DefaultInstallationTests(ChartTools tools)
         (await tools.RenderAsync()).PodOf("Deployment", "locks-redis-locking").Volumes.Single(volume => volume["secret"] is not null)["secret"]!.ToJsonString()
             .ShouldBe("""{"secretName":"locks-redis-locking-api-keys","items":[{"key":"keys.json","path":"keys.json"}]}""");
 
+    [Fact]
+    public async Task A_release_whose_name_yaml_would_read_as_false_has_it_as_text() =>
+        (await tools.RenderAsync(release: "off")).SchemaErrors.ShouldBeEmpty();
+
     [Theory]
     [InlineData("locks", "locks-redis-locking")]
     [InlineData("redis-locking", "redis-locking")]

@@ -7,7 +7,8 @@
 {{- /* The code is valid for these risks alone, so it does no harm if it stays in a file of values. */ -}}
 {{- $code := printf "accept-%s" (toJson $risks | sha256sum | trunc 6) -}}
 {{- if ne $code ($.Values.confirmUpgrade | default "") -}}
-{{- fail (printf "\n\nThis upgrade can do harm, and has changed nothing:\n  - %s\nIf you want it, repeat it with --set confirmUpgrade=%s\n" (join "\n  - " $risks) $code) -}}
+{{- $parent := ternary (printf "%s." $.Chart.Name) "" (contains "/charts/" $.Template.BasePath) -}}
+{{- fail (printf "\n\nThis upgrade can do harm, and has changed nothing:\n  - %s\nIf you want it, repeat it with --set %sconfirmUpgrade=%s\n" (join "\n  - " $risks) $parent $code) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
