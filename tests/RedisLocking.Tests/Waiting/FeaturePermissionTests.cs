@@ -6,6 +6,7 @@ namespace RedisLocking.Tests.Waiting;
 public sealed class FeaturePermissionTests : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
+    private static readonly LeaseOptions MinHold = new() { MinHold = TimeSpan.FromSeconds(1) };
 
     private RestrictedRedis _redis = null!;
 
@@ -20,6 +21,8 @@ public sealed class FeaturePermissionTests : IAsyncLifetime
     [InlineData("readers and writers", "readers-writer locks")]
     [InlineData("semaphores", "readers-writer locks")]
     [InlineData("joint locks", "readers-writer locks")]
+    [InlineData("mutexes with a MinHold", DocumentedPermissions.Mutexes)]
+    [InlineData("semaphores with a MinHold", "readers-writer locks")]
     [InlineData("elections", "elections")]
     [InlineData("jobs", "idempotent endpoints")]
     [InlineData("administration", "administration")]
@@ -37,6 +40,8 @@ public sealed class FeaturePermissionTests : IAsyncLifetime
             "readers and writers" => HandOverAsync(a.ReadLock("catalog"), b.WriteLock("catalog")),
             "semaphores" => HandOverAsync(a.Semaphore("smtp", 1), b.Semaphore("smtp", 1)),
             "joint locks" => HandOverAsync(a.AllOf(a.Mutex("order:42"), a.WriteLock("catalog")), b.AllOf(b.WriteLock("catalog"), b.Mutex("order:43"))),
+            "mutexes with a MinHold" => HandOverAsync(a.Mutex("order:42", MinHold), b.Mutex("order:42")),
+            "semaphores with a MinHold" => HandOverAsync(a.Semaphore("smtp", 1, MinHold), b.Semaphore("smtp", 1)),
             "elections" => UseElectionsAsync(a, b),
             "jobs" => a.Job("report").RunOnceAsync(DateTimeOffset.UnixEpoch, (_, _) => Task.CompletedTask),
             _ => UseAdministrationAsync(a, b),

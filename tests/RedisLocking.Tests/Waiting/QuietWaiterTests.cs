@@ -68,6 +68,25 @@ public sealed class QuietWaiterTests : IAsyncLifetime
         await stopped.CutOffAsync();
     }
 
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("write")]
+    public async Task A_quiet_waiter_asks_when_the_MinHold_of_a_released_lease_ends(string kind)
+    {
+        // The clock of this holder stands still, so the rest is the whole time.
+        await using var holder = await Peer.OpenAsync(_server, time: new ManualTime());
+        var options = new LeaseOptions { Ttl = Long, MinHold = TimeSpan.FromMilliseconds(200) };
+        var held = await (kind == "mutex" ? holder.Locks.Mutex("order:42", options) : holder.Locks.WriteLock("order:42", options)).AcquireAsync(TimeSpan.Zero);
+        var waiting = LockOf(_quiet, kind).AcquireAsync(Long).AsTask();
+        await UntilQuietAsync(kind);
+
+        await held.DisposeAsync();
+        await Task.Delay(Step);
+
+        await using var lease = await WithinAsync(waiting, Step);
+        lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
+    }
+
     [Fact]
     public async Task A_quiet_waiter_asks_when_the_lease_of_a_dead_holder_ends()
     {
