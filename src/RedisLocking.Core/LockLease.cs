@@ -58,6 +58,9 @@ internal abstract class LockLease : ILockLease, IDetachable
     /// <summary>Whether the lease was not released, lost, detached or replaced.</summary>
     public bool IsHeld => Volatile.Read(ref _state) == Held;
 
+    /// <summary>Whether a detached lease has replaced this lease.</summary>
+    public bool WasDetached => Volatile.Read(ref _state) == IsDetached;
+
     /// <summary>Whether a writer's lease has replaced this lease.</summary>
     protected bool WasUpgraded => Volatile.Read(ref _state) == IsUpgraded;
 

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RedisLocking.Providers;
 
@@ -10,15 +9,13 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
     // If two checks of this process overlap, the second waits for the first.
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
 
-    private static readonly LockName OwnName = $"health-check:{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
-
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(context);
         var began = time.GetTimestamp();
         try
         {
-            if (await locks.Mutex(OwnName).TryAcquireAsync(Wait, cancellationToken).ConfigureAwait(false) is not { } lease)
+            if (await locks.Mutex(HealthCheckLock.Name).TryAcquireAsync(Wait, cancellationToken).ConfigureAwait(false) is not { } lease)
                 return new HealthCheckResult(context.Registration.FailureStatus, $"A lock that only this check uses was not free within {Wait.TotalSeconds} s.");
 
             var acquire = time.GetElapsedTime(began);

@@ -1,5 +1,7 @@
+using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
+using RedisLocking.Providers;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;
 using RedisLocking.Waiting;
@@ -62,7 +64,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     public LeaseHost Host => _kind.Host;
 
-    public string Kind => _kind.Name;
+    public string Kind => Keys.Name == HealthCheckLock.Name ? LockKinds.Unmeasured : _kind.Name;
 
     public Hold? Session => _kind.Session;
 

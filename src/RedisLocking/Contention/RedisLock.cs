@@ -5,6 +5,7 @@ using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.MultiLocks;
+using RedisLocking.Providers;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
 
@@ -22,7 +23,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     public override FlowRules Rules => Host.Rules;
 
     /// <summary>Whether metrics or traces are collected.</summary>
-    public bool IsObserved => Host.Metrics.MeasuresWaits || LockActivities.HasListeners;
+    public bool IsObserved => (Host.Metrics.MeasuresWaits || LockActivities.HasListeners) && Name != HealthCheckLock.Name;
 
     public virtual bool IsOfSession => false;
 

@@ -1,4 +1,5 @@
 using RedisLocking.Contention;
+using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 
@@ -29,6 +30,8 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     /// <summary>Null if a release frees the lock at once.</summary>
     public MinHoldEnd? MinHoldEnd => grant.MinHold is { } time ? new MinHoldEnd(time, grant.Token.Value) : null;
 
+    private LockMetrics Metrics => services.Host.Metrics;
+
     public async ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -54,10 +57,13 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            return await SendReleaseAsync().ConfigureAwait(false);
+            var wasHeld = await SendReleaseAsync().ConfigureAwait(false);
+            Metrics.Released(kind.Name, wasHeld ? LockResults.Released : LockResults.NotOurs);
+            return wasHeld;
         }
         catch (StoreFailure failure)
         {
+            Metrics.Released(kind.Name, LockResults.Unavailable);
             if (failure.MayHaveRun && MinHoldEnd is { } end)
                 services.MinHolds.Sweep(kind.Store, keys, LeaseId, end);
             else if (failure.MayHaveRun)
@@ -90,10 +96,13 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         kind.Store.Renewals.Send(call);
         try
         {
-            return await call.Answer.ConfigureAwait(false) ? call.Sent : null;
+            var isRenewed = await call.Answer.ConfigureAwait(false);
+            Metrics.Renewed(kind.Name, isRenewed ? LockResults.Renewed : LockResults.Refused);
+            return isRenewed ? call.Sent : null;
         }
         catch (StoreFailure failure)
         {
+            Metrics.Renewed(kind.Name, LockResults.Unavailable);
             throw Unavailable("renewed", failure);
         }
     }

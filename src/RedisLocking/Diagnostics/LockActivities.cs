@@ -35,7 +35,7 @@ internal static class LockActivities
     // Starting and stopping a span calls the application's listeners.
     private static Scope Start(string operation, LockName name, string kind)
     {
-        if (!Source.HasListeners() || TimeCritical.IsActive)
+        if (!Source.HasListeners() || TimeCritical.IsActive || kind == LockKinds.Unmeasured)
             return default;
 
         try

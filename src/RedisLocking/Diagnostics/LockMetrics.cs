@@ -55,6 +55,7 @@ internal sealed class LockMetrics : IDisposable
         _deadlocks = _meter.CreateCounter<long>("redislocking.deadlocks", "{deadlock}", "Cycles of waits whose chosen victim is in this process, by the kind of lock that it waits for.");
         _victims = _meter.CreateCounter<long>("redislocking.deadlock.victims", "{wait}", "Waits that were ended to break a cycle, by kind.");
         _locksPerCall = _meter.CreateHistogram("redislocking.call.locks", "{lock}", "Locks that shared a script call, by operation.", advice: LocksPerCall);
+        ZeroCounts.Register(_meter, AddZeros);
     }
 
     public bool MeasuresWaits => _acquisitions.Enabled || _waits.Enabled;
@@ -63,33 +64,30 @@ internal sealed class LockMetrics : IDisposable
 
     public void Acquired(string kind, string result, TimeSpan waited)
     {
-        _writer.Add(_acquisitions, 1, Tags(kind, LockTags.Result, result));
-        _writer.Record(_waits, waited.TotalSeconds, Tags(kind, LockTags.Result, result));
+        Add(_acquisitions, 1, kind, LockTags.Result, result);
+        Record(_waits, waited.TotalSeconds, kind, LockTags.Result, result);
     }
 
-    public void Held(string kind) => _writer.Add(_held, 1, Tags(kind));
+    /// <summary>Changes the number of held leases by <paramref name="count"/>, which is negative for leases that have ended.</summary>
+    public void Held(string kind, int count = 1) => Add(_held, count, kind);
 
-    public void Ended(string kind, TimeSpan held)
-    {
-        _writer.Add(_held, -1, Tags(kind));
-        _writer.Record(_holds, held.TotalSeconds, Tags(kind));
-    }
+    public void HeldFor(string kind, TimeSpan duration) => Record(_holds, duration.TotalSeconds, kind);
 
-    public void Lost(string kind, string reason) => _writer.Add(_lost, 1, Tags(kind, LockTags.Reason, reason));
+    public void Lost(string kind, string reason) => Add(_lost, 1, kind, LockTags.Reason, reason);
 
-    public void Released(string kind, string result) => _writer.Add(_releases, 1, Tags(kind, LockTags.Result, result));
+    public void Released(string kind, string result) => Add(_releases, 1, kind, LockTags.Result, result);
 
-    public void Renewed(string kind, string result) => _writer.Add(_renewals, 1, Tags(kind, LockTags.Result, result));
+    public void Renewed(string kind, string result) => Add(_renewals, 1, kind, LockTags.Result, result);
 
-    public void Arrived(string kind, string queue, int inFront) => _writer.Record(_queueLengths, inFront, Tags(kind, LockTags.Queue, queue));
+    public void Arrived(string kind, string queue, int inFront) => Record(_queueLengths, inFront, kind, LockTags.Queue, queue);
 
-    public void HandedOff(string kind, string how) => _writer.Add(_handOffs, 1, Tags(kind, LockTags.HandOff, how));
+    public void HandedOff(string kind, string how) => Add(_handOffs, 1, kind, LockTags.HandOff, how);
 
-    public void ClaimExpired(string kind) => _writer.Add(_expiredClaims, 1, Tags(kind));
+    public void ClaimExpired(string kind) => Add(_expiredClaims, 1, kind);
 
-    public void Deadlocked(string kind) => _writer.Add(_deadlocks, 1, Tags(kind));
+    public void Deadlocked(string kind) => Add(_deadlocks, 1, kind);
 
-    public void VictimEnded(string kind) => _writer.Add(_victims, 1, Tags(kind));
+    public void VictimEnded(string kind) => Add(_victims, 1, kind);
 
     public void Shared(string operation, int locks) => _writer.Record(_locksPerCall, locks, new MeasurementTags(LockTags.Operation, operation));
 
@@ -104,5 +102,37 @@ internal sealed class LockMetrics : IDisposable
             _meter.Dispose();
     }
 
-    private static MeasurementTags Tags(string kind, string? name = null, string? value = null) => new(LockTags.Kind, kind, name, value);
+    private void AddZeros()
+    {
+        _writer.Add(_swept, 0, tags: default);
+        foreach (var kind in LockKinds.All)
+        {
+            foreach (var counter in (ReadOnlySpan<Instrument<long>>)[_held, _expiredClaims, _deadlocks, _victims])
+                Add(counter, 0, kind);
+            AddZeros(_acquisitions, kind, LockTags.Result, LockResults.OfAcquires);
+            AddZeros(_releases, kind, LockTags.Result, LockResults.OfReleases);
+            AddZeros(_renewals, kind, LockTags.Result, LockResults.OfRenewals);
+            AddZeros(_lost, kind, LockTags.Reason, LockResults.OfLosses);
+            AddZeros(_handOffs, kind, LockTags.HandOff, LockResults.OfHandOffs);
+        }
+    }
+
+    private void AddZeros(Counter<long> counter, string kind, string tag, string[] values)
+    {
+        foreach (var value in values)
+            Add(counter, 0, kind, tag, value);
+    }
+
+    private void Add(Instrument<long> counter, long count, string kind, string? tag = null, string? value = null)
+    {
+        if (counter.Enabled && kind != LockKinds.Unmeasured)
+            _writer.Add(counter, count, new MeasurementTags(LockTags.Kind, kind, tag, value));
+    }
+
+    private void Record<T>(Histogram<T> histogram, T sample, string kind, string? tag = null, string? value = null)
+        where T : struct
+    {
+        if (histogram.Enabled && kind != LockKinds.Unmeasured)
+            _writer.Record(histogram, sample, new MeasurementTags(LockTags.Kind, kind, tag, value));
+    }
 }

@@ -24,4 +24,10 @@ internal static class LockResults
     public const string Forced = "forced";
     public const string Shutdown = "shutdown";
     public const string Session = "session";
+
+    public static readonly string[] OfAcquires = [Granted, Conflict, Unavailable, Cancelled];
+    public static readonly string[] OfReleases = [Released, NotOurs, Unavailable, Exchanged];
+    public static readonly string[] OfRenewals = [Renewed, Refused, Unavailable];
+    public static readonly string[] OfHandOffs = [Local, Remote, Promoted];
+    public static readonly string[] OfLosses = [Expired, Refused, Unavailable, MaxHold, Forced, Session, Shutdown];
 }

@@ -54,7 +54,14 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
             logger.Granted(lease.Name, lease.LeaseId, lease.FencingToken);
     }
 
-    public void Ended(RedisLease lease) => metrics.Ended(lease.Kind, metrics.MeasuresHolds ? Clock.Now - lease.GrantedAt : TimeSpan.Zero);
+    public void Ended(RedisLease lease)
+    {
+        metrics.Held(lease.Kind, -1);
+
+        // A detached lease still holds its lock, for a time that this process does not know.
+        if (metrics.MeasuresHolds && !lease.WasDetached)
+            metrics.HeldFor(lease.Kind, Clock.Now - lease.GrantedAt);
+    }
 
     public void Lost(RedisLease lease, LossCause cause)
     {
