@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.Extensions.Options;
+using RedisLocking.Diagnostics;
 using RedisLocking.Server.ApiDescription;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Changes;
@@ -60,7 +61,6 @@ internal static class LockService
         OwnSettings.Validate(app.Services);
         if (metricsPort is { } port)
             app.UseMetrics(port);
-        app.Services.GetRequiredService<ServiceMetrics>(); // Creates it, because no other service needs it.
         UsePipeline(app);
         SayWhatItIs(app, unknown);
         return app;
@@ -99,6 +99,8 @@ internal static class LockService
         services.AddLockObserver<ContentionTable>();
         services.AddLockObserver<LockIndex>();
         services.AddSingleton<LockEvents>();
+        services.AddSingleton<LostLeases>();
+        services.AddHostedService<LossCounter>();
         services.AddSingleton<LockSurvey>();
         services.AddSingleton<LockOverview>();
         services.AddSingleton<WaitSurvey>();
@@ -131,6 +133,7 @@ internal static class LockService
     private static int? AddTelemetry(WebApplicationBuilder builder)
     {
         builder.Services.AddSingleton<ServiceMetrics>();
+        builder.Services.AddSingleton<LockMetrics>(); // The factory gives it the instruments of the engine.
         builder.Services.AddSingleton(provider => new MetricListener(MeteredSources.Meters, provider.GetRequiredService<IMeterFactory>()));
         builder.Services.AddOtlpExport(builder.Configuration);
         var port = MetricsPort.Of(builder.Configuration);
@@ -148,6 +151,7 @@ internal static class LockService
 
     private static void UsePipeline(WebApplication app)
     {
+        app.Use(app.Services.GetRequiredService<ServiceMetrics>().CountUnavailableAsync);
         app.UseExceptionHandler();
         app.UseStatusCodePages();
         if (app.Services.GetRequiredService<IOptions<ServiceOptions>>().Value.PathBase is { Length: > 0 } path)

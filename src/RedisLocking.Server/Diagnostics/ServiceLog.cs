@@ -59,4 +59,7 @@ internal static partial class ServiceLog
 
     [LoggerMessage(19, LogLevel.Warning, "A request was refused because Redis is full. {Reason}")]
     public static partial void StoreFull(this ILogger logger, string reason);
+
+    [LoggerMessage(30, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' has ended without a release. Owner: {Owner}; reason: {Reason}.")]
+    public static partial void LeaseLost(this ILogger logger, string leaseId, string name, string? owner, string reason);
 }

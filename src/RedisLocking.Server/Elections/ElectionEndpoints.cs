@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Configuration;
+using RedisLocking.Server.Events;
 using RedisLocking.Server.Leases;
 using RedisLocking.Server.Limits;
 using RedisLocking.Server.Locks;
@@ -59,7 +60,7 @@ internal static class ElectionEndpoints
             : ServiceProblems.NobodyLeads();
     }
 
-    private static async Task<IResult> ProclaimAsync(HttpContext context, string lease, ILockProvider locks)
+    private static async Task<IResult> ProclaimAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
         var found = LeaseEndpoints.Find(locks, lease);
         if (!context.User.MayUse(found.Name.Value))
@@ -67,6 +68,6 @@ internal static class ElectionEndpoints
         if (found is not IDetachedLeadership leadership)
             throw ProblemException.BadRequest("The lease does not belong to an election. Only a leader has a value.");
         var request = await JsonRequestBody.RequireAsync(context, ElectionsJson.Default.ProclaimRequest, "a JSON object with a value, which is a string");
-        return await leadership.ProclaimAsync(CampaignRequest.Checked(request.Value), context.RequestAborted) ? TypedResults.NoContent() : ServiceProblems.LeaseGone();
+        return await leadership.ProclaimAsync(CampaignRequest.Checked(request.Value), context.RequestAborted) ? TypedResults.NoContent() : events.Gone(found);
     }
 }

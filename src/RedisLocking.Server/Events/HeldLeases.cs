@@ -12,7 +12,7 @@ namespace RedisLocking.Server.Events;
 /// message, which contains more (token and wait).</item>
 /// </list>
 /// </remarks>
-internal sealed class HeldLeases(Action<LockEvent> tell)
+internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<LockEvent> tell)
 {
     /// <summary>How long a message may take.</summary>
     public static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
@@ -24,8 +24,6 @@ internal sealed class HeldLeases(Action<LockEvent> tell)
     public const int MostKnown = 50_000;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Known> _leases = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, List<string>> _byName = new(StringComparer.Ordinal);
     private readonly RecentTimes _ended = new(Memory);
     private readonly RecentTimes _lastEnds = new(Memory);
     private bool _hasLooked;
@@ -39,12 +37,12 @@ internal sealed class HeldLeases(Action<LockEvent> tell)
             switch (one.Type)
             {
                 case LockEventType.Granted or LockEventType.HandedOff when one.LeaseId is { } id:
-                    if (!_ended.Has(id) && !_leases.ContainsKey(id))
+                    if (!_ended.Has(id) && leases.Find(id) is null)
                         Begin(one, id, one.At + (one.ExpiresIn is { } seconds ? TimeSpan.FromSeconds(seconds) : null));
                     break;
 
                 case LockEventType.Forced:
-                    EndAll(one.Name, one.At);
+                    EndForced(one);
                     tell(one);
                     break;
 
@@ -75,25 +73,36 @@ internal sealed class HeldLeases(Action<LockEvent> tell)
             var there = seen.Select(pair => pair.holder.LeaseId).ToHashSet(StringComparer.Ordinal);
 
             // If a lock has more holders than are listed, it is unknown which of them have ended.
-            var unclear = locks.Where(one => one.HolderCount > one.Holders.Count).Select(one => one.Name.Value).ToHashSet(StringComparer.Ordinal);
-            foreach (var (id, known) in _leases.Where(pair => pair.Value.HeardOf < began && !there.Contains(pair.Key) && !unclear.Contains(pair.Value.Name)).ToList())
-                EndUnheard(id, known, now);
+            var unclear = locks.Where(one => one.HolderCount > one.Holders.Count).DistinctBy(one => one.Name).ToDictionary(one => one.Name.Value, StringComparer.Ordinal);
+            foreach (var known in leases.All.Where(known => known.HeardOf < began && !there.Contains(known.Id) && !unclear.ContainsKey(known.Name)).ToList())
+                EndUnheard(known, now);
             foreach (var (one, holder) in seen)
                 See(one, holder, now);
+            leases.CorrectFor(unclear.Values);
             _hasLooked = true;
         }
     }
 
     /// <summary>There are too many locks to poll. Forgets the leases, and reports only the events of replicas.</summary>
-    public void GiveUpLooking()
+    /// <param name="first">The locks that the poll has read. Their leases count as held until the next poll.</param>
+    public void GiveUpLooking(IEnumerable<LockInfo> first)
     {
         lock (_gate)
+        {
             ForgetAll();
+            leases.CorrectFor(first);
+        }
+    }
+
+    public KnownLease? Find(string id)
+    {
+        lock (_gate)
+            return leases.Find(id);
     }
 
     private void See(LockInfo one, LockHolder holder, DateTimeOffset now)
     {
-        if (_leases.TryGetValue(holder.LeaseId, out var known))
+        if (leases.Find(holder.LeaseId) is { } known)
         {
             known.Expires = now + holder.ExpiresIn;
             return;
@@ -110,11 +119,18 @@ internal sealed class HeldLeases(Action<LockEvent> tell)
 
     private void Begin(LockEvent grant, string id, DateTimeOffset? expires)
     {
-        if (grant.IsExclusive && _byName.TryGetValue(grant.Name, out var before))
+        var before = grant.IsExclusive ? leases.Of(grant.Name) : [];
+
+        // The message of a grant may arrive after that of the next one. Its lease is then the one that has ended.
+        if (Array.Exists(before, other => other.Token > grant.Token))
         {
-            foreach (var other in before.ToList())
-                EndUnheard(other, _leases[other], grant.At);
+            tell(grant);
+            lost.Vanished(new KnownLease(id, grant) { Expires = expires });
+            return;
         }
+
+        foreach (var other in before)
+            EndUnheard(other, grant.At);
 
         var waitedSince = grant.At - TimeSpan.FromSeconds(grant.Waited ?? 0);
         var isHandedOff = grant.Waited is null or > 0 && _lastEnds.TryFind(grant.Name, out var ended) && ended >= waitedSince;
@@ -124,44 +140,42 @@ internal sealed class HeldLeases(Action<LockEvent> tell)
 
     private void Remember(LockEvent grant, string id, DateTimeOffset? expires)
     {
-        if (_leases.Count >= MostKnown)
+        if (leases.Count >= MostKnown)
             ForgetAll();
-        _leases.Add(id, new Known(grant.Name, grant.Form, grant.Owner, grant.Token, grant.At) { Expires = expires });
-        if (!_byName.TryGetValue(grant.Name, out var ids))
-            _byName.Add(grant.Name, ids = []);
-        ids.Add(id);
+        leases.Add(new KnownLease(id, grant) { Expires = expires });
     }
 
     /// <summary>A lease has ended without a message.</summary>
-    private void EndUnheard(string id, Known known, DateTimeOffset now)
+    private void EndUnheard(KnownLease known, DateTimeOffset now)
     {
-        Forget(id, known.Name, now);
+        Forget(known.Id, known.Name, now);
+        lost.Vanished(known);
         var type = known.Expires <= now ? LockEventType.Expired : LockEventType.Released;
-        tell(new LockEvent(type, known.Name, now, known.Form, id, known.Owner, known.Token));
+        tell(new LockEvent(type, known.Name, now, known.Form, known.Id, known.Owner, known.Token));
     }
 
-    private void EndAll(string name, DateTimeOffset now)
+    // A waiter may have been reported as the next holder already. Its token is greater.
+    private void EndForced(LockEvent forced)
     {
-        foreach (var id in _byName.TryGetValue(name, out var ids) ? ids.ToList() : [])
-            Forget(id, name, now);
-        _lastEnds.Note(name, now);
+        foreach (var known in leases.Of(forced.Name).Where(known => !(known.Token > forced.Token)))
+        {
+            Forget(known.Id, known.Name, forced.At);
+            lost.Vanished(known);
+        }
+
+        _lastEnds.Note(forced.Name, forced.At);
     }
 
     private void Forget(string id, string name, DateTimeOffset now)
     {
         _ended.Note(id, now);
         _lastEnds.Note(name, now);
-        if (!_leases.Remove(id) || !_byName.TryGetValue(name, out var ids))
-            return;
-        ids.Remove(id);
-        if (ids.Count == 0)
-            _byName.Remove(name);
+        leases.Remove(id);
     }
 
     private void ForgetAll()
     {
-        _leases.Clear();
-        _byName.Clear();
+        leases.Clear();
         _hasLooked = false;
     }
 
@@ -179,19 +193,4 @@ internal sealed class HeldLeases(Action<LockEvent> tell)
         (LockType.Election, _) => LockForm.Election,
         _ => LockForm.Mutex,
     };
-
-    private sealed class Known(string name, LockForm? form, string? owner, FencingToken? token, DateTimeOffset heardOf)
-    {
-        public string Name => name;
-
-        public LockForm? Form => form;
-
-        public string? Owner => owner;
-
-        public FencingToken? Token => token;
-
-        public DateTimeOffset HeardOf => heardOf;
-
-        public DateTimeOffset? Expires { get; set; }
-    }
 }

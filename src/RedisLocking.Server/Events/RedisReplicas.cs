@@ -8,7 +8,7 @@ namespace RedisLocking.Server.Events;
 
 /// <summary>
 /// Exchanges events with the other replicas, in batches on one channel of their common Redis. A lost message, or more events than can
-/// be sent, only costs an operator a line in a stream. No lock depends on them, and polls of the store find what matters.
+/// be sent, costs an operator a line in a stream, or lets a released lease count as lost. No lock depends on them.
 /// </summary>
 internal sealed class RedisReplicas(StoreConnection connection, TimeProvider time, ILogger<RedisReplicas> logger) : BackgroundService, IReplicas
 {
@@ -22,12 +22,15 @@ internal sealed class RedisReplicas(StoreConnection connection, TimeProvider tim
 
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a replica that stops waits for its last events to be sent.</summary>
+    private static readonly TimeSpan LastEvents = TimeSpan.FromSeconds(2);
+
     private readonly Channel<LockEvent> _unsent = Channel.CreateBounded<LockEvent>(
         new BoundedChannelOptions(MostUnsent) { SingleReader = true, FullMode = BoundedChannelFullMode.DropOldest });
 
     private readonly byte[] _self = ReplicaId.New(connection.Database);
 
-    private bool _hasFailed;
+    private volatile bool _hasFailed;
 
     public Action<LockEvent>? OnReceived { get; set; }
 
@@ -35,6 +38,14 @@ internal sealed class RedisReplicas(StoreConnection connection, TimeProvider tim
     private RedisChannel Topic => RedisChannel.Literal($"{connection.ChannelPrefix}{connection.KeyPrefix}:service:events");
 
     public void Tell(LockEvent one) => _unsent.Writer.TryWrite(one);
+
+    // The last requests have ended by now. Without the messages of their releases, other replicas could count those leases as lost.
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        if (_unsent.Writer.TryComplete() && !_hasFailed && ExecuteTask is { } sending)
+            await sending.WaitAsync(LastEvents, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await base.StopAsync(cancellationToken);
+    }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -46,6 +57,7 @@ internal sealed class RedisReplicas(StoreConnection connection, TimeProvider tim
             {
                 await connection.OpenAsync(stoppingToken);
                 await SendAsync(stoppingToken);
+                return;
             }
             catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)
             {

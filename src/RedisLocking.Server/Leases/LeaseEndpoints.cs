@@ -17,20 +17,20 @@ internal static class LeaseEndpoints
         leases.MapDelete("", ReleaseAsync).WithName("releaseLease").WithSummary("Releases a lease.").Produces(StatusCodes.Status204NoContent);
     }
 
-    private static async Task<IResult> CheckAsync(HttpContext context, string lease, ILockProvider locks)
+    private static async Task<IResult> CheckAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
         var found = Find(locks, lease);
         if (!context.User.MayUse(found.Name.Value))
             return ServiceProblems.OtherPrefix();
-        return await found.CheckAsync(context.RequestAborted) is { } left ? LeaseAnswers.Ok(found, left) : ServiceProblems.LeaseGone();
+        return await found.CheckAsync(context.RequestAborted) is { } left ? LeaseAnswers.Ok(found, left) : events.Gone(found);
     }
 
-    private static async Task<IResult> RenewAsync(HttpContext context, string lease, ILockProvider locks)
+    private static async Task<IResult> RenewAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
         var found = Find(locks, lease);
         if (!context.User.MayUse(found.Name.Value))
             return ServiceProblems.OtherPrefix();
-        return await found.RenewAsync(context.RequestAborted) ? LeaseAnswers.Ok(found, found.Ttl) : ServiceProblems.LeaseGone();
+        return await found.RenewAsync(context.RequestAborted) ? LeaseAnswers.Ok(found, found.Ttl) : events.Gone(found);
     }
 
     private static async Task<IResult> ReleaseAsync(HttpContext context, string lease, ILockProvider locks, RepeatableRelease release, LockEvents events, TimeProvider time)
@@ -38,10 +38,10 @@ internal static class LeaseEndpoints
         var found = Find(locks, lease);
         if (!context.User.MayUse(found.Name.Value))
             return ServiceProblems.OtherPrefix();
-        var (wasHeld, isReleased) = await release.ReleaseAsync(context, found);
-        if (isReleased)
-            events.Report(new LockEvent(LockEventType.Released, found.Name.Value, time.GetUtcNow(), LeaseId: found.LeaseId, Owner: found.Owner, Token: found.FencingToken));
-        return wasHeld ? TypedResults.NoContent() : ServiceProblems.LeaseGone();
+        if (!await release.ReleaseAsync(context, found))
+            return events.Gone(found);
+        events.ReportReleased(found, time.GetUtcNow());
+        return TypedResults.NoContent();
     }
 
     /// <summary>The lease of a handle.</summary>

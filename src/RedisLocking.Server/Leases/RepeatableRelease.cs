@@ -11,17 +11,18 @@ internal sealed class RepeatableRelease(IIdempotencyRecords records)
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
 
     /// <summary>Releases the lease.</summary>
-    /// <returns>Whether the lease was held at this request or at the first one with the same key, and whether this request released it.</returns>
-    public async Task<(bool WasHeld, bool IsReleased)> ReleaseAsync(HttpContext context, IDetachedLease lease)
+    /// <returns>Whether the lease was held at this request or at the first one with the same key.</returns>
+    public async Task<bool> ReleaseAsync(HttpContext context, IDetachedLease lease)
     {
         if (IdempotencyKey.Of(context, lease.LeaseId) is not { } key)
-            return await lease.ReleaseAsync(context.RequestAborted) ? (true, true) : (false, false);
+            return await lease.ReleaseAsync(context.RequestAborted);
         var record = new RequestRecord(records, key, lease.Name, begun: []);
         if (await lease.CheckAsync(context.RequestAborted) is null)
-            return (await record.ExistsAsync($"The lease of lock '{lease.Name}' has ended, and it is unknown whether an earlier request released it.", context.RequestAborted), false);
+            return await record.ExistsAsync($"The lease of lock '{lease.Name}' has ended, and it is unknown whether an earlier request released it.", context.RequestAborted);
 
         // The release is more important than the record.
         await record.TryBeginAsync(Remembered, context.RequestAborted);
-        return (true, await lease.ReleaseAsync(context.RequestAborted));
+        await lease.ReleaseAsync(context.RequestAborted);
+        return true;
     }
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using RedisLocking.Server.Events;
 using RedisLocking.Server.Idempotency;
 using RedisLocking.Server.Leases;
 using RedisLocking.Server.Problems;
@@ -16,7 +17,7 @@ namespace RedisLocking.Server.Locks;
 /// holder and ends by its TTL. If the answer of a grant cannot be recorded, the lock is released and the request fails. Otherwise a
 /// repeated request would wait for its own lock.
 /// </remarks>
-internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvider locks)
+internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvider locks, LockEvents events, TimeProvider time)
 {
     /// <summary>How long the answer of a grant is remembered. If the TTL is longer, the TTL counts.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
@@ -82,7 +83,8 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
     {
         try
         {
-            await locks.GiveBackAsync(granted.Lease!);
+            if (await locks.GiveBackAsync(granted.Lease!))
+                events.ReportReleased(locks.Attach(granted.Lease!), time.GetUtcNow());
         }
         catch (LockUnavailableException)
         {

@@ -78,7 +78,7 @@ internal sealed class LockSurvey : IDisposable
 
             if (count == MostForEvents + 1)
             {
-                GiveUpEvents();
+                GiveUpEvents(first);
                 first.ForEach(_index.See);
             }
 
@@ -121,9 +121,9 @@ internal sealed class LockSurvey : IDisposable
         while (cursor is not null);
     }
 
-    private void GiveUpEvents()
+    private void GiveUpEvents(List<LockInfo> first)
     {
-        _events.GiveUpLooking();
+        _events.GiveUpLooking(first);
         if (!_isTooMuch)
             _logger.TooManyToPatrol(MostForEvents);
         _isTooMuch = true;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
 using RedisLocking.Server.Configuration;
 using RedisLocking.Server.Settings;
@@ -47,6 +48,9 @@ internal static class MetricsPort
 
     private static Task AnswerAsync(HttpContext context)
     {
+        // A scrape is not a request of a client.
+        if (context.Features.Get<IHttpMetricsTagsFeature>() is { } measured)
+            measured.MetricsDisabled = true;
         if (context.Request.Path != "/metrics" || !HttpMethods.IsGet(context.Request.Method))
         {
             context.Response.StatusCode = StatusCodes.Status404NotFound;

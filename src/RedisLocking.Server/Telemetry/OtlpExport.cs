@@ -26,6 +26,13 @@ internal static class OtlpExport
         if (metrics.IsExported)
             telemetry.WithMetrics(provider => provider.AddMeter(MeteredSources.Meters).AddOtlpExporter(metrics.Configure));
         if (traces.IsExported)
-            telemetry.WithTracing(provider => provider.AddAspNetCoreInstrumentation().AddSource(MeteredSources.Activities).AddProcessor(new SecretPaths()).AddOtlpExporter(traces.Configure));
+        {
+            telemetry.WithTracing(provider => provider
+                .AddAspNetCoreInstrumentation(requests => requests.Filter = IsOfClient)
+                .AddSource(MeteredSources.Activities).AddProcessor(new SecretPaths()).AddOtlpExporter(traces.Configure));
+        }
     }
+
+    // Probes and scrapes would be most of the spans of a quiet service.
+    private static bool IsOfClient(HttpContext context) => context.Request.Path.Value is not ("/healthz" or "/readyz" or "/metrics");
 }

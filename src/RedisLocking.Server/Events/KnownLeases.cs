@@ -1,0 +1,75 @@
+using RedisLocking.Diagnostics;
+
+namespace RedisLocking.Server.Events;
+
+/// <summary>
+/// The held leases, by id and by lock. It keeps <c>redislocking.leases.held</c> at the number of the detached ones. Applications count
+/// the others themselves. It is not thread-safe.
+/// </summary>
+internal sealed class KnownLeases(LockMetrics metrics)
+{
+    private readonly Dictionary<string, KnownLease> _byId = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<KnownLease>> _byName = new(StringComparer.Ordinal);
+    private Dictionary<string, int> _unknownByKind = [];
+
+    public int Count => _byId.Count;
+
+    public IEnumerable<KnownLease> All => _byId.Values;
+
+    public KnownLease? Find(string id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>A copy of the leases of one lock.</summary>
+    public KnownLease[] Of(string name) => _byName.TryGetValue(name, out var leases) ? [.. leases] : [];
+
+    public void Add(KnownLease lease)
+    {
+        _byId.Add(lease.Id, lease);
+        if (!_byName.TryGetValue(lease.Name, out var leases))
+            _byName.Add(lease.Name, leases = []);
+        leases.Add(lease);
+        Measure(lease, 1);
+    }
+
+    public void Remove(string id)
+    {
+        if (!_byId.Remove(id, out var lease))
+            return;
+        var leases = _byName[lease.Name];
+        leases.Remove(lease);
+        if (leases.Count == 0)
+            _byName.Remove(lease.Name);
+        Measure(lease, -1);
+    }
+
+    public void Clear()
+    {
+        foreach (var lease in _byId.Values)
+            Measure(lease, -1);
+        _byId.Clear();
+        _byName.Clear();
+    }
+
+    /// <summary>Makes the metric right for locks whose holders a poll has counted, although not all are known. It replaces the last correction.</summary>
+    public void CorrectFor(IEnumerable<LockInfo> locks)
+    {
+        var unknown = new Dictionary<string, int>(StringComparer.Ordinal);
+        foreach (var one in locks)
+        {
+            if (one.Holders.FirstOrDefault(holder => holder.IsDetached) is not { } detached)
+                continue;
+            var kind = LeaseKind.Of(detached.LeaseId);
+            var count = one.HolderCount - one.Holders.Count(holder => !holder.IsDetached) - Of(one.Name.Value).Count(lease => LeaseKind.IsDetached(lease.Id));
+            unknown[kind] = unknown.GetValueOrDefault(kind) + count;
+        }
+
+        foreach (var kind in unknown.Keys.Union(_unknownByKind.Keys, StringComparer.Ordinal))
+            metrics.Held(kind, unknown.GetValueOrDefault(kind) - _unknownByKind.GetValueOrDefault(kind));
+        _unknownByKind = unknown;
+    }
+
+    private void Measure(KnownLease lease, int change)
+    {
+        if (LeaseKind.IsDetached(lease.Id))
+            metrics.Held(LeaseKind.Of(lease.Id), change);
+    }
+}

@@ -1,0 +1,20 @@
+using RedisLocking.DetachedLeases;
+using RedisLocking.Diagnostics;
+using RedisLocking.Leases;
+
+namespace RedisLocking.Server.Events;
+
+/// <summary>What the id of a lease says about it, for metrics.</summary>
+internal static class LeaseKind
+{
+    public static bool IsDetached(string leaseId) => leaseId.StartsWith(LeaseIdText.Detached, StringComparison.Ordinal);
+
+    /// <summary>The value of the tag for the kind of lock.</summary>
+    public static string Of(string leaseId) => KindSuffix.TypeOf(leaseId) switch
+    {
+        LockType.Semaphore => LockKinds.Semaphore,
+        LockType.ReadWrite => KindSuffix.ModeOf(leaseId) == LockMode.Read ? LockKinds.Read : LockKinds.Write,
+        LockType.Election => LockKinds.Election,
+        _ => LockKinds.Mutex,
+    };
+}

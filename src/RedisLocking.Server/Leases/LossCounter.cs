@@ -1,0 +1,53 @@
+using System.Security.Cryptography;
+using System.Text;
+using RedisLocking.Diagnostics;
+using RedisLocking.Server.Diagnostics;
+using RedisLocking.Server.Events;
+using RedisLocking.Server.Idempotency;
+using RedisLocking.Server.Stores;
+
+namespace RedisLocking.Server.Leases;
+
+/// <summary>Counts and logs the lost leases of clients. Each replica may notice the same loss, so only the first to record it in the store counts it.</summary>
+internal sealed class LossCounter(LostLeases lost, IIdempotencyRecords records, LockMetrics metrics, TimeProvider time, ILogger<LossCounter> logger) : BackgroundService
+{
+    private const int CallsAtOnce = 100;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Longer than all replicas need to notice a loss. After that they remember it themselves.</summary>
+    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(Interval, time);
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+        {
+            foreach (var leases in lost.Decide().Chunk(CallsAtOnce))
+                await Task.WhenAll(leases.Select(lease => CountAsync(lease, stoppingToken)));
+        }
+    }
+
+    private async Task CountAsync(LostLease lease, CancellationToken stopping)
+    {
+        if (!await IsFirstAsync(lease, stopping))
+            return;
+        metrics.Lost(LeaseKind.Of(lease.Id), lease.Reason);
+        logger.LeaseLost(lease.Id, lease.Name, lease.Owner, lease.Reason);
+    }
+
+    private async Task<bool> IsFirstAsync(LostLease lease, CancellationToken stopping)
+    {
+        // A digest, because the id contains the owner, and braces in it would be a hash tag.
+        var key = $"lost:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(lease.Id)), 0, 16)}";
+        try
+        {
+            return await records.BeginAsync(new RequestNote(key, Guid.NewGuid().ToByteArray()), Remembered, stopping) is null;
+        }
+        catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
+        {
+            // A loss that is counted twice does less harm than one that raises no alert.
+            return true;
+        }
+    }
+}
