@@ -165,6 +165,21 @@ metrics:
     labels:
       grafana_dashboard: "1"
     annotations: {}
+  alerts:
+    enabled: false
+    # PrometheusRule for the Prometheus operator; ConfigMap holds the same rules as a file for `rule_files`.
+    kind: PrometheusRule
+    labels: {}
+    ruleLabels: {}
+    # Label matchers that find the metrics of this installation. Empty: those that the ServiceMonitor gives them.
+    selector: ""
+    disabled: []
+    thresholds:
+      lostLeases: 0
+      unavailableRequests: 0
+      memoryPercent: 70
+      criticalMemoryPercent: 90
+      waitingRequests: 100
 
 otlp:
   endpoint: ""

@@ -87,6 +87,7 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
             metrics: { enabled: false }
             networkPolicy: { enabled: false }
             """),
+        ["alerts without the operator"] = new("metrics: { alerts: { enabled: true, kind: ConfigMap } }"),
         ["everything on"] = new(EverythingOn),
     };
 
@@ -137,6 +138,13 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
           port: 9464
           serviceMonitor: { enabled: true, interval: 15s, labels: { release: prometheus } }
           dashboard: { enabled: true, labels: { grafana_dashboard: "yes" }, annotations: { grafana_folder: Locks } }
+          alerts:
+            enabled: true
+            labels: { release: prometheus }
+            ruleLabels: { team: shop }
+            selector: job="locks"
+            disabled: [RedisLockingServiceDown]
+            thresholds: { lostLeases: 3, unavailableRequests: 20, memoryPercent: 60, criticalMemoryPercent: 80, waitingRequests: 500 }
         otlp: { endpoint: "http://collector.monitoring:4318", protocol: http/protobuf }
         networkPolicy:
           clients: [{ namespaceSelector: { matchLabels: { team: shop } }, podSelector: { matchLabels: { locks: "yes" } } }]

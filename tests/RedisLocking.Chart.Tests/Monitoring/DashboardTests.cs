@@ -45,7 +45,7 @@ public sealed class DashboardTests(ChartTools tools)
 
     [Fact]
     public void Deadlocks_are_counted_in_all_jobs_because_the_service_has_no_victims() =>
-        Dashboard.Queries.Single(query => query.Panel == Deadlocks).Expression.ShouldEndWith("(redislocking_deadlocks_total)");
+        Dashboard.Queries.Single(query => query.Panel == Deadlocks).Expression.ShouldEndWith("(redislocking_deadlocks_total) > 0");
 
     [Fact]
     public void Its_variables_look_for_metrics_that_its_queries_use()
@@ -81,11 +81,11 @@ public sealed class DashboardTests(ChartTools tools)
                select (x, y);
     }
 
-    /// <summary>A service grants, refuses, hands over, renews, releases, turns away and loses its Redis; then its metrics are read.</summary>
+    /// <summary>A service grants, refuses, hands over, renews, releases and turns away; then its metrics are read.</summary>
     private static async Task<string> MeasureAsync()
     {
         var metrics = LoopbackPort.Pick().ToString(CultureInfo.InvariantCulture);
-        await using var redis = await RedisServer.StartAsync();
+        await using var redis = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb"] });
         await using var service = await ServiceProcess.StartAsync(new Dictionary<string, string>
         {
             ["Redis__ConnectionString"] = redis.ConnectionString,
@@ -104,10 +104,11 @@ public sealed class DashboardTests(ChartTools tools)
         (await http.PutAsync($"v1/leases/{lease}", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
         (await http.DeleteAsync($"v1/leases/{lease}")).StatusCode.ShouldBe(HttpStatusCode.NoContent);
         await LeaseAsync(await waiter.WithPatience());
-        await redis.KillAsync();
-        (await Ask("b", "0s")).StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
 
-        return await http.GetStringAsync(new Uri($"http://127.0.0.1:{metrics}/metrics"));
+        var page = "";
+        await Eventually.BecomesTrueAsync(
+            async () => (page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{metrics}/metrics"))).Contains("redis_memory_used", StringComparison.Ordinal), "the service has looked at Redis");
+        return page;
     }
 
     private static async Task<string> LeaseAsync(HttpResponseMessage answer)

@@ -1,3 +1,4 @@
+using RedisLocking.Providers;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Diagnostics;
@@ -76,6 +77,38 @@ public sealed class LockMetricsTests : IAsyncLifetime
         _measured.Sum("redislocking.renewals", $"{Mutex} redislocking.result=refused").ShouldBe(1);
         _measured.Sum("redislocking.releases", $"{Mutex} redislocking.result=not_ours").ShouldBe(1);
         _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_detached_lease_has_its_renewals_and_releases_counted_and_no_duration()
+    {
+        const string Read = "redislocking.lock.kind=read";
+        var lease = _locks.Attach(await _locks.ReadLock("a", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).AcquireDetachedAsync(TimeSpan.Zero));
+
+        await lease.RenewAsync();
+        await lease.ReleaseAsync();
+        await lease.RenewAsync();
+        await lease.ReleaseAsync();
+        await _server.KillAsync();
+        await Task.WhenAll(Should.ThrowAsync<LockUnavailableException>(() => lease.RenewAsync().AsTask()), Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().AsTask()));
+
+        foreach (var result in new[] { "renewed", "refused", "unavailable" })
+            _measured.Sum("redislocking.renewals", $"{Read} redislocking.result={result}").ShouldBe(1, result);
+        foreach (var result in new[] { "exchanged", "released", "not_ours", "unavailable" })
+            _measured.Sum("redislocking.releases", $"{Read} redislocking.result={result}").ShouldBe(1, result);
+        _measured.Tags("redislocking.hold.duration").ShouldBeEmpty();
+        _measured.Sum("redislocking.leases.held", Read).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task The_lock_of_the_health_check_is_not_measured()
+    {
+        await (await _locks.Mutex(HealthCheckLock.Name).AcquireAsync(TimeSpan.FromSeconds(5))).ReleaseAsync();
+
+        await _locks.DisposeAsync();
+
+        foreach (var instrument in new[] { "acquisitions", "wait.duration", "hold.duration", "releases", "leases.held", "call.locks" })
+            _measured.Tags($"redislocking.{instrument}").ShouldBeEmpty(instrument);
     }
 
     [Fact]

@@ -19,8 +19,8 @@ What each series of .counter has counted in the last 10 minutes. increase() miss
 the losses after an outage of the service. So for a server that is younger than that, the counter itself is taken.
 */}}
 {{- define "redis-locking.alerts.recent" -}}
-({{ .counter }} and ignoring (redislocking_lock_kind, redislocking_reason) (redislocking_service_uptime_seconds{ {{- .selector -}} } < 10 * 60))
-or increase({{ .counter }}[10m])
+({{ .counter }} and on (job, instance) (redislocking_service_uptime_seconds{ {{- .selector -}} } < 10 * 60))
+or round(increase({{ .counter }}[10m]))
 {{- end -}}
 
 {{/* The groups of a rule file. The labels of each alert name its installation, because the expressions sum over its servers. */}}

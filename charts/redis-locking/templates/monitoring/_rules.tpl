@@ -74,7 +74,7 @@
     description: The previous keys stay accepted, also those that you meant to remove. A new pod does not start with this file.
 
 - alert: RedisLockingServiceDown
-  expr: absent(redislocking_service_uptime_seconds{ {{- .selector -}} })
+  expr: absent(redislocking_service_waiting{ {{- .selector -}} })
   for: 5m
   labels:
     severity: critical

@@ -1,0 +1,81 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using RedisLocking.Chart.Tests.Rendering;
+using RedisLocking.Chart.Tests.Tools;
+using YamlDotNet.Serialization;
+
+namespace RedisLocking.Chart.Tests.Monitoring;
+
+/// <summary>The alerts as the chart renders them. <see cref="FiringTests"/> lets them fire.</summary>
+public sealed partial class AlertRuleTests(ChartTools tools)
+{
+    [Fact]
+    public async Task By_default_there_are_none_because_a_cluster_may_lack_their_kind() =>
+        (await tools.RenderAsync()).Objects.ShouldNotContain(one => one.Name.EndsWith("-alerts", StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData("''", """namespace="shop", job="locks-redis-locking-metrics" """)]
+    [InlineData("""'job="locks"'""", """job="locks" """)]
+    [InlineData("""' { job=~"a|b", team != "x%d,{}", } '""", """job=~"a|b", team != "x%d,{}" """)]
+    public async Task Each_metric_is_selected_for_this_installation_alone(string selector, string expected)
+    {
+        var rules = await RenderAsync($"selector: {selector}");
+
+        rules.ShouldNotBeEmpty();
+        foreach (var (name, rule) in rules)
+        {
+            var afterMetrics = Metric().Split(rule.Text("expr")!)[1..];
+            afterMetrics.ShouldNotBeEmpty(name);
+            afterMetrics.ShouldAllBe(text => text.StartsWith("{" + expected.TrimEnd(), StringComparison.Ordinal), name);
+        }
+    }
+
+    [Fact]
+    public async Task The_manual_lists_each_alert_and_each_has_a_case_in_which_it_fires()
+    {
+        var page = await File.ReadAllTextAsync(Path.Combine(RepositoryFolder.Root, "docs", "telemetry.md"));
+        var rules = await RenderAsync("");
+
+        Documented().Matches(page).Select(match => $"RedisLocking{match.Groups[1].Value}").ShouldBe(rules.Keys, ignoreOrder: true);
+        Incidents.All.Values.SelectMany(incident => incident.Alerts).Distinct().Select(name => $"RedisLocking{name}").ShouldBe(rules.Keys, ignoreOrder: true);
+    }
+
+    [Fact]
+    public async Task Values_set_thresholds_add_labels_and_leave_alerts_out()
+    {
+        var rules = await RenderAsync("ruleLabels: { team: shop, severity: page }, disabled: [RedisLockingRedisFull], thresholds: { waitingRequests: 2000000 }");
+
+        rules.ShouldNotContainKey("RedisLockingRedisFull");
+        rules["RedisLockingLongQueues"].Text("expr")!.ShouldContain(" > 2000000\n");
+        foreach (var rule in rules.Values)
+            Labels.Read(rule["labels"]).Select(label => $"{label.Key}={label.Value}").ShouldBe(["installation=locks-redis-locking", "namespace=shop", "severity=page", "team=shop"], ignoreOrder: true);
+    }
+
+    [Fact]
+    public async Task The_file_has_the_same_rules_also_where_reused_values_lack_the_defaults()
+    {
+        var forOperator = AlertRules.FileOf(await tools.RenderAsync(Values("")));
+
+        var file = AlertRules.FileOf(await tools.RenderAsync(Values("kind: ConfigMap, thresholds: null, selector: null, disabled: null, labels: null, ruleLabels: null")));
+
+        var json = new SerializerBuilder().JsonCompatible().Build().Serialize(new Deserializer().Deserialize<object>(file));
+        JsonNode.DeepEquals(JsonNode.Parse(json), JsonNode.Parse(forOperator)).ShouldBeTrue(file);
+    }
+
+    [Theory]
+    [InlineData("metrics: { enabled: false, alerts: { enabled: true } }", "needs metrics.enabled=true")]
+    [InlineData("metrics: { alerts: { enabled: true, selector: job=locks } }", "must be label matchers of Prometheus, such as job=\"locks\"")]
+    [InlineData("metrics: { alerts: { enabled: true, disabled: [LongQueues] } }", "'LongQueues', which is not an alert. The alerts are RedisLockingLeasesLost, ")]
+    public async Task Values_with_which_no_alert_would_work_as_meant_are_refused(string values, string expected) =>
+        (await tools.TryRenderAsync(values)).Errors.ShouldContain(expected);
+
+    private static string Values(string more) => $"metrics: {{ alerts: {{ enabled: true, {more} }} }}";
+
+    private async Task<Dictionary<string, JsonNode>> RenderAsync(string more) => AlertRules.ByName(await tools.RenderAsync(Values(more)));
+
+    [GeneratedRegex(@"redislocking_(?:leases|service)_\w+")]
+    private static partial Regex Metric();
+
+    [GeneratedRegex(@"^\| `([A-Z][a-z]\w+)` \|", RegexOptions.Multiline)]
+    private static partial Regex Documented();
+}

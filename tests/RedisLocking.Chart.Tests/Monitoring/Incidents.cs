@@ -1,0 +1,135 @@
+using System.Globalization;
+using System.Net;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Chart.Tests.Monitoring;
+
+/// <summary>What happens to an installation, and the alerts that fire then. No other alert may fire.</summary>
+/// <param name="PlayAsync">Causes the incident, and waits for its alerts.</param>
+/// <param name="Alerts">Their names after <c>RedisLocking</c>.</param>
+internal sealed record Incident(Func<WatchedInstallation, Task> PlayAsync, params string[] Alerts)
+{
+    /// <summary>More values below <c>metrics.alerts</c>.</summary>
+    public string Values { get; init; } = "";
+
+    /// <summary>Whether Prometheus scrapes the first server from its start.</summary>
+    public bool IsScraped { get; init; } = true;
+}
+
+internal static class Incidents
+{
+    public static readonly Dictionary<string, Incident> All = new()
+    {
+        ["losses"] = new(LoseLeasesAsync, "LeasesLost"),
+        ["loss-before-scrape"] = new(LoseBeforeTheFirstScrapeAsync, "LeasesLost") { IsScraped = false, Values = "disabled: [RedisLockingServiceDown]" },
+        ["outage"] = new(StopRedisAsync, "RedisAway", "RequestsFail"),
+        ["memory"] = new(FillRedisAsync, "RedisNearlyFull", "RedisFull"),
+        ["queue"] = new(QueueUpAsync, "LongQueues") { Values = "thresholds: { waitingRequests: 10 }" },
+        ["keys"] = new(BreakKeysAsync, "KeysFileWrong", "ServiceDown") { Values = "kind: ConfigMap" },
+    };
+
+    private static async Task LoseLeasesAsync(WatchedInstallation locks)
+    {
+        await locks.StartServerAsync();
+        await locks.UntilScrapedAsync();
+        var forced = await TakeAsync(locks, "forced", "10m");
+        var deleted = await TakeAsync(locks, "deleted", "10m");
+        for (var number = 0; number < 20; number++)
+            await TakeAsync(locks, $"held-{number}", "10m");
+
+        // Then the rule must find an increase, because the counter of an older server no longer counts as a whole.
+        await locks.Prometheus.UntilAsync($"min(redislocking_service_uptime_seconds{{job='{locks.Job}'}}) > 10 * {Prometheus.SecondsPerMinute}");
+        await TakeAsync(locks, "abandoned", "100ms");
+        await locks.SendAsync(HttpMethod.Delete, "/v1/locks/forced");
+        await locks.Redis.CliAsync("DEL", "locks:{deleted}");
+        foreach (var (lease, server) in new[] { (forced, 0), (forced, 1), (deleted, 0), (deleted, 1) })
+            (await locks.SendAsync(HttpMethod.Put, lease, server: server)).Status.ShouldBe(HttpStatusCode.Gone);
+
+        foreach (var reason in new[] { "forced", "refused", "expired" })
+            (await locks.UntilFiringAsync("LeasesLost", reason)).ShouldStartWith($"Leases were lost ({reason}).");
+        await locks.UntilLoggedAsync("of lock 'abandoned' has ended without a release");
+        await locks.Prometheus.UntilAsync($"sum(redislocking_leases_lost_total{{job='{locks.Job}'}}) == 3");
+        await locks.Prometheus.UntilAsync($"max(sum by (instance) (redislocking_leases_held{{job='{locks.Job}'}})) == 20");
+    }
+
+    private static async Task LoseBeforeTheFirstScrapeAsync(WatchedInstallation locks)
+    {
+        await TakeAsync(locks, "a", "10m");
+        await locks.SendAsync(HttpMethod.Delete, "/v1/locks/a");
+        await locks.UntilLoggedAsync("has ended without a release");
+
+        locks.Scrape();
+
+        await locks.UntilFiringAsync("LeasesLost", "forced");
+        await locks.UntilResolvedAsync("LeasesLost");
+    }
+
+    private static async Task StopRedisAsync(WatchedInstallation locks)
+    {
+        await locks.Redis.KillAsync();
+        (await locks.SendAsync(HttpMethod.Post, "/v1/locks/a")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        await locks.UntilFiringAsync("RequestsFail");
+        await locks.UntilFiringAsync("RedisAway");
+
+        await locks.Redis.RestartAsync();
+
+        await locks.UntilResolvedAsync("RedisAway");
+    }
+
+    private static async Task FillRedisAsync(WatchedInstallation locks)
+    {
+        const int Megabyte = 1_000_000;
+        await locks.Redis.CliAsync("CONFIG", "SET", "maxmemory", Number(40 * Megabyte));
+        for (var number = 0; number < 8; number++)
+            await FillAsync($"first-{number}");
+        (await locks.UntilFiringAsync("RedisNearlyFull")).ShouldMatch(@"^Redis uses [78]\d% of its maxmemory\.");
+        (await locks.FiredAsync()).ShouldNotContain("RedisFull");
+
+        await FillAsync("last-0");
+        await FillAsync("last-1");
+
+        await locks.UntilFiringAsync("RedisFull");
+
+        // The allocator rounds this up to 3.5 MiB.
+        Task FillAsync(string key) => locks.Redis.CliAsync("SETRANGE", key, Number(3_600_000), "x");
+
+        static string Number(int bytes) => bytes.ToString(CultureInfo.InvariantCulture);
+    }
+
+    private static async Task QueueUpAsync(WatchedInstallation locks)
+    {
+        await TakeAsync(locks, "a", "10m");
+        using var leaving = new CancellationTokenSource();
+        var waiters = Task.WhenAll(Enumerable.Range(0, 20).Select(WaitAsync));
+
+        await locks.UntilFiringAsync("LongQueues");
+
+        await leaving.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(() => waiters.WithPatience());
+        await locks.UntilResolvedAsync("LongQueues");
+
+        // The waits end at different times, so that the queue is never empty.
+        async Task WaitAsync(int number)
+        {
+            while (true)
+                (await locks.SendAsync(HttpMethod.Post, "/v1/locks/a", new { wait = $"{40 + number}s" }, cancellationToken: leaving.Token)).Status.ShouldBe(HttpStatusCode.Conflict);
+        }
+    }
+
+    private static async Task BreakKeysAsync(WatchedInstallation locks)
+    {
+        await File.WriteAllTextAsync(locks.KeysFile, """{ "ApiKeys": [ }""");
+        await locks.UntilFiringAsync("KeysFileWrong");
+
+        await locks.StopServerAsync();
+
+        await locks.UntilFiringAsync("ServiceDown");
+    }
+
+    private static async Task<string> TakeAsync(WatchedInstallation locks, string name, string ttl)
+    {
+        var (status, lease) = await locks.SendAsync(HttpMethod.Post, $"/v1/locks/{name}", new { ttl });
+        status.ShouldBe(HttpStatusCode.Created);
+        return lease!;
+    }
+}

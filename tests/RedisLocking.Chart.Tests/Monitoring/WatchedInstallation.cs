@@ -1,0 +1,113 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using RedisLocking.Chart.Tests.Rendering;
+using RedisLocking.Chart.Tests.Server;
+using RedisLocking.Chart.Tests.Tools;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Chart.Tests.Monitoring;
+
+/// <summary>A release of the chart as processes: a Redis of its own, and servers with the chart's environment, which Prometheus scrapes.</summary>
+internal sealed class WatchedInstallation(string release, RenderedChart chart, RedisServer redis, Prometheus prometheus) : IAsyncDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-alerts-").FullName;
+    private readonly List<Pod> _pods = [];
+    private readonly HttpClient _http = new();
+
+    public RedisServer Redis => redis;
+
+    public Prometheus Prometheus => prometheus;
+
+    public string KeysFile => Path.Combine(_folder, "api-keys", "keys.json");
+
+    /// <summary>The name of the Service of its metrics, which is the label <c>job</c>.</summary>
+    public string Job => chart.Of("Service").Single(service => service.Name.EndsWith("-metrics", StringComparison.Ordinal)).Name;
+
+    private string Alerts => $"alertstate='firing', installation='{release}-redis-locking'";
+
+    private IReadOnlyDictionary<string, string> Keys => chart.Of("Secret").Single(secret => secret.Data.ContainsKey("keys.json")).Data;
+
+    public static async Task<WatchedInstallation> CreateAsync(ChartTools tools, Prometheus prometheus, string release, string alerts)
+    {
+        var redis = await RedisServer.StartAsync();
+        var values = $$"""{ store: external, externalRedis: { hosts: ["{{redis.Endpoint}}"] }, drainDelaySeconds: 1, metrics: { alerts: { enabled: true, {{alerts}} } } }""";
+        var installation = new WatchedInstallation(release, await tools.RenderAsync(values, release: release), redis, prometheus);
+        Directory.CreateDirectory(Path.GetDirectoryName(installation.KeysFile)!);
+        await File.WriteAllTextAsync(installation.KeysFile, installation.Keys["keys.json"]);
+        return installation;
+    }
+
+    public Task LoadRulesAsync() => prometheus.AddRulesAsync(release, AlertRules.FileOf(chart));
+
+    public void Scrape() => prometheus.SetTargets(Job, _pods.Select(pod => pod.MetricsPort));
+
+    /// <summary>Starts a server, and waits until it is ready. As in a cluster, it is scraped before that.</summary>
+    public async Task StartServerAsync(bool isScraped = true)
+    {
+        var (port, metricsPort) = (LoopbackPort.Pick(), LoopbackPort.Pick());
+        var environment = ContainerEnvironment.Read(chart, PodTemplate.Of(chart.Of("Deployment").Single())!.Containers.Single(), new Dictionary<string, string>());
+        (environment["ASPNETCORE_HTTP_PORTS"], environment["Metrics__Port"]) = ($"{port}", $"{metricsPort}");
+        var process = ServerProcess.Start(
+            Directory.CreateDirectory(Path.Combine(_folder, $"{port}")).FullName,
+            ["env", .. environment.Select(variable => $"{variable.Key}={variable.Value.Replace("/etc/redis-locking", _folder)}"), "dotnet", Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll")]);
+        _pods.Add(new Pod(process, port, metricsPort));
+        if (isScraped)
+            Scrape();
+        await Eventually.BecomesTrueAsync(() => process.HasExited || process.Log.Contains("Application started", StringComparison.Ordinal), "the server has started", TimeSpan.FromMinutes(2));
+        process.HasExited.ShouldBeFalse(process.Log);
+        await Eventually.BecomesTrueAsync(async () => (await SendAsync(HttpMethod.Get, "/readyz", server: ^1)).Status == HttpStatusCode.OK, "the server is ready");
+    }
+
+    /// <summary>Stops the oldest server with SIGTERM.</summary>
+    public async Task StopServerAsync()
+    {
+        var process = _pods[0].Process;
+        (await Command.RunAsync("sh", ["-c", $"kill -TERM {process.Id}"])).ExitCode.ShouldBe(0);
+        await Eventually.BecomesTrueAsync(() => process.HasExited, "the server has stopped");
+        await process.DisposeAsync();
+        _pods.RemoveAt(0);
+        Scrape();
+    }
+
+    public async Task<(HttpStatusCode Status, string? Location)> SendAsync(HttpMethod method, string path, object? body = null, Index server = default, CancellationToken cancellationToken = default)
+    {
+        using var request = new HttpRequestMessage(method, $"http://127.0.0.1:{_pods[server].Port}{path}") { Content = body is null ? null : JsonContent.Create(body) };
+        request.Headers.Authorization = new("Bearer", Keys["admin-key"]);
+        using var answer = await _http.SendAsync(request, cancellationToken);
+        return (answer.StatusCode, answer.Headers.Location?.OriginalString);
+    }
+
+    public Task UntilLoggedAsync(string text) => Eventually.BecomesTrueAsync(() => _pods.Exists(pod => pod.Process.Log.Contains(text, StringComparison.Ordinal)), $"a server has logged '{text}'");
+
+    public Task UntilScrapedAsync() => prometheus.UntilAsync($"count(redislocking_service_redis_up{{job='{Job}'}}) == {_pods.Count}");
+
+    /// <summary>Waits until an alert fires, and returns its summary.</summary>
+    /// <param name="alert">Its name after <c>RedisLocking</c>.</param>
+    /// <param name="reason">Its label for the reason of a loss. Empty if it has none.</param>
+    public async Task<string> UntilFiringAsync(string alert, string reason = "")
+    {
+        await prometheus.UntilAsync($"ALERTS{{{Alerts}, alertname='RedisLocking{alert}', redislocking_reason='{reason}'}}");
+        return (await prometheus.GetAsync("alerts"))["alerts"].Items().Single(IsIt)["annotations"].Text("summary")!;
+
+        bool IsIt(JsonNode one) => one["labels"] is var labels
+            && labels.Text("installation") == $"{release}-redis-locking" && labels.Text("alertname") == $"RedisLocking{alert}" && (labels.Text("redislocking_reason") ?? "") == reason;
+    }
+
+    public Task UntilResolvedAsync(string alert) => prometheus.UntilAsync($"absent(ALERTS{{{Alerts}, alertname='RedisLocking{alert}'}})");
+
+    /// <summary>The alerts that have ever fired, by their names after <c>RedisLocking</c>.</summary>
+    public async Task<IEnumerable<string>> FiredAsync() =>
+        (await prometheus.QueryAsync($"count by (alertname) (count_over_time(ALERTS{{{Alerts}}}[1h]))")).Select(series => series["metric"].Text("alertname")!["RedisLocking".Length..]);
+
+    public async ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        foreach (var pod in _pods)
+            await pod.Process.DisposeAsync();
+        await redis.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private sealed record Pod(ServerProcess Process, int Port, int MetricsPort);
+}

@@ -1,0 +1,47 @@
+using System.Diagnostics.Metrics;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Diagnostics;
+
+public sealed class ZeroCountsTests
+{
+    private static readonly string[] Kinds = ["mutex", "read", "write", "semaphore", "election", "session"];
+
+    [Theory]
+    [InlineData("acquisitions", "result", "granted conflict unavailable cancelled")]
+    [InlineData("releases", "result", "released not_ours unavailable exchanged")]
+    [InlineData("renewals", "result", "renewed refused unavailable")]
+    [InlineData("leases.lost", "reason", "expired refused unavailable max_hold forced session shutdown")]
+    [InlineData("handoffs", "handoff", "local remote promoted")]
+    [InlineData("leases.held", null, "")]
+    [InlineData("claims.expired", null, "")]
+    [InlineData("deadlocks", null, "")]
+    [InlineData("deadlock.victims", null, "")]
+    public void A_listener_that_starts_after_the_provider_finds_each_series_at_0(string counter, string? tag, string values)
+    {
+        using var factory = new Measurements();
+        using var unused = new RedisLockProvider(new RedisLockOptions { ConnectionString = $"127.0.0.1:{LoopbackPort.Pick()}" }, meterFactory: factory);
+        using var late = new Measurements(factory);
+
+        Collect(factory);
+
+        var name = $"redislocking.{counter}";
+        late.Tags(name).ShouldBe(
+            Kinds.SelectMany(kind => values.Split(' ').Select(value => $"redislocking.lock.kind={kind}{(tag is null ? "" : $" redislocking.{tag}={value}")}")), ignoreOrder: true);
+        late.Tags(name).SelectMany(tags => late.Values(name, tags)).ShouldAllBe(value => value == 0);
+        late.Values("redislocking.sweeps", "").ShouldBe([0]);
+    }
+
+    // As an exporter does before it reads its sums.
+    private static void Collect(IMeterFactory factory)
+    {
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, self) =>
+        {
+            if (instrument.Meter.Scope == factory)
+                self.EnableMeasurementEvents(instrument);
+        };
+        listener.Start();
+        listener.RecordObservableInstruments();
+    }
+}
