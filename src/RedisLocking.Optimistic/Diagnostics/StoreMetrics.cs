@@ -22,6 +22,12 @@ internal sealed class StoreMetrics : IDisposable
         _watches = meter.CreateUpDownCounter<long>("redislocking.store.watches", "{watch}", "Watches that are open now.");
         _changes = meter.CreateCounter<long>("redislocking.store.watch.changes", "{change}", "Changes that watches have returned.");
         _compacted = meter.CreateCounter<long>("redislocking.store.history.misses", "{read}", "Reads and watches that needed history which is no longer kept.");
+        ZeroCounts.Register(meter, () =>
+        {
+            _watches.Add(0);
+            _changes.Add(0);
+            _compacted.Add(0);
+        });
     }
 
     public bool MeasuresCalls => _calls.Enabled;

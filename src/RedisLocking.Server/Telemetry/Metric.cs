@@ -45,6 +45,7 @@ internal sealed class Metric
         lock (_gate)
         {
             var series = Find(tags);
+            series.IsMeasured = true;
             switch (_type)
             {
                 case MetricType.Counter or MetricType.UpDown:
@@ -57,6 +58,24 @@ internal sealed class Metric
                     series.Set(value);
                     break;
             }
+        }
+    }
+
+    /// <summary>Removes the series without a measurement since the last call. The last value of a former primary must not keep an alert firing.</summary>
+    public void KeepOnlyMeasured()
+    {
+        lock (_gate)
+        {
+            if (_series.RemoveAll(series => !series.IsMeasured && series != _overflow) > 0)
+            {
+                foreach (var (code, same) in _byHash)
+                {
+                    if (same.RemoveAll(series => !series.IsMeasured) > 0 && same.Count == 0)
+                        _byHash.Remove(code);
+                }
+            }
+
+            _series.ForEach(series => series.IsMeasured = false);
         }
     }
 

@@ -7,6 +7,7 @@ namespace RedisLocking.Server.Telemetry;
 /// <summary>Collects the measurements of the process and of one application.</summary>
 internal sealed class MetricListener : IDisposable
 {
+    private readonly Lock _collecting = new();
     private readonly MeterListener _listener = new();
     private readonly ConcurrentDictionary<Instrument, Metric> _metrics = new();
 
@@ -15,7 +16,7 @@ internal sealed class MetricListener : IDisposable
         var wanted = meters.ToHashSet(StringComparer.Ordinal);
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (wanted.Contains(instrument.Meter.Name) && (instrument.Meter.Scope is null || instrument.Meter.Scope == factory) && TypeOf(instrument) is { } type)
+            if (wanted.Contains(instrument.Meter.Name) && (instrument.Meter.Scope == factory || instrument.Meter.Name == MeteredSources.Runtime) && TypeOf(instrument) is { } type)
                 listener.EnableMeasurementEvents(instrument, _metrics.GetOrAdd(instrument, new Metric(instrument, type, BoundsOf(instrument))));
         };
         Listen<byte>();
@@ -31,7 +32,13 @@ internal sealed class MetricListener : IDisposable
     /// <summary>The current metrics, ordered by name.</summary>
     public IReadOnlyList<Metric> Collect()
     {
-        _listener.RecordObservableInstruments();
+        lock (_collecting)
+        {
+            _listener.RecordObservableInstruments();
+            foreach (var (_, metric) in _metrics.Where(pair => pair.Key.IsObservable))
+                metric.KeepOnlyMeasured();
+        }
+
         return [.. _metrics.Values.OrderBy(metric => metric.Name, StringComparer.Ordinal)];
     }
 

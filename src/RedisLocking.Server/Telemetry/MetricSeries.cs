@@ -15,6 +15,9 @@ internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, IReadOn
     /// <summary>The number of measurements in each bucket. The last bucket is above all bounds.</summary>
     public IReadOnlyList<long>? Counts => _counts;
 
+    /// <summary>Whether it has had a measurement since the last collection.</summary>
+    public bool IsMeasured { get; set; }
+
     public void Add(double value) => Value += value;
 
     public void Set(double value) => Value = value;

@@ -8,13 +8,13 @@ public sealed partial class TelemetryTests
     private const string Page = "docs/telemetry.md";
 
     [Theory]
-    [InlineData("RedisLocking", "src/RedisLocking/Diagnostics/LockMetrics.cs")]
+    [InlineData("RedisLocking", "src/RedisLocking/Diagnostics/LockMetrics.cs", "src/RedisLocking.Hosting/Diagnostics/JobMetrics.cs")]
     [InlineData("RedisLocking.AspNetCore", "src/RedisLocking.AspNetCore/Diagnostics/RequestMetrics.cs")]
     [InlineData("RedisLocking.Optimistic", "src/RedisLocking.Optimistic/Diagnostics/StoreMetrics.cs")]
-    [InlineData("RedisLocking.Server", "src/RedisLocking.Server/Telemetry/ServiceMetrics.cs")]
-    public void A_meters_table_has_its_instruments(string meter, string source)
+    [InlineData("RedisLocking.Server", "src/RedisLocking.Server/Telemetry/ServiceMetrics.cs", "src/RedisLocking.Server/Status/RedisMonitor.cs")]
+    public void A_meters_table_has_its_instruments(string meter, params string[] sources)
     {
-        var code = RepositoryFiles.Read(source);
+        var code = string.Concat(sources.Select(RepositoryFiles.Read));
         code.ShouldContain($"MeterName = \"{meter}\"");
 
         MarkdownTable.Find(Page, $"meter `{meter}`").Rows
@@ -43,8 +43,8 @@ public sealed partial class TelemetryTests
 
     [Fact]
     public void The_table_of_warnings_has_the_event_ids() =>
-        MarkdownTable.Find(Page, "event id in `RedisLocking`").Rows.Select(row => row[0])
-            .ShouldBe(Warning().Matches(RepositoryFiles.Read("src/RedisLocking/Diagnostics/LockLog.cs") + RepositoryFiles.Read("src/RedisLocking.Core/IsolatedLogger.cs") + RepositoryFiles.Read("src/RedisLocking.Core/Flows/FlowLog.cs")).Select(match => match.Groups["id"].Value));
+        MarkdownTable.Find(Page, "event id in `RedisLocking`").Rows.SelectMany(row => row[0].Split(", "))
+            .ShouldBe(Warning().Matches(RepositoryFiles.Read("src/RedisLocking/Diagnostics/LockLog.cs") + RepositoryFiles.Read("src/RedisLocking.Core/IsolatedLogger.cs") + RepositoryFiles.Read("src/RedisLocking.Core/Flows/FlowLog.cs")).Select(match => match.Groups["id"].Value), ignoreOrder: true);
 
     private static string TypeOf(Match instrument)
     {
@@ -59,7 +59,7 @@ public sealed partial class TelemetryTests
         return instrument.Groups["unit"].Value is "s" ? $"{type}, s" : type;
     }
 
-    [GeneratedRegex("""\.Create(?<type>[A-Za-z]+?)(<[a-z]+>)?\("(?<name>redislocking[a-z.]+)",( \(\) => [^,]+,)? "(?<unit>[^"]+)",""", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex("""\.Create(?<type>[A-Za-z]+?)(<[a-z]+>)?\(\s*"(?<name>redislocking[a-z._]+)"([^;]*? "(?<unit>s)",)?""", RegexOptions.ExplicitCapture)]
     private static partial Regex Instrument();
 
     [GeneratedRegex("""const string \w+ = "(?<value>[^"]+)";""", RegexOptions.ExplicitCapture)]

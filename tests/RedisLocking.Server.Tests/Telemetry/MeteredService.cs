@@ -31,14 +31,10 @@ internal sealed class MeteredService(TestService service, int port) : IAsyncDisp
 
     public static async Task ShouldSumToAsync(string expected, string metric, params MeteredService[] replicas)
     {
-        var sum = "";
-        await Record.ExceptionAsync(() => Eventually.BecomesTrueAsync(
-            async () =>
-            {
-                await Task.Delay(100);
-                return (sum = await SumAsync(metric, replicas)) == expected;
-            },
-            metric));
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        string sum;
+        while ((sum = await SumAsync(metric, replicas)) != expected && !patience.IsCancellationRequested)
+            await Task.Delay(100);
         sum.ShouldBe(expected, metric);
     }
 

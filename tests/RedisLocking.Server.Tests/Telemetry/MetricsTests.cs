@@ -59,6 +59,21 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
         string.Join(' ', FormatMistakes(text)).ShouldContain(mistake);
 
     [Fact]
+    public void Collect_SeriesThatIsNoLongerObserved_IsLeftOut()
+    {
+        using var meter = new Meter("RedisLocking.Test.Observed");
+        using var listener = new MetricListener([meter.Name]);
+        var server = "";
+        meter.CreateObservableGauge("some.size", () => new Measurement<int>(7, new KeyValuePair<string, object?>("server", server)));
+
+        foreach (var primary in new[] { "first", "second", "first" })
+        {
+            server = primary;
+            Samples(PrometheusText.Write(listener.Collect())).ShouldBe([$"some_size{{server=\"{primary}\"}} 7"]);
+        }
+    }
+
+    [Fact]
     public void Write_EveryKindOfInstrument_IsReadAsItIs()
     {
         using var meter = new Meter("RedisLocking.Test");

@@ -20,13 +20,15 @@ public sealed class OtlpExportTests
         {
             await service.Http.PostAsync($"/v1/locks/{name}");
             await service.Http.PostAsync($"/v1/locks/{name}");
+            await service.Http.GetAsync("/readyz");
         }
 
         var spans = receiver.Spans.Where(span => span["url.path"] == $"/v1/locks/{name}").ToList();
 
         spans.Select(span => span["http.response.status_code"]).ShouldBe(["201", "409"], ignoreOrder: true);
         spans.ShouldAllBe(span => span.Name == $"POST {span["http.route"]}" && span["http.route"].StartsWith("/v1/locks/{") && span["http.request.method"] == "POST");
-        receiver.BodiesAt("/v1/metrics").ShouldNotBeEmpty();
+        receiver.Spans.ShouldNotContain(span => span["url.path"] == "/readyz");
+        receiver.BodiesAt("/v1/metrics").ShouldContain(body => Encoding.UTF8.GetString(body).Contains("redislocking.leases.lost"), "its series start at 0");
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
         await Eventually.BecomesTrueAsync(async () => (await replica.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "it is ready");
         await replica.Http.GetAsync("/healthz");
 
-        foreach (var counter in new[] { "acquisitions", "releases", "renewals", "leases_lost", "service_unavailable", "service_waiting_refused" })
+        foreach (var counter in new[] { "acquisitions", "releases", "renewals", "leases_lost", "service_unavailable", "service_waiting_refused", "store_history_misses", "store_watch_changes" })
             (await replica.ReadAsync($"redislocking_{counter}_total")).Values.Distinct().ShouldBe([0], counter);
         foreach (var histogram in new[] { "redislocking_wait_duration_seconds", "redislocking_hold_duration_seconds", "redislocking_call_locks", "http_server_request_duration_seconds" })
             (await replica.ReadAsync($"{histogram}_count")).ShouldBeEmpty(histogram);
