@@ -33,7 +33,7 @@
   labels:
     severity: warning
   annotations:
-    summary: Requests got a 503 because of Redis. Read the cause in the log of the service (event 5).
+    summary: Requests got a 503 because of Redis. Read the cause in the log of the service (events 5 and 19).
     description: Redis restarted, failed over, was too slow or full, or refused a command. Clients that repeat their requests outlast a short outage.
 
 {{- range $name, $level := dict "RedisLockingRedisNearlyFull" (list "warning" .thresholds.memoryPercent "5m") "RedisLockingRedisFull" (list "critical" .thresholds.criticalMemoryPercent "1m") }}
@@ -80,5 +80,5 @@
     severity: critical
   annotations:
     summary: Prometheus gets no metrics from the lock service. Check its pods, networkPolicy.monitoring and metrics.alerts.selector.
-    description: Either no server runs, or none is scraped. Until then, none of the other alerts can fire.
+    description: Either no server runs, or none is scraped. Without metrics, none of the other alerts can fire.
 {{- end -}}
