@@ -55,11 +55,12 @@ internal sealed class KnownLeases(LockMetrics metrics)
         var unknown = new Dictionary<string, int>(StringComparer.Ordinal);
         foreach (var one in locks)
         {
-            if (one.Holders.FirstOrDefault(holder => holder.IsDetached) is not { } detached)
+            if (one.Holders.FirstOrDefault(holder => LeaseKind.IsDetached(holder.LeaseId)) is not { } detached)
                 continue;
             var kind = LeaseKind.Of(detached.LeaseId);
-            var count = one.HolderCount - one.Holders.Count(holder => !holder.IsDetached) - Of(one.Name.Value).Count(lease => LeaseKind.IsDetached(lease.Id));
-            unknown[kind] = unknown.GetValueOrDefault(kind) + count;
+            var held = one.HolderCount - one.Holders.Count(holder => !LeaseKind.IsDetached(holder.LeaseId));
+            var known = Of(one.Name.Value).Count(lease => LeaseKind.IsDetached(lease.Id));
+            unknown[kind] = unknown.GetValueOrDefault(kind) + held - known;
         }
 
         foreach (var kind in unknown.Keys.Union(_unknownByKind.Keys, StringComparer.Ordinal))

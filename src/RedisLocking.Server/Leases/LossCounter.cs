@@ -44,7 +44,7 @@ internal sealed class LossCounter(LostLeases lost, IIdempotencyRecords records, 
         {
             return await records.BeginAsync(new RequestNote(key, Guid.NewGuid().ToByteArray()), Remembered, stopping) is null;
         }
-        catch (Exception failure) when (StoreConnection.IsUnavailable(failure))
+        catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)
         {
             // A loss that is counted twice does less harm than one that raises no alert.
             return true;

@@ -141,6 +141,25 @@ public sealed class LostLeaseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_rest_of_a_MinHold_is_no_lease_even_if_it_is_forced()
+    {
+        var lease = await TakeAsync(Locks.Mutex("a", new LeaseOptions { MinHold = TimeSpan.FromMinutes(5), Owner = "released-by-hand" }));
+        _events.Report(EventOf(LockEventType.Granted, lease));
+        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(1);
+        await lease.ReleaseAsync();
+        _events.ReportReleased(lease, _time.GetUtcNow());
+
+        _time.Advance(Ttl);
+        await PollAsync();
+        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(0);
+        var forced = await Administration.ForceReleaseAsync("a");
+        _events.Report(new LockEvent(LockEventType.Forced, "a", _time.GetUtcNow(), Token: forced!.FencingToken));
+
+        ReasonsAfterGrace().ShouldBeEmpty();
+        _service.Services.GetRequiredService<EventHistory>().Of("a").Select(one => one.Type).ShouldBe([LockEventType.Forced, LockEventType.Released, LockEventType.Granted]);
+    }
+
+    [Fact]
     public async Task A_missed_lease_that_ended_before_this_replica_started_is_lost()
     {
         var lease = await TakeAsync(Locks.Mutex("a"));

@@ -12,7 +12,7 @@
     summary: Leases were lost ({{ "{{ $labels.redislocking_reason }}" }}). Find their locks and owners in the log of the service (event 30), and check their work.
     description: >-
       Two holders may have worked at once.
-      expired: a client crashed, paused or could not renew in time; fix it, or choose a longer TTL.
+      expired: a client crashed, paused or could not renew in time; fix it, or choose a longer TTL. A client that lets leases expire on purpose can release them with minHold.
       forced: an administrator took the lock away.
       refused: the lease was gone early; look for a flush, an eviction or a failover of Redis.
 
