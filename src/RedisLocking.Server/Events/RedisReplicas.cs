@@ -10,7 +10,7 @@ namespace RedisLocking.Server.Events;
 /// Exchanges events with the other replicas, in batches on one channel of their common Redis. A lost message, or more events than can
 /// be sent, costs an operator a line in a stream, or lets a released lease count as lost. No lock depends on them.
 /// </summary>
-internal sealed class RedisReplicas(StoreConnection connection, TimeProvider time, ILogger<RedisReplicas> logger) : BackgroundService, IReplicas
+internal sealed class RedisReplicas : BackgroundService, IReplicas
 {
     /// <summary>The number of events that may wait to be sent. Above it, the oldest are dropped.</summary>
     private const int MostUnsent = 10_000;
@@ -28,14 +28,24 @@ internal sealed class RedisReplicas(StoreConnection connection, TimeProvider tim
     private readonly Channel<LockEvent> _unsent = Channel.CreateBounded<LockEvent>(
         new BoundedChannelOptions(MostUnsent) { SingleReader = true, FullMode = BoundedChannelFullMode.DropOldest });
 
-    private readonly byte[] _self = ReplicaId.New(connection.Database);
-
+    private readonly StoreConnection _connection;
+    private readonly TimeProvider _time;
+    private readonly ILogger<RedisReplicas> _logger;
+    private readonly byte[] _self;
     private volatile bool _hasFailed;
+
+    public RedisReplicas(StoreConnection connection, TimeProvider time, ILogger<RedisReplicas> logger)
+    {
+        (_connection, _time, _logger, _self) = (connection, time, logger, ReplicaId.New(connection.Database));
+
+        // Before any service starts. If a probe opened the connection first, this replica would never subscribe.
+        connection.WhenOpened(redis => _ = SubscribeAsync(redis));
+    }
 
     public Action<LockEvent>? OnReceived { get; set; }
 
     // The client added its channel prefix in the first release. It is kept, so that old and new replicas receive each other's events.
-    private RedisChannel Topic => RedisChannel.Literal($"{connection.ChannelPrefix}{connection.KeyPrefix}:service:events");
+    private RedisChannel Topic => RedisChannel.Literal($"{_connection.ChannelPrefix}{_connection.KeyPrefix}:service:events");
 
     public void Tell(LockEvent one) => _unsent.Writer.TryWrite(one);
 
@@ -43,26 +53,25 @@ internal sealed class RedisReplicas(StoreConnection connection, TimeProvider tim
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         if (_unsent.Writer.TryComplete() && !_hasFailed && ExecuteTask is { } sending)
-            await sending.WaitAsync(LastEvents, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await sending.WaitAsync(LastEvents, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await base.StopAsync(cancellationToken);
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        connection.WhenOpened(redis => _ = SubscribeAsync(redis));
         while (!stoppingToken.IsCancellationRequested)
         {
             try
             {
-                await connection.OpenAsync(stoppingToken);
+                await _connection.OpenAsync(stoppingToken);
                 await SendAsync(stoppingToken);
                 return;
             }
             catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)
             {
                 Note(failure.Message);
-                await Task.Delay(PauseAfterFailure, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(PauseAfterFailure, _time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -86,12 +95,12 @@ internal sealed class RedisReplicas(StoreConnection connection, TimeProvider tim
         var batch = new List<LockEvent>();
         while (await _unsent.Reader.WaitToReadAsync(stopping))
         {
-            await Task.Delay(Gathering, time, stopping);
+            await Task.Delay(Gathering, _time, stopping);
             while (batch.Count < MostInOneMessage && _unsent.Reader.TryRead(out var one))
                 batch.Add(one);
             byte[] message = [.. _self, .. JsonSerializer.SerializeToUtf8Bytes(batch, EventsJson.Default.ListLockEvent)];
             batch.Clear();
-            await connection.AskAsync(redis => redis.GetSubscriber().PublishAsync(Topic, message), stopping);
+            await _connection.AskAsync(redis => redis.GetSubscriber().PublishAsync(Topic, message), stopping);
             _hasFailed = false;
         }
     }
@@ -99,7 +108,7 @@ internal sealed class RedisReplicas(StoreConnection connection, TimeProvider tim
     private void OnMessage(ReadOnlySpan<byte> message)
     {
         // Redis sends messages to the clients of all logical databases. A replica also gets its own messages, and skips them.
-        if (message.Length < ReplicaId.Length || message.StartsWith(_self) || (ReplicaId.DatabaseOf(message) is { } database && database != connection.Database))
+        if (message.Length < ReplicaId.Length || message.StartsWith(_self) || (ReplicaId.DatabaseOf(message) is { } database && database != _connection.Database))
             return;
         try
         {
@@ -115,7 +124,7 @@ internal sealed class RedisReplicas(StoreConnection connection, TimeProvider tim
     private void Note(string failure)
     {
         if (!_hasFailed)
-            logger.NoticesFailed(failure);
+            _logger.NoticesFailed(failure);
         _hasFailed = true;
     }
 }

@@ -20,11 +20,22 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
         await Eventually.BecomesTrueAsync(async () => (await replica.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "it is ready");
         await replica.Http.GetAsync("/healthz");
 
-        foreach (var counter in new[] { "acquisitions", "releases", "renewals", "leases_lost", "service_unavailable", "service_waiting_refused", "store_history_misses", "store_watch_changes" })
+        foreach (var counter in new[] { "acquisitions", "releases", "renewals", "leases_lost", "service_unavailable", "service_waiting_refused" })
             (await replica.ReadAsync($"redislocking_{counter}_total")).Values.Distinct().ShouldBe([0], counter);
         foreach (var histogram in new[] { "redislocking_wait_duration_seconds", "redislocking_hold_duration_seconds", "redislocking_call_locks", "http_server_request_duration_seconds" })
             (await replica.ReadAsync($"{histogram}_count")).ShouldBeEmpty(histogram);
         (await replica.ReadAsync("redislocking_service_uptime_seconds"))[""].ShouldBeGreaterThan(0);
+    }
+
+    [Fact]
+    public async Task The_counters_of_values_start_at_0_with_their_store()
+    {
+        await using var replica = await StartAsync(port => TestService.StartAsync(redis.Server, port));
+
+        await replica.Http.GetAsync("/v1/kv/a");
+
+        foreach (var metric in new[] { "watches", "watch_changes_total", "history_misses_total" })
+            (await replica.ReadAsync($"redislocking_store_{metric}")).Values.ShouldBe([0], metric);
     }
 
     [Fact]
