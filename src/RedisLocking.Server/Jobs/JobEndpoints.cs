@@ -3,6 +3,7 @@ using RedisLocking.Jobs;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Bodies;
+using RedisLocking.Server.Events;
 using RedisLocking.Server.Leases;
 using RedisLocking.Server.Names;
 using RedisLocking.Server.Problems;
@@ -40,7 +41,7 @@ internal static class JobEndpoints
             ? TypedResults.Ok(JobAnswer.Of(requested.Name, await JobRecords.Of(locks).ReadAsync(requested.Name, context.RequestAborted)))
             : ServiceProblems.OtherPrefix();
 
-    private static async Task<IResult> BeginAsync(HttpContext context, string lease, ILockProvider locks)
+    private static async Task<IResult> BeginAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
         var found = FindMutex(context, locks, lease);
         var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.BeginJobBody, $"a JSON object with occurrence, {OccurrenceBody.Form}, and optionally maxAttempts, a whole number");
@@ -52,11 +53,11 @@ internal static class JobEndpoints
         }
         catch (LockLostException)
         {
-            return ServiceProblems.LeaseGone();
+            return events.Gone(found);
         }
     }
 
-    private static async Task<IResult> CompleteAsync(HttpContext context, string lease, ILockProvider locks)
+    private static async Task<IResult> CompleteAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
         var found = FindMutex(context, locks, lease);
         var occurrence = (await JsonRequestBody.RequireAsync(context, JobsJson.Default.OccurrenceBody, $"a JSON object with occurrence, {OccurrenceBody.Form}")).ReadOccurrence();
@@ -64,7 +65,7 @@ internal static class JobEndpoints
         // The work is done, so it is recorded even if the client hangs up.
         return await WriteAsync(context, locks, found.Name, records => records.CompleteAsync(HeldBy(found), occurrence, CancellationToken.None))
             ? TypedResults.NoContent()
-            : ServiceProblems.LeaseGone();
+            : events.Gone(found);
     }
 
     private static async Task<IResult> CancelAsync(HttpContext context, string lease, ILockProvider locks)

@@ -35,7 +35,7 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
         await replica.Http.GetAsync("/v1/kv/a");
 
         foreach (var metric in new[] { "watches", "watch_changes_total", "history_misses_total" })
-            (await replica.ReadAsync($"redislocking_store_{metric}")).Values.ShouldBe([0], metric);
+            (await replica.ReadAsync($"redislocking_store_{metric}"))[""].ShouldBe(0, metric);
     }
 
     [Fact]
@@ -48,9 +48,10 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
         await server.KillAsync();
 
         var answers = await Task.WhenAll(
-            replica.Http.PostAsync("/v1/locks/b"), replica.Http.PostAsync("/v1/locks/c", body: null, ("Idempotency-Key", "c")), replica.Http.PutAsync(held.Lease), replica.Http.GetAsync("/readyz"));
+            replica.Http.PostAsync("/v1/locks/b"), replica.Http.PostAsync("/v1/locks/c", body: null, ("Idempotency-Key", "c")), replica.Http.PutAsync(held.Lease));
+        await Eventually.BecomesTrueAsync(async () => (await replica.Http.GetAsync("/readyz")).Status == HttpStatusCode.ServiceUnavailable, "a probe has failed too");
 
-        answers.ShouldAllBe(answer => answer.Status == HttpStatusCode.ServiceUnavailable);
+        answers.Select(answer => answer.Status).ShouldAllBe(status => status == HttpStatusCode.ServiceUnavailable);
         await ShouldSumToAsync("=3", Unavailable, replica);
     }
 
