@@ -142,6 +142,7 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
         Administration = new RedisLockAdministration(runner, [mutexes, _permits], _host.Background, options.OperationDeadline);
         _jobs = new RedisJobRecords(runner, _acks, options.OperationDeadline);
         Answers = new RedisAnswerStore(runner, options.OperationDeadline);
+        Scripts = new ScriptResender(runner, options.OperationDeadline);
     }
 
     /// <summary>Shows which locks are held, and takes locks away. With dependency injection, inject it as <see cref="ILockAdministration"/>.</summary>
@@ -156,6 +157,9 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
 
     /// <summary>The number of lease ids that are being swept. Tests use it to check that nothing is left behind.</summary>
     internal int Sweeping => _sweeper.Count;
+
+    /// <summary>Runs scripts on the connection of the locks, for the probe of the lock service.</summary>
+    internal ScriptResender Scripts { get; }
 
     /// <summary>Whether a slot that is held off begins the wait of all slots. A trial on a user's Cluster must not write that many keys.</summary>
     internal bool SpreadsHoldOff { get; init; } = true;

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RedisLocking.Scripting;
-using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Status;
 
@@ -8,16 +7,13 @@ namespace RedisLocking.Server.Status;
 /// Checks whether the store would renew a lease. It takes no lock, because a Redis that grants none, such as a full one, must stay in
 /// reach of the holders. Only one check runs at a time, and its result is used for a second.
 /// </summary>
-/// <param name="locks">The locks.</param>
-/// <param name="time">The clock.</param>
-/// <param name="connection">Null if the locks are in this process.</param>
-internal sealed class StoreHealth(ILockAdministration locks, TimeProvider time, StoreConnection? connection = null) : IHealthCheck
+internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHealthCheck
 {
     private static readonly TimeSpan Counts = TimeSpan.FromSeconds(1);
     private static readonly RedisScript Probe = RedisScript.LoadFrom(typeof(StoreHealth).Assembly, "Status/probe.lua");
 
     // Each replica has its own hash slot, so that a Cluster that lacks one shard does not take all of them away.
-    private readonly string _name = $"probe:{Guid.NewGuid():N}";
+    private readonly LockName _name = $"probe:{Guid.NewGuid():N}";
     private readonly Lock _gate = new();
     private Task<string?>? _last;
     private long _began;
@@ -50,32 +46,19 @@ internal sealed class StoreHealth(ILockAdministration locks, TimeProvider time, 
         }
     }
 
+    // On the connection of the locks, so that it follows a failover before a holder needs it.
     private async Task<string?> ProbeAsync()
     {
-        if (connection is null)
+        if (locks is not RedisLockProvider { Scripts: var scripts })
             return null;
         try
         {
-            var writes = connection.Scripts.CreateCall(Probe, $"{connection.KeyPrefix}:service:{{{_name}}}").RunAsync([], CancellationToken.None);
-            await Task.WhenAll(writes, ReachLocksAsync()).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await scripts.CreateCall(Probe, scripts.Runner.Keys.Of(_name).Lock).RunAsync([], CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             return null;
         }
-        catch (Exception failure) when (failure is StoreFailure or LockUnavailableException)
+        catch (StoreFailure failure)
         {
             return failure.Message;
-        }
-    }
-
-    /// <summary>The locks have another connection than the service.</summary>
-    private async Task ReachLocksAsync()
-    {
-        try
-        {
-            await locks.FindAsync(_name);
-        }
-        catch (LockUnavailableException refused) when (refused.InnerException is StoreFailure failure && ServerErrors.IsRefusedCommand(failure.Message))
-        {
-            // That is an answer too. A Redis user may renew locks without the right to administer them.
         }
     }
 }

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Server.Stores;
 
-/// <summary>The service's own connection to the Redis of the locks. It is used for the messages between replicas, for recorded answers, and for probes.</summary>
+/// <summary>The service's own connection to the Redis of the locks. It is used for the messages between replicas, for recorded answers, and to read its memory.</summary>
 internal sealed class StoreConnection : IAsyncDisposable
 {
     private readonly RedisConnection _connection;
