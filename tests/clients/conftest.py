@@ -40,6 +40,13 @@ def service(
         yield chosen
 
 
+@pytest.fixture(scope="session")
+def replica(servers: tuple[Redis, Service], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Service]:
+    """A second server on the worker's Redis. The first test that needs it starts it."""
+    with contextlib.closing(Service(tmp_path_factory.mktemp("replica"), servers[0])) as second:
+        yield second
+
+
 @pytest.fixture
 def proxy(service: Service) -> Iterator[Proxy]:
     with contextlib.closing(Proxy(service.port)) as started:

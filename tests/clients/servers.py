@@ -8,6 +8,7 @@ import signal
 import socket
 import subprocess
 import time
+import uuid
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -97,15 +98,19 @@ class Service(Server):
         ]
 
     def is_ready(self) -> bool:
+        """Uses each call of a client once, because its first use can take seconds on a busy machine."""
         try:
-            return self.call("GET", "/readyz")[0] == 200 and self.call("GET", "/v1/locks/ready")[0] == 404
+            status, lease = self.call("POST", f"/v1/locks/{uuid.uuid4()}", {"wait": "0s"})
+            if status != 201:
+                return False
+            return [self.call(method, f"/v1/leases/{lease['lease']}")[0] for method in ("PUT", "DELETE")] == [200, 204]
         except OSError:
             return False
 
     def call(self, method: str, path: str, body: object = None) -> tuple[int, Any]:
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE)
         try:
-            headers = {"X-Api-Key": API_KEY, "Content-Type": "application/json"}
+            headers = {"X-Api-Key": API_KEY, "Content-Type": "application/json", "Idempotency-Key": str(uuid.uuid4())}
             connection.request(method, path, None if body is None else json.dumps(body), headers)
             response = connection.getresponse()
             content = response.read()
