@@ -8,7 +8,7 @@ import pytest
 
 from conftest import Hold
 from holders import Outcome
-from proxy import Delay, Proxy, answer, edit_answer, lose_answer, lose_request
+from proxy import Delay, Proxy, answer, edit_answer, lose_answer, lose_request, stay_silent
 from servers import PATIENCE, Service, eventually
 
 
@@ -129,6 +129,19 @@ def test_a_cancellation_releases_a_grant_that_is_on_its_way(
     proxy.spoil("POST", delay := Delay())
     waiter = hold(wait=wait)
     assert delay.is_answered.wait(PATIENCE)
+
+    waiter.send(signal.SIGTERM)
+
+    assert waiter.refusal() == Outcome.CANCELLED
+    assert not service.find(name)
+
+
+def test_a_cancelled_request_that_never_arrived_does_not_keep_the_lock_for_its_least_time(
+    hold: Hold, proxy: Proxy, service: Service, name: str
+) -> None:
+    proxy.spoil("POST", stay_silent)
+    waiter = hold(wait=30, min_hold=300)
+    eventually(lambda: proxy.seen("POST"), "the request was sent")
 
     waiter.send(signal.SIGTERM)
 

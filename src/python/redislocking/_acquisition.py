@@ -8,7 +8,7 @@ import contextlib
 import re
 import time
 import uuid
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ._answer import Answer
 from ._errors import LockConflictError, LockError, LockUnavailableError, LockUsageError, TransientError, log
@@ -73,7 +73,7 @@ class Acquisition:
     def _attempt(self) -> Grant | None:
         """Returns None if somebody else holds the lock."""
         for request in list(self._open):
-            if grant := self._follow_up(request, self._stop):
+            if grant := self._follow_up(request, self._terms, self._stop):
                 return self._confirm(request, grant)
 
         # A request that is still in progress may have died with its server, so a new one asks beside it.
@@ -91,7 +91,7 @@ class Acquisition:
             return self._confirm(request, grant)
         return None if answer.problem == "conflict" else self._service.reject(answer)
 
-    def _follow_up(self, request: _Request, stop: Stop) -> Grant | None:
+    def _follow_up(self, request: _Request, probe: Terms, stop: Stop) -> Grant | None:
         """Asks for the outcome of an open request.
 
         If the service has no record of the key, the same body would start the whole wait again. So the key is first
@@ -99,7 +99,7 @@ class Acquisition:
         """
         if request.grant:
             return request.grant
-        answer = self._service.acquire(self._terms, request.key, 0, self._service.timeout, stop)
+        answer = self._service.acquire(probe, request.key, 0, self._service.timeout, stop)
         if answer.problem == "idempotency-mismatch":
             answer = self._service.acquire(self._terms, request.key, request.wait, self._service.timeout, stop)
         return self._record(request, answer)
@@ -148,7 +148,8 @@ class Acquisition:
 
     def _give_back(self, request: _Request, patience: float) -> None:
         with contextlib.suppress(TransientError, LockUsageError):
-            if grant := self._follow_up(request, Stop()):
+            # If the request never arrived, this one takes the lock, which must not stay taken for work that never ran.
+            if grant := self._follow_up(request, replace(self._terms, min_hold=None), Stop()):
                 self._service.release(self._terms.name, grant.handle, patience)
                 self._open.remove(request)
 

@@ -82,7 +82,7 @@ export class Acquisition {
   async #attempt(): Promise<Grant | undefined> {
     const { service, terms, signal } = this;
     for (const request of this.#open) {
-      const grant = await this.#followUp(request, signal);
+      const grant = await this.#followUp(request, terms, signal);
       if (grant) return this.#confirm(request, grant);
     }
 
@@ -108,10 +108,10 @@ export class Acquisition {
    * If the service has no record of the key, the same body would start the whole wait again. So the key is first
    * sent without a wait. The service refuses that as a mismatch exactly if it has a record of the first body.
    */
-  async #followUp(request: Request, signal?: AbortSignal): Promise<Grant | undefined> {
+  async #followUp(request: Request, probe: Terms, signal?: AbortSignal): Promise<Grant | undefined> {
     if (request.grant) return request.grant;
     const { service, terms } = this;
-    let answer = await service.acquire(terms, request.key, 0, service.timeoutMs, signal);
+    let answer = await service.acquire(probe, request.key, 0, service.timeoutMs, signal);
     if (answer.problem === "idempotency-mismatch") {
       answer = await service.acquire(terms, request.key, request.waitMs, service.timeoutMs, signal);
     }
@@ -165,7 +165,8 @@ export class Acquisition {
 
   async #giveBack(request: Request, patienceMs: number): Promise<void> {
     try {
-      const grant = await this.#followUp(request);
+      // If the request never arrived, this one takes the lock, which must not stay taken for work that never ran.
+      const grant = await this.#followUp(request, this.terms.withoutMinHold());
       if (!grant) return;
       await this.service.release(this.terms, grant, patienceMs);
       this.#open.delete(request);

@@ -27,6 +27,7 @@ export class Terms {
   readonly ttlMs: number;
   readonly waitMs: number;
   readonly #members: object;
+  readonly #options: LockOptions;
 
   constructor(
     readonly name: string,
@@ -41,11 +42,16 @@ export class Terms {
     this.waitMs = milliseconds("waitMs", waitMs);
     const minHold = minHoldMs === undefined ? undefined : duration(milliseconds("minHoldMs", minHoldMs));
     this.#members = { ttl: duration(ttlMs), owner, mode, permits, minHold };
+    this.#options = { ttlMs, waitMs, owner, mode, permits };
   }
 
   /** The lock, for messages. */
   get label(): string {
     return JSON.stringify(this.name);
+  }
+
+  withoutMinHold(): Terms {
+    return new Terms(this.name, this.#options);
   }
 
   body(waitMs: number): object {
