@@ -187,7 +187,7 @@ stop_compiler() {
 run_tests() {
   local project=$1 variant=$2 folder=net10.0 options=(-noLogo -noColor -noAutoReporters) threads class category
   # These have commands of their own.
-  for category in Databases Alerts Kubernetes Clients; do options+=(-trait- "Category=$category"); done
+  for category in Databases Alerts Kubernetes; do options+=(-trait- "Category=$category"); done
   threads=$(classes_at_once "$project" "$variant")
   [ -n "$threads" ] && options+=(-maxThreads "$threads")
   $is_full || options+=(-trait- Category=Campaign)
