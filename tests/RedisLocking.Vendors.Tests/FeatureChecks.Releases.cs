@@ -37,6 +37,25 @@ public abstract partial class FeatureChecks
         (await OpenLocks().AllOf("a", "b").TryAcquireAsync()).ShouldNotBeNull();
     }
 
+    [Fact]
+    public async Task A_released_lock_stays_taken_for_its_MinHold()
+    {
+        var (locks, others, options) = (OpenLocks(), OpenLocks(), new LeaseOptions { MinHold = Long });
+
+        foreach (var kind in new[] { locks.Mutex("a", options), locks.Semaphore("b", 1, options) })
+        {
+            var detached = others.Attach((await kind.TryAcquireDetachedAsync(TimeSpan.Zero))!);
+            var waiting = await QueueAsync(locks, kind);
+
+            (await detached.ReleaseAsync()).ShouldBeTrue();
+
+            (await others.Administration.FindAsync(kind.Name)).ShouldNotBeNull().Holders.ShouldHaveSingleItem().ExpiresIn.ShouldNotBeNull().ShouldBeGreaterThan(Long / 2);
+            await others.Administration.ForceReleaseAsync(kind.Name);
+            await (await waiting.WithPatience()).DisposeAsync();
+            (await kind.TryAcquireAsync()).ShouldBeNull();
+        }
+    }
+
     private async Task<long> CountNativeDeletesAsync() =>
         (await Task.WhenAll(_vendor.Primaries.Select(primary => primary.CliAsync("INFO", "commandstats")))).Sum(reply => CommandStatistics.NativeDeletes(reply.Text!));
 }

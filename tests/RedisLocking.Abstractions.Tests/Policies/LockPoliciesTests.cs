@@ -67,6 +67,22 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
+    public void For_AttributeWithItsOwnMinHold_PutsItInPlaceOfThePolicys()
+    {
+        _policies.Add("once", new LockPolicy { MinHold = TimeSpan.FromSeconds(2) });
+
+        _policies.For(new LockedAttribute("a") { Policy = "once" }).Lease.MinHold.ShouldBe(TimeSpan.FromSeconds(2));
+        _policies.For(new LockedAttribute("a") { Policy = "once", MinHoldMilliseconds = 0 }).Lease.MinHold.ShouldBe(TimeSpan.Zero);
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(86_400_001)]
+    public void For_MinHoldOutOfRange_NamesItsProperty(int minHold) =>
+        Should.Throw<ArgumentException>(() => _policies.For(new LockedAttribute("a") { MinHoldMilliseconds = minHold }))
+            .Message.ShouldBe($"MinHoldMilliseconds of [Locked] must be between 0 and 86,400,000 (24 h); it is {minHold}.");
+
+    [Fact]
     public void For_AttributeWithItsOwnModeOrPermits_PutsThemInPlaceOfThePolicys()
     {
         _policies.Add("reads", new LockPolicy { Mode = LockMode.Read }).Add("five", new LockPolicy { Permits = 5 });

@@ -117,6 +117,19 @@ public sealed class LockedEndpointTests
             .ShouldBe([(1, null, null), (2, 60, null), (3, null, 120), (4, 5, null)]);
     }
 
+    [Theory]
+    [InlineData(200)]
+    [InlineData(500)]
+    public async Task A_double_click_is_refused_within_the_MinHold_whatever_the_first_answer_was(int status)
+    {
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/", [Locked("a", MinHoldMilliseconds = 3_600_000)] () => Results.StatusCode(status)));
+
+        ((int)(await app.Http.PostAsync("", null)).StatusCode).ShouldBe(status);
+
+        (await app.Http.PostAsync("", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        app.Locks.Released.ShouldBe(1);
+    }
+
     [Fact]
     public async Task A_request_that_waits_is_served_when_the_lock_is_free()
     {

@@ -89,6 +89,36 @@ public sealed class NestedSendTests : IAsyncDisposable
         await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new Dawdle(1)));
     }
 
+    [Fact]
+    public async Task A_request_with_a_MinHold_is_refused_until_it_has_passed()
+    {
+        _app.Handle<Remind, string>(_ => "sent");
+        await _app.Sender.Send(new Remind(1));
+
+        await Should.ThrowAsync<LockConflictException>(_app.Sender.Send(new Remind(1)));
+
+        _app.Time.Advance(TimeSpan.FromSeconds(2));
+        (await _app.Sender.Send(new Remind(1))).ShouldBe("sent");
+    }
+
+    [Fact]
+    public async Task A_lease_that_would_free_the_lock_before_the_MinHold_is_not_shared()
+    {
+        _app.Handle<Remind, string>(_ => "sent");
+
+        (await Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(new Ship(1, new Remind(1))))).Message.ShouldContain("it needs a MinHold of 00:00:02");
+    }
+
+    [Fact]
+    public async Task A_method_that_a_handler_calls_shares_the_lease_of_its_request()
+    {
+        _app.Handle<Look, string>((_, ct) =>
+            _app.Locks.Mutex("order:1", new() { ShareHeld = true }).RunAsync((_, stop) => _app.Sender.Send(new PayShared(1), stop), ct));
+
+        (await _app.Sender.Send(new Look(1))).ShouldBe("order:1");
+        await _app.ShouldBeFreeAsync("order:1");
+    }
+
     private string Describe() =>
         _app.Accessor.Lease!.Name + (_app.Accessor.Lease.Name == "stock:7" ? $", with {_app.Accessor.Find("order:1")?.Name}" : "");
 
@@ -106,6 +136,9 @@ public sealed class NestedSendTests : IAsyncDisposable
 
     [Locked("order:{Id}", ShareHeld = true)]
     private sealed record PayShared(int Id, bool Releases = false) : IRequest<string>;
+
+    [Locked("order:{Id}", MinHoldMilliseconds = 2000, ShareHeld = true)]
+    private sealed record Remind(int Id) : IRequest<string>;
 
     [Locked("stock:{Article}", "order:{Id}", ShareHeld = true)]
     private sealed record PayFromStock(int Id, int Article) : IRequest<string>;

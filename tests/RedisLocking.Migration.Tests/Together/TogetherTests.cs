@@ -162,9 +162,24 @@ public sealed class TogetherTests : IDisposable
     }
 
     [Fact]
+    public async Task A_nested_call_shares_the_lease_in_both_libraries()
+    {
+        var reader = _both.ReadLock("a", new() { ShareHeld = true });
+
+        await _both.WriteLock("a").RunAsync(async (writer, stop) =>
+        {
+            (await reader.RunAsync((shared, _) => Task.FromResult(shared.LeaseId), stop)).ShouldBe(writer.LeaseId);
+            writer.ThrowIfLost();
+        });
+
+        NothingIsHeld();
+    }
+
+    [Fact]
     public async Task What_the_old_library_does_not_have_is_refused()
     {
         Should.Throw<NotSupportedException>(() => _both.Election("a"));
+        Should.Throw<NotSupportedException>(() => _both.Mutex("a", new() { MinHold = Wait })).Message.ShouldContain("MinHold");
         await Should.ThrowAsync<NotSupportedException>(async () => await _both.OpenSessionAsync(Wait));
         await Should.ThrowAsync<NotSupportedException>(async () => await _both.Mutex("a").TryAcquireDetachedAsync(Wait));
         await using (var lease = await _both.Mutex("a").AcquireAsync(TimeSpan.Zero))

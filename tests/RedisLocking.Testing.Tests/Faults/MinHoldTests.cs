@@ -1,0 +1,48 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Testing.Tests.Faults;
+
+/// <summary>Only a release by the code under test keeps a lock for its MinHold.</summary>
+public sealed class MinHoldTests : IAsyncDisposable
+{
+    private readonly TestLocks _locks = new(new ManualTime());
+
+    private IDistributedLock Report => _locks.Mutex("report", new LeaseOptions { MinHold = TimeSpan.FromHours(1) });
+
+    public ValueTask DisposeAsync() => _locks.DisposeAsync();
+
+    [Fact]
+    public async Task Hold_WhenItIsDisposed_FreesTheLockAtOnce()
+    {
+        using (_locks.Hold("report"))
+            (await Report.TryAcquireAsync()).ShouldBeNull();
+
+        (await Report.TryAcquireAsync()).ShouldNotBeNull();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Lose_AHeldLock_FreesItAtOnce(bool isDetached)
+    {
+        var lease = await Report.AcquireAsync(TimeSpan.Zero);
+        if (isDetached)
+            await lease.DetachAsync();
+
+        _locks.Lose("report");
+
+        (await Report.TryAcquireAsync()).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task Fail_DuringTheRelease_KeepsTheLockAfterTheOutage()
+    {
+        var lease = await Report.AcquireAsync(TimeSpan.Zero);
+
+        using (_locks.Fail("report"))
+            await lease.DisposeAsync();
+
+        (await Report.TryAcquireAsync()).ShouldBeNull();
+        _locks.Held.ShouldBeEmpty();
+    }
+}
