@@ -70,8 +70,9 @@ internal sealed class LockReserve(MemoryLimit limit, Func<CancellationToken, Tas
     {
         for (var hasRead = false; ; hasRead = true)
         {
+            // A reading that began after the write arrived counts for it, however long the reading took.
             var isNew = _last?.Number > readingsBefore;
-            if (_last is { Servers.Count: > 0 } last && (hasRead || time.GetElapsedTime(last.Began) < LongestAge))
+            if (_last is { Servers.Count: > 0 } last && (isNew || time.GetElapsedTime(last.Began) < LongestAge))
             {
                 if (last.Servers.Min(server => RoomOn(server, growth.IsIndex)) is not { } room)
                     return null;
@@ -80,7 +81,7 @@ internal sealed class LockReserve(MemoryLimit limit, Func<CancellationToken, Tas
                 if (isNew && growth.Bytes > room)
                     throw Refuse();
             }
-            else if (isNew && _last!.Servers.Count == 0)
+            else if (isNew)
             {
                 throw ProblemException.NotSent();
             }

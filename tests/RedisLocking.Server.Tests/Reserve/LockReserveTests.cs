@@ -17,6 +17,8 @@ public sealed class LockReserveTests : IDisposable
     private readonly LockReserve _reserve;
     private long? _used = 0;
     private int _readings;
+    private Task _answer = Task.CompletedTask;
+    private TimeSpan _readingTakes;
 
     public LockReserveTests() => _reserve = new LockReserve(MemoryLimit.Parse("16m")!, ReadAsync, LongestWait, _time);
 
@@ -44,6 +46,19 @@ public sealed class LockReserveTests : IDisposable
         _time.Advance(TimeSpan.FromSeconds(1));
 
         await ShouldBeRefusedAsync(WriteAsync(1), 507);
+    }
+
+    [Fact]
+    public async Task Writes_that_wait_share_a_slow_reading()
+    {
+        var answer = new TaskCompletionSource();
+        (_answer, _readingTakes) = (answer.Task, TimeSpan.FromSeconds(2));
+        var writes = Enumerable.Range(0, 20).Select(_ => WriteAsync(1)).ToList();
+
+        answer.SetResult();
+
+        await Task.WhenAll(writes);
+        _readings.ShouldBe(2);
     }
 
     [Fact]
@@ -99,9 +114,12 @@ public sealed class LockReserveTests : IDisposable
     private async Task WriteAsync(long bytes, bool isIndex = false) =>
         (await _reserve.AdmitAsync(new Growth(bytes, isIndex), CancellationToken.None).WithPatience()).ShouldNotBeNull().Dispose();
 
-    private Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
     {
         _readings++;
-        return Task.FromResult<IReadOnlyList<ServerMemory>>(_used is null ? [] : [new("empty", Used: 0, Max: null), new("fullest", _used, Max: null)]);
+        await _answer.WaitAsync(cancellationToken);
+        if (_readingTakes > TimeSpan.Zero)
+            _time.Advance(_readingTakes);
+        return _used is null ? [] : [new("empty", Used: 0, Max: null), new("fullest", _used, Max: null)];
     }
 }
