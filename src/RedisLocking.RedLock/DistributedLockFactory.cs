@@ -46,7 +46,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     /// How long a call without a wait waits for a held lock. RedLock.net makes three attempts for such a call, and programs rely on
     /// getting a lock that is held only briefly.
     /// </summary>
-    /// <value>0 (one attempt) to 1 min. Default: 400 ms, the average time of these attempts. Ignored for calls with a wait.</value>
+    /// <value>0 (one attempt) to 1 min. Default: 400 ms, the average time of these attempts. Ignored for calls with a wait, but with 0, a call without a retry time makes one attempt too.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of its range.</exception>
     public TimeSpan DefaultWait { get; init => field = CheckDefaultWait(value, nameof(value)); } = TimeSpan.FromMilliseconds(400);
 
@@ -74,7 +74,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         ArgumentNullException.ThrowIfNull(resource);
         var mutex = _locks.Mutex(OldNames.ToLockName(resource), new LeaseOptions { Ttl = _redis.NearestTtl(expiryTime) });
-        if (waitTime <= TimeSpan.Zero)
+        if (waitTime <= TimeSpan.Zero || (retryTime <= TimeSpan.Zero && DefaultWait == TimeSpan.Zero))
             return AcquireWithDefaultWaitAsync(mutex, cancellationToken ?? CancellationToken.None);
 
         var wait = waitTime > LongestWait ? Timeout.InfiniteTimeSpan : waitTime;

@@ -29,10 +29,13 @@ public sealed class HoldOffTests : IDisposable
         var first = await Task.WhenAll(Enumerable.Range(0, 20).Select(number => factory.CreateLockAsync($"first:{number}", Long)));
 
         first.ShouldAllBe(redLock => redLock.IsAcquired);
+        await using var other = Quorum(servers, Short);
+        using var refused = new DistributedLockFactory(other) { DefaultWait = TimeSpan.Zero };
+        (await refused.CreateLockAsync("first:0", Long)).Status.ShouldBe(RedLockStatus.Conflicted);
         await Task.WhenAll(first.Select(redLock => redLock.DisposeAsync().AsTask()));
         _log.Count(Admitted).ShouldBe(1);
 
-        // Not even the statistics show this loss, but the process knows that the servers have voted.
+        // Not even the statistics show this loss, but both processes know that the servers have voted.
         foreach (var server in servers.All)
         {
             await server.CliAsync("FLUSHALL");
@@ -40,6 +43,7 @@ public sealed class HoldOffTests : IDisposable
         }
 
         (await factory.CreateLockAsync("second", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
+        (await refused.CreateLockAsync("second", Long)).Status.ShouldBe(RedLockStatus.NoQuorum);
     }
 
     [Fact]

@@ -30,13 +30,15 @@ public sealed class RegistrationTests
         services.GetRequiredService<TestLocks>().Held.ShouldBe(["a"]);
     }
 
-    [Fact]
-    public async Task With_a_default_wait_of_0_a_held_lock_is_refused_at_once()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(30)]
+    public async Task With_a_default_wait_of_0_a_call_without_a_wait_or_a_retry_is_refused_at_once(int wait)
     {
         await using var services = new ServiceCollection().AddTestLocking().AddRedLockFactory(TimeSpan.Zero).BuildServiceProvider();
         using var somebodyElse = services.GetRequiredService<TestLocks>().Hold("a");
 
-        var refused = services.GetRequiredService<IDistributedLockFactory>().CreateLockAsync("a", TimeSpan.FromSeconds(30));
+        var refused = services.GetRequiredService<IDistributedLockFactory>().CreateLockAsync("a", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(wait), retryTime: TimeSpan.Zero);
 
         refused.IsCompleted.ShouldBeTrue();
         (await refused).Status.ShouldBe(RedLockStatus.Conflicted);

@@ -24,6 +24,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private readonly bool _ours;
     private Task<IConnectionMultiplexer>? _opening;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _hasFailed;
     private volatile bool _disposed;
 
     private RedisConnection(Func<Task<IConnectionMultiplexer>> open, Func<int> database, bool ours, MonotonicClock clock, ILogger logger)
@@ -190,6 +191,12 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private void OnFailed(object? sender, ConnectionFailedEventArgs failed)
     {
         using var critical = TimeCritical.Enter();
+        if (failed.ConnectionType == ConnectionType.Interactive)
+        {
+            _hasFailed = true;
+            Spare?.OnFirstInterrupted(isRestored: false);
+        }
+
         _log.OnFailed(failed);
         SignalChange();
         OnUnanswered();
@@ -201,6 +208,8 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
 
         // The client also raises this event for the first connection.
         WasConnected = true;
+        if (_hasFailed && restored.ConnectionType == ConnectionType.Interactive)
+            Spare?.OnFirstInterrupted(isRestored: true);
         _log.OnRestored(restored);
         SignalChange();
         OnAnotherServer();

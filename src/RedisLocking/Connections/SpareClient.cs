@@ -21,6 +21,7 @@ internal sealed class SpareClient : IAsyncDisposable
     private Task<IConnectionMultiplexer>? _connecting;
     private bool _isClosed;
     private bool _hasReplaced;
+    private bool _mayBeElsewhere;
 
     public SpareClient(ClientFactory ofFirst, MonotonicClock clock)
     {
@@ -32,20 +33,39 @@ internal sealed class SpareClient : IAsyncDisposable
     public IConnectionMultiplexer? Connected =>
         Volatile.Read(ref _connecting) is { IsCompletedSuccessfully: true, Result: { IsConnected: true } client } ? client : null;
 
-    /// <summary>The client, for a call that only it sends. Null while it is not connected, or follows another client than <paramref name="first"/>.</summary>
+    /// <summary>The client, for a call that only it sends. Null while it is not connected, or may be with another server than <paramref name="first"/>.</summary>
     public IConnectionMultiplexer? Replacing(IConnectionMultiplexer first)
     {
         lock (_gate)
         {
             _hasReplaced = true;
-            return first == _first ? Connected : null;
+            if (_mayBeElsewhere && first.IsConnected)
+                Replace_NeedsGate();
+            return first == _first && !_mayBeElsewhere ? Connected : null;
         }
     }
+
+    /// <summary>
+    /// Called when the first client has lost a connection, and when it has a new one. The name may lead to another server now, while this
+    /// client stays with one that still grants locks. That does no harm to renewals.
+    /// </summary>
+    public void OnFirstInterrupted(bool isRestored)
+    {
+        lock (_gate)
+        {
+            _mayBeElsewhere = _first is not null;
+            if (isRestored && _mayBeElsewhere && _hasReplaced)
+                Replace_NeedsGate();
+        }
+    }
+
+    /// <summary>Whether the client has ever been asked to send a call in place of the first one.</summary>
+    public bool HasReplaced => Volatile.Read(ref _hasReplaced);
 
     /// <summary>Called when a call was not answered, which this client may have sent.</summary>
     public void OnUnanswered()
     {
-        if (Volatile.Read(ref _hasReplaced))
+        if (HasReplaced)
             Suspect();
     }
 
@@ -74,6 +94,7 @@ internal sealed class SpareClient : IAsyncDisposable
     {
         if (_isClosed)
             return;
+        _mayBeElsewhere = false;
         _ = ClientClosing.AbortAsync(_connecting);
         _connecting = ConnectAsync(_ofFirst.For(ConnectionText.WithThreads(_ofFirst.Options, _first!.GetEndPoints(configuredOnly: true))));
     }

@@ -117,7 +117,6 @@ internal sealed class QuorumStore : ILockStore
             switch (outcome.What)
             {
                 case GrantOutcome.Kind.Granted:
-                    _firstUse.End();
                     call.OnReply(outcome.Token.Value);
                     return;
                 case GrantOutcome.Kind.Unavailable when mayBeFirstUse && outcome.Failure!.IsLasting && await _firstUse.TryAsync(call.Deadline).ConfigureAwait(false):
@@ -151,7 +150,10 @@ internal sealed class QuorumStore : ILockStore
         try
         {
             var left = deadline - _clock.Now;
-            return await end.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, _clock.Provider).ConfigureAwait(false);
+            var outcome = await end.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, _clock.Provider).ConfigureAwait(false);
+            if (outcome.What != GrantOutcome.Kind.Unavailable)
+                _firstUse.End();
+            return outcome;
         }
         catch (TimeoutException)
         {

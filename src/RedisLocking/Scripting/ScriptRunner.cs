@@ -50,7 +50,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <exception cref="StoreFailure">No answer until the deadline, or an error as the answer.</exception>
     public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> fill, RedisValue[] arguments, TimeSpan deadline) => RunAsync(
         (Runner: this, Script: script, Fill: fill, Arguments: arguments, Deadline: deadline),
-        static (multiplexer, call) => call.Runner.SendAsync(call.Runner.Connection.ForThisThread(multiplexer), call.Script, call.Fill(call.Runner.IsCluster()), call.Arguments, call.Deadline),
+        static (multiplexer, call) => call.Runner.SendFromThisThreadAsync(multiplexer, call.Script, call.Fill(call.Runner.IsCluster()), call.Arguments, call.Deadline),
         deadline, script);
 
     /// <summary>Same, but <paramref name="send"/> sends <paramref name="call"/> once per attempt. Errors name the files of <paramref name="script"/>.</summary>
@@ -126,6 +126,25 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
 
     /// <summary>Called when a script has returned an answer.</summary>
     public void OnAnswered() => WhyNoAnswer = null;
+
+    private Task<RedisResult> SendFromThisThreadAsync(IConnectionMultiplexer first, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+    {
+        var client = connection.ForThisThread(first);
+        var answer = SendAsync(client, script, keys, arguments, deadline);
+
+        // A waiter's next call must not overtake its leave and find its own place, whichever client sends it. A leave can be repeated.
+        return connection.Spare is { HasReplaced: true } spare && script.Operation == "leave" && (client == first ? spare.Replacing(first) : first) is { } other
+            ? EitherLeaveAsync(answer, SendAsync(other, script, keys, arguments, deadline))
+            : answer;
+    }
+
+    // Only the call that runs first finds the id.
+    private static async Task<RedisResult> EitherLeaveAsync(Task<RedisResult> call, Task<RedisResult> copy)
+    {
+        copy.IgnoreFailure();
+        var answer = await call.ConfigureAwait(false);
+        return (long)answer == 1 ? answer : await copy.ConfigureAwait(false);
+    }
 
     private Task<RedisResult> SendAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline) =>
         script.ChecksMembership ? SendAsMemberAsync(multiplexer, script, keys, arguments, deadline) : SendWithFlagIfNeededAsync(multiplexer, script, keys, arguments, deadline);
