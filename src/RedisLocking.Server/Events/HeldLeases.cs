@@ -113,19 +113,20 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
         var grant = new LockEvent(LockEventType.Granted, one.Name.Value, now, FormOf(one, holder), holder.LeaseId, holder.Owner);
         if (_hasLooked)
             Begin(grant, holder.LeaseId, now + holder.ExpiresIn);
-        else
-            Remember(grant, holder.LeaseId, now + holder.ExpiresIn);
+        else // It may be from the replicas before a deployment, and the crash of its holder must still count.
+            Remember(new KnownLease(holder.LeaseId, grant) { Expires = now + holder.ExpiresIn, IsOfService = true });
     }
 
     private void Begin(LockEvent grant, string id, DateTimeOffset? expires)
     {
+        var lease = new KnownLease(id, grant) { Expires = expires };
         var before = grant.IsExclusive ? leases.Of(grant.Name) : [];
 
         // The message of a grant may arrive after that of the next one. Its lease is then the one that has ended.
         if (Array.Exists(before, other => other.Token > grant.Token))
         {
             tell(grant);
-            lost.Vanished(new KnownLease(id, grant) { Expires = expires });
+            lost.Vanished(lease);
             return;
         }
 
@@ -134,15 +135,15 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
 
         var waitedSince = grant.At - TimeSpan.FromSeconds(grant.Waited ?? 0);
         var isHandedOff = grant.Waited is null or > 0 && _lastEnds.TryFind(grant.Name, out var ended) && ended >= waitedSince;
-        Remember(grant, id, expires);
+        Remember(lease);
         tell(isHandedOff ? grant with { Type = LockEventType.HandedOff } : grant);
     }
 
-    private void Remember(LockEvent grant, string id, DateTimeOffset? expires)
+    private void Remember(KnownLease lease)
     {
         if (leases.Count >= MostKnown)
             ForgetAll();
-        leases.Add(new KnownLease(id, grant) { Expires = expires });
+        leases.Add(lease);
     }
 
     /// <summary>A lease has ended without a message.</summary>

@@ -21,8 +21,8 @@ internal sealed class KnownLease(string id, LockEvent grant)
     /// <summary>When the lease ends, by its grant or the last poll. Renewals since then are unknown.</summary>
     public DateTimeOffset? Expires { get; set; }
 
-    /// <summary>Whether a replica has reported the grant. A replica then reports the release too.</summary>
-    public bool IsOfService => Token is not null;
+    /// <summary>Whether the service has granted it, so that a replica will report its release.</summary>
+    public bool IsOfService { get; init; } = grant.Token is not null;
 
     /// <summary>Whether the TTL may have passed. <see cref="Expires"/> is too late by the time that the answer of the store took.</summary>
     public bool MayHaveExpiredAt(DateTimeOffset now) => Expires - HeldLeases.Settling <= now;

@@ -10,7 +10,7 @@ namespace RedisLocking.Server.Events;
 /// </para>
 /// <list type="bullet">
 /// <item>Its client has used the handle, and got a 410.</item>
-/// <item>The service granted it, and its TTL has passed. Such a client may never come back.</item>
+/// <item>The service granted it, or it was held when this replica started, and its TTL has passed. Such a client may never come back.</item>
 /// <item>An administrator took the lock away through the service.</item>
 /// </list>
 /// <para>Any other lease may have been released by an application that has its handle, which sends no message.</para>

@@ -21,11 +21,11 @@ internal static class Incidents
     public static readonly Dictionary<string, Incident> All = new()
     {
         ["losses"] = new(LoseLeasesAsync, "LeasesLost"),
-        ["loss-before-scrape"] = new(LoseBeforeTheFirstScrapeAsync, "LeasesLost") { IsScraped = false, Values = "disabled: [RedisLockingServiceDown]" },
+        ["loss-before-scrape"] = new(LoseBeforeTheFirstScrapeAsync, "LeasesLost") { IsScraped = false, Values = "disabled: [RedisLockingNotScraped]" },
         ["outage"] = new(StopRedisAsync, "RedisAway", "RequestsFail"),
         ["memory"] = new(FillRedisAsync, "RedisNearlyFull", "RedisFull"),
         ["queue"] = new(QueueUpAsync, "LongQueues") { Values = "thresholds: { waitingRequests: 10 }" },
-        ["keys"] = new(BreakKeysAsync, "KeysFileWrong", "ServiceDown") { Values = "kind: ConfigMap" },
+        ["keys"] = new(BreakKeysAsync, "KeysFileWrong", "ServiceDown", "NotScraped") { Values = "kind: ConfigMap" },
     };
 
     private static async Task LoseLeasesAsync(WatchedInstallation locks)
@@ -124,6 +124,7 @@ internal static class Incidents
         await locks.StopServerAsync();
 
         await locks.UntilFiringAsync("ServiceDown");
+        await locks.UntilFiringAsync("NotScraped");
     }
 
     private static async Task<string> TakeAsync(WatchedInstallation locks, string name, string ttl)

@@ -160,6 +160,19 @@ public sealed class LostLeaseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_holder_that_crashes_after_a_deployment_has_lost_its_lease()
+    {
+        await TakeAsync(Locks.Mutex("a"));
+        _events = ActivatorUtilities.CreateInstance<LockEvents>(_service.Services, _replicas, _lost);
+        await PollAsync();
+
+        _time.Advance(Ttl);
+        await PollAsync();
+
+        ReasonsAfterGrace().ShouldBe(["expired"]);
+    }
+
+    [Fact]
     public async Task A_missed_lease_that_ended_before_this_replica_started_is_lost()
     {
         var lease = await TakeAsync(Locks.Mutex("a"));

@@ -74,6 +74,18 @@
     description: The previous keys stay accepted, also those that you meant to remove. A new pod does not start with this file.
 
 - alert: RedisLockingServiceDown
+  # A shorter time would fire in a rolling restart, when the old servers are gone before the new ones were scraped.
+  expr: |-
+    absent(redislocking_service_waiting{ {{- .selector -}} })
+    and on () count(count_over_time(redislocking_service_waiting{ {{- .selector -}} }[60m]))
+  for: 1m
+  labels:
+    severity: critical
+  annotations:
+    summary: All servers of the lock service are gone. Check their pods and their log.
+    description: No holder can renew, so each loses its lock when its TTL ends. Servers that start later do not count these losses.
+
+- alert: RedisLockingNotScraped
   expr: absent(redislocking_service_waiting{ {{- .selector -}} })
   for: 5m
   labels:
