@@ -1,6 +1,7 @@
 using RedisLocking.Development;
 using RedisLocking.Flows;
 using RedisLocking.Leases;
+using RedisLocking.MultiLocks;
 using RedisLocking.Transactions;
 
 namespace RedisLocking.Locks;
@@ -93,6 +94,8 @@ internal abstract class DistributedLock : IDistributedLock
         try
         {
             cancellationToken.ThrowIfCancellationRequested();
+            if (lease is JointLease joint)
+                return await joint.DetachUnusedAsync().ConfigureAwait(false);
             return await lease.DetachAsync(cancellationToken: CancellationToken.None).ConfigureAwait(false);
         }
         finally

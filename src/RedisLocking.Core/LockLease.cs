@@ -18,6 +18,7 @@ internal abstract class LockLease : ILockLease, IDetachable
 
     private int _state;
     private CancellationTokenSource? _lost;
+    private CancellationTokenSource? _ended;
     private TaskCompletionSource<bool>? _release;
 
     protected LockLease(FencingToken fencingToken) => FencingToken = fencingToken;
@@ -44,6 +45,9 @@ internal abstract class LockLease : ILockLease, IDetachable
             return (Volatile.Read(ref _lost) ?? MakeLost()).Token;
         }
     }
+
+    /// <summary>Like <see cref="Lost"/>, but also cancelled by a release, a detach or an exchange. For calls that share the lease.</summary>
+    public CancellationToken Ended => Lost is { IsCancellationRequested: true } lost ? lost : (Volatile.Read(ref _ended) ?? MakeEnded()).Token;
 
     /// <summary>Whether the lease still has the lock, by the clock now.</summary>
     public bool IsLive
@@ -103,7 +107,7 @@ internal abstract class LockLease : ILockLease, IDetachable
 
         var state = Interlocked.CompareExchange(ref _state, IsReleased, Held);
         if (state == Held)
-            OnEnded(lost: false);
+            EndByHolder();
         if (state is IsUpgraded or IsDowngraded or IsDetached)
             answer.SetResult(true); // The lease had the lock when the next lease, or the handle, replaced it.
         else
@@ -149,7 +153,7 @@ internal abstract class LockLease : ILockLease, IDetachable
         var detachment = await DetachCoreAsync(ttl).ConfigureAwait(false);
         if (Interlocked.CompareExchange(ref _state, IsDetached, Held) == Held)
         {
-            OnEnded(lost: false);
+            EndByHolder();
             OnDetached();
             return detachment;
         }
@@ -168,7 +172,7 @@ internal abstract class LockLease : ILockLease, IDetachable
         Interlocked.CompareExchange(ref _state, mode == LockMode.Write ? IsUpgraded : IsDowngraded, Held) == Held;
 
     /// <summary>Call it once, after <see cref="TryExchange"/> has returned true.</summary>
-    public void EndExchanged() => OnEnded(lost: false);
+    public void EndExchanged() => EndByHolder();
 
     /// <summary>
     /// Ends the lease because its session is closed. This is like a release, but <see cref="Lost"/> notifies the holder. A later release frees the lock, as
@@ -250,6 +254,28 @@ internal abstract class LockLease : ILockLease, IDetachable
         // The thread that ended the lease may not have got to its token yet.
         if (IsLostOrClosed)
             SignalLost();
+    }
+
+    private void EndByHolder()
+    {
+        if (Volatile.Read(ref _ended) is { } ended)
+            LossThreads.Cancel(ended);
+        OnEnded(lost: false);
+    }
+
+    // The order of the checks is that of MakeLost.
+    private CancellationTokenSource MakeEnded()
+    {
+        var made = CancellationTokenSource.CreateLinkedTokenSource(Lost);
+        if (Interlocked.CompareExchange(ref _ended, made, null) is { } earlier)
+        {
+            made.Dispose();
+            return earlier;
+        }
+
+        if (!IsHeld)
+            LossThreads.Cancel(made);
+        return made;
     }
 
     private void SignalLost()

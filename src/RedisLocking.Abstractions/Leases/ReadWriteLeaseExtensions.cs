@@ -27,6 +27,8 @@ public static class ReadWriteLeaseExtensions
     private static IReadWriteLease Of(ILockLease lease, string what)
     {
         ArgumentNullException.ThrowIfNull(lease);
+        if (lease is not IReadWriteLease && lease.Parts is [_])
+            throw new InvalidOperationException($"The lease of lock '{lease.Name}' is shared with an outer call, so it cannot be {what} here. Let the outer call take the mode that the work needs.");
         return lease as IReadWriteLease
             ?? throw new InvalidOperationException($"The lease of lock '{lease.Name}' cannot be {what}: only one that {nameof(ILockProvider.ReadLock)} or {nameof(ILockProvider.WriteLock)} granted can.");
     }

@@ -1,4 +1,5 @@
 using RedisLocking.DetachedLeases;
+using RedisLocking.Leases;
 
 namespace RedisLocking.MultiLocks;
 
@@ -87,10 +88,13 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
         DetachedTtl.ThrowIfOutOfRange(ttl);
         if (_parts.FirstOrDefault(part => part is not IDetachable) is { } other)
             throw new NotSupportedException($"The lease of lock '{other.Name}' is a {other.GetType().Name}, which cannot be detached.");
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<LeaseHandle>(cancellationToken) : DetachAllAsync(ttl);
+        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<LeaseHandle>(cancellationToken) : DetachAllAsync(ttl, isUnused: false);
     }
 
-    private async ValueTask<LeaseHandle> DetachAllAsync(TimeSpan? ttl)
+    /// <summary>Same, for a lease that no caller has got. After a failure, no lock stays taken for its MinHold.</summary>
+    public ValueTask<LeaseHandle> DetachUnusedAsync() => DetachAllAsync(ttl: null, isUnused: true);
+
+    private async ValueTask<LeaseHandle> DetachAllAsync(TimeSpan? ttl, bool isUnused)
     {
         ThrowIfLost();
         var parts = _parts.Select(part => ((IDetachable)part).DetachPartAsync(ttl).AsTask()).ToArray();
@@ -100,7 +104,7 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
         }
         catch (LockException)
         {
-            await Task.WhenAll(parts.Where(part => part.IsCompletedSuccessfully).Select(part => GiveBackAsync(part.Result.Lease))).ConfigureAwait(false);
+            await Task.WhenAll(parts.Where(part => part.IsCompletedSuccessfully).Select(part => GiveBackAsync(part.Result, isUnused))).ConfigureAwait(false);
             throw;
         }
     }
@@ -122,13 +126,16 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
     private static async ValueTask<bool> AnsweredAsync(List<Task<bool>> releases, bool allOurs) =>
         (await Task.WhenAll(releases).ConfigureAwait(false)).All(ours => ours) && allOurs;
 
-    private static async Task GiveBackAsync(IDetachedLease detached)
+    private static async Task GiveBackAsync(Detachment detached, bool isUnused)
     {
         try
         {
-            await detached.ReleaseAsync().ConfigureAwait(false);
+            if (isUnused && detached.Grant.MinHold is not null)
+                await LockLease.GiveBackAsync(await detached.Lease.HoldAsync().ConfigureAwait(false)).ConfigureAwait(false);
+            else
+                await detached.Lease.ReleaseAsync().ConfigureAwait(false);
         }
-        catch (LockUnavailableException)
+        catch (LockException)
         {
             // The lease ends by its TTL at the latest.
         }

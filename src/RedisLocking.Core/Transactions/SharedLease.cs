@@ -9,6 +9,7 @@ namespace RedisLocking.Transactions;
 /// <param name="giveBack">Called once, in place of the release.</param>
 internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = null) : ILockLease
 {
+    private readonly bool _isBorrowed = giveBack is not null;
     private Func<ValueTask>? _giveBack = giveBack;
 
     public LockName Name => owned.Name;
@@ -19,7 +20,8 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = 
 
     public TimeSpan? Ttl => owned.Ttl;
 
-    public CancellationToken Lost => owned.Lost;
+    /// <summary>The flow may end its lease while this call still runs. A transaction keeps its lease until it is given back.</summary>
+    public CancellationToken Lost => !_isBorrowed && owned is LockLease own ? own.Ended : owned.Lost;
 
     public IReadOnlyList<ILockLease> Parts { get; } = [owned];
 
@@ -48,7 +50,7 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = 
     public async ValueTask<bool> ReleaseAsync()
     {
         await DisposeAsync().ConfigureAwait(false);
-        return !owned.Lost.IsCancellationRequested;
+        return !Lost.IsCancellationRequested;
     }
 
     public ValueTask DisposeAsync() => Interlocked.Exchange(ref _giveBack, null)?.Invoke() ?? ValueTask.CompletedTask;

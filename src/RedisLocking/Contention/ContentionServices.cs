@@ -49,7 +49,9 @@ internal sealed class ContentionServices
     /// <summary>Waits until replicas have a grant. Null if grants do not wait for replicas.</summary>
     public ReplicaAcks? Acks { get; init; }
 
-    public void Sweep(ILockStore store, LockKeys keys, string leaseId) => _sweeper.Sweep(leaseId, () => store.LeaveAsync(keys, leaseId));
+    // The call that joined the queue may time out after its id was granted and released.
+    public void Sweep(ILockStore store, LockKeys keys, string leaseId) =>
+        _sweeper.Sweep(leaseId, () => MinHolds.IsUnconfirmed(leaseId) ? Task.FromResult(false) : store.LeaveAsync(keys, leaseId));
 
     public async Task LeaveAsync(ILockStore store, LockKeys keys, string leaseId)
     {

@@ -12,6 +12,8 @@ do
   local left = is_held_by(holder, ARGV[1]) and min_hold_left() or 0
   if left > 0 then
     local mark = holder == ARGV[1] and '' or '+'
+    -- At maxmemory, Redis lets a script add data only after it has written.
+    redis.call('DEL', KEYS[1])
     redis.call('SET', KEYS[1], ARGV[4] .. mark, 'PX', left)
     if mark ~= '' then
       announce_end(KEYS[2], ARGV[3], left)

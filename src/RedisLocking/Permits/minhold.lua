@@ -11,8 +11,10 @@ do
   spread(lock)
   local left = find(lock, ARGV[1]) == ARGV[1] and min_hold_left() or 0
   if left > 0 then
-    redis.call('ZADD', lock, now() + left, ARGV[4])
+    -- At maxmemory, Redis lets a script add data only after it has written.
+    local ends = now() + left
     redis.call('ZREM', lock, ARGV[1])
+    redis.call('ZADD', lock, ends, ARGV[4])
 
     -- No release will delete the set, so it must expire with its last holder. A semaphore's number of permits stands behind that.
     local last = redis.call('ZREVRANGE', lock, 0, 1, 'WITHSCORES')

@@ -11,6 +11,8 @@ for i = 1, #ARGV do
   local id, released, left = string.match(ARGV[i], '^(%S+) (%S+) (%d+)$')
   local is_here = holders[i] == id
   if is_here then
+    -- At maxmemory, Redis lets a script add data only after it has written.
+    redis.call('DEL', KEYS[i])
     redis.call('SET', KEYS[i], released, 'PX', left)
   end
   replies[i] = string.char(0, 0, 0, 0, 0, 0, 0, is_here and 1 or 0)

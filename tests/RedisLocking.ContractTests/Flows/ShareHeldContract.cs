@@ -128,6 +128,22 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
     }
 
     [Fact]
+    public async Task A_shared_lease_is_lost_when_the_outer_call_releases()
+    {
+        var order = Locks.Mutex("order:42", Shared);
+
+        var (shared, lost) = await order.RunAsync(async (_, stop) =>
+        {
+            var lease = await order.AcquireAsync(TimeSpan.Zero, stop);
+            lease.Lost.IsCancellationRequested.ShouldBeFalse();
+            return (lease, lease.Lost);
+        }).WithPatience();
+
+        await lost.CancelledAsync();
+        (await shared.ReleaseAsync()).ShouldBeFalse();
+    }
+
+    [Fact]
     public async Task An_outer_lease_that_would_free_the_lock_before_the_MinHold_is_not_shared()
     {
         var throttled = Locks.Mutex("order:42", Shared with { MinHold = TimeSpan.FromMinutes(1) });

@@ -1,5 +1,6 @@
 using RedisLocking.ContractTests.Kinds;
 using RedisLocking.ContractTests.Providers;
+using RedisLocking.Optimistic;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Flows;
@@ -78,6 +79,20 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
             await Should.ThrowAsync<InvalidOperationException>(() => order.RunAsync((inner, stopInner) => inner.DetachAsync(cancellationToken: stopInner).AsTask(), stop));
             await Should.ThrowAsync<LockHeldByFlowException>(() => order.TryAcquireDetachedAsync(TimeSpan.Zero, stop).AsTask());
             outer.ThrowIfLost();
+        }).WithPatience();
+    }
+
+    [Fact]
+    public async Task A_shared_lease_guards_data_and_cannot_be_upgraded()
+    {
+        var catalog = Locks.ReadLock("catalog", Shared);
+
+        await catalog.RunAsync(async (_, stop) =>
+        {
+            await using var shared = await catalog.AcquireAsync(TimeSpan.Zero, stop);
+
+            Should.NotThrow(() => (shared.IsHeld(), Lifetime.Of(shared)));
+            (await Should.ThrowAsync<InvalidOperationException>(() => shared.TryUpgradeAsync(TimeSpan.Zero, stop).AsTask())).Message.ShouldContain("shared with an outer call");
         }).WithPatience();
     }
 

@@ -83,6 +83,34 @@ public sealed class MinHoldTests : UnansweredTests
         await ShouldKeepTheRestAsync();
     }
 
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("permit")]
+    public async Task A_server_at_its_memory_limit_keeps_the_rest(string kind)
+    {
+        var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
+
+        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+
+        await Server.CliAsync("CONFIG", "SET", "maxmemory", "0");
+        await ShouldKeepTheRestAsync();
+    }
+
+    [Fact]
+    public async Task Several_locks_that_get_no_handle_keep_nothing()
+    {
+        // Only the detach of the permit needs ZSCORE, so Redis refuses it after both locks were granted.
+        var both = Peer.Locks.AllOf(Peer.Locks.Mutex("job", TenMinutes), Peer.Locks.Semaphore("other", 1, TenMinutes));
+        await Server.CliAsync("ACL", "SETUSER", "default", "-zscore");
+
+        await Should.ThrowAsync<LockUnavailableException>(() => both.TryAcquireDetachedAsync(TimeSpan.Zero).WithPatience());
+
+        await Server.CliAsync("ACL", "SETUSER", "default", "+zscore");
+        (await Server.CliAsync("GET", "locks:token")).Text.ShouldNotBeNull("the locks were granted");
+        (await Others.Locks.Administration.FindAsync("job").WithPatience()).ShouldBeNull();
+    }
+
     [Fact]
     public async Task A_crash_would_free_the_lock_after_its_TTL()
     {

@@ -40,6 +40,8 @@ public sealed class Lifetime
     public static Lifetime Of(ILockLease lease)
     {
         ArgumentNullException.ThrowIfNull(lease);
+        if (lease.Parts is [var shared])
+            return Of(shared);
         return lease.Parts.Count == 0
             ? new Lifetime { Lease = lease }
             : throw new ArgumentException($"The lease of '{lease.Name}' stands for {lease.Parts.Count} locks: name one of its {nameof(ILockLease.Parts)}.", nameof(lease));

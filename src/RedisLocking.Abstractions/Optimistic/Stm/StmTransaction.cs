@@ -101,7 +101,10 @@ public sealed class StmTransaction
     {
         ArgumentNullException.ThrowIfNull(lease);
         ThrowIfEnded();
-        _leases.AddRange(lease.Parts.Count == 0 ? [lease] : lease.Parts);
+        if (lease.Parts.Count == 0)
+            _leases.Add(lease);
+        foreach (var part in lease.Parts)
+            RequireHeld(part);
     }
 
     /// <summary>

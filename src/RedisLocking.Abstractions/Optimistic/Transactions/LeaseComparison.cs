@@ -17,6 +17,8 @@ public static class LeaseComparison
     public static Comparison IsHeld(this ILockLease lease)
     {
         ArgumentNullException.ThrowIfNull(lease);
+        if (lease.Parts is [var shared])
+            return shared.IsHeld();
         return lease.Parts.Count == 0
             ? Comparison.OfLease(lease)
             : throw new ArgumentException($"The lease of '{lease.Name}' stands for {lease.Parts.Count} locks: compare each of its {nameof(ILockLease.Parts)}.", nameof(lease));
