@@ -1,5 +1,6 @@
 using System.Globalization;
 using RedisLocking.Cli.Output;
+using RedisLocking.Cli.Values;
 using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Jobs;
@@ -44,14 +45,19 @@ internal sealed class Crontab
         }
     }
 
-    /// <summary>The nearest occurrence. Cron fires by the clock of its host, so that clock finds the right one even if it is wrong.</summary>
+    /// <summary>The occurrence that has just passed, or is about to come. Cron fires by the clock of its host, so that clock finds the right one even if it is wrong.</summary>
     /// <exception cref="FailedException">No occurrence is near.</exception>
     public Occurrence Near(DateTimeOffset now)
     {
-        var due = Between(now - MostLate, now + MostEarly).Select(one => (DateTimeOffset?)one).MinBy(one => (one - now)?.Duration())
+        var last = Between(now - MostLate, now).Select(one => (DateTimeOffset?)one).LastOrDefault();
+        var next = After(now);
+
+        // A late start that is taken for an early one loses its occurrence, so only the last tenth of an interval counts as early.
+        var isEarly = next - now <= (last is null ? MostEarly : Durations.Min(MostEarly, (next - last.Value) / 10));
+        var due = isEarly ? next : last
             ?? throw FailedException.Usage(string.Create(
                 CultureInfo.InvariantCulture,
-                $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {After(now):u}. "
+                $"'{_expression}' in the time zone {_zone} is not due: it is {now:u}, and the next occurrence is at {next:u}. "
                 + $"A start may be {MostEarly.TotalMinutes} minutes early or {MostLate.TotalMinutes} minutes late. "
                 + $"Give --cron and --time-zone the schedule and the zone of the scheduler, or leave them out to run the command now."));
         return new Occurrence(due, After(due) - due);

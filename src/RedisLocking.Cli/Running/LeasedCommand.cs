@@ -67,6 +67,10 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         var exitCode = await child.Exited.ConfigureAwait(false);
         signals.End();
         report.Event(new RunEvent("ended", grant.Name.Value, grant.Token, ExitCode: exitCode), static () => RunJson.Default.RunEvent);
+
+        // A command that was told to end may stop half-way and still exit with 0.
+        if (attempt is not null && exitCode == 0 && signals.First is { } signal)
+            exitCode = ExitCodes.OfSignal(signal);
         return await FinishAsync(grant, attempt, exitCode).ConfigureAwait(false) ?? endedInTime
             ? new CommandEnd(exitCode)
             : throw FailedException.Lost($"{request.Lock.Held} ended before the command did, which ended with {exitCode.ToString(CultureInfo.InvariantCulture)}. Somebody else may have had it in between.");

@@ -16,8 +16,10 @@ namespace RedisLocking.Cli.Running;
 [UnsupportedOSPlatform("windows")]
 internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, JobRequest job, Report report, TimeProvider clock) : IDisposable
 {
-    /// <summary>All hosts start at the same moment, so a restart of Redis just then would cost the occurrence.</summary>
-    private static readonly TimeSpan LongestRestart = TimeSpan.FromMinutes(1);
+    /// <summary>All hosts start at the same moment, so an outage just then would cost the occurrence. A longer one may be a wrong address.</summary>
+    private static readonly TimeSpan LongestRestart = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     private readonly CommandSignals _signals = new();
 
@@ -25,13 +27,16 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
 
     private DateTimeOffset Due => job.Occurrence.Due;
 
+    private TimeSpan Wait => request.Lock.Wait < TimeSpan.Zero ? TimeSpan.MaxValue : request.Lock.Wait;
+
     public void Dispose() => _signals.Dispose();
 
     /// <returns>The exit code.</returns>
     public async Task<int> RunAsync()
     {
         using var listening = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
-        if (await TryReadAsync().ConfigureAwait(false) is { } status)
+        var status = await TryReadAsync().ConfigureAwait(false);
+        if (status is not null)
         {
             // A late host must not wait for the run of a later occurrence.
             if (status.OutcomeOf(Due) is { } settled)
@@ -40,12 +45,13 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         }
 
         using var leased = new LeasedCommand(backend, request, _signals, report, clock);
-        if (_signals.First is not null || await leased.AcquireAsync().ConfigureAwait(false) is not { } grant)
+        var patience = status is null ? TimeSpan.Zero : Wait;
+        if (_signals.First is not null || await RepeatAsync(leased.AcquireAsync, patience).ConfigureAwait(false) is not { } grant)
             return _signals.First is { } signal ? ExitCodes.OfSignal(signal) : await AfterWaitAsync().ConfigureAwait(false);
 
         var start = await BeginAsync(leased, grant).ConfigureAwait(false);
         if (start.Refusal is { } refusal)
-            return Skip(refusal);
+            return refusal == JobOutcome.Superseded ? await AfterWaitAsync().ConfigureAwait(false) : Skip(refusal);
 
         var end = await leased.HoldAsync(grant, new JobAttempt(backend.Jobs, grant, job.Occurrence, start.Attempt, clock)).ConfigureAwait(false);
         return end.Lost is null ? end.ExitCode : throw end.Lost;
@@ -56,8 +62,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     {
         try
         {
-            var patience = request.Lock.Wait < TimeSpan.Zero ? LongestRestart : Durations.Min(request.Lock.Wait, LongestRestart);
-            return await RepeatAsync(() => backend.Jobs.ReadAsync(Name, CancellationToken.None), patience).ConfigureAwait(false);
+            return await RepeatAsync(() => backend.Jobs.ReadAsync(Name, CancellationToken.None), Durations.Min(Wait, LongestRestart)).ConfigureAwait(false);
         }
         catch (LockUnavailableException)
         {
@@ -92,25 +97,32 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     /// <summary>Repeats a step until the store answers, the time is over, or a signal comes.</summary>
     private async Task<T> RepeatAsync<T>(Func<Task<T>> step, TimeSpan patience)
     {
-        T answer = default!;
-        await JobCompletion.RecordAsync(
-            async () =>
+        var began = clock.GetTimestamp();
+        while (true)
+        {
+            try
             {
-                answer = await step().ConfigureAwait(false);
-                return true;
-            },
-            patience, clock, _signals.ToldToEnd).ConfigureAwait(false);
-        return answer;
+                return await step().ConfigureAwait(false);
+            }
+            catch (LockUnavailableException failure) when (!failure.IsOtherKind && _signals.First is null && clock.GetElapsedTime(began) < patience)
+            {
+                await Task.Delay(Pause, clock, _signals.ToldToEnd).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
     }
 
-    /// <summary>The wait is over. That is a conflict only if no host has begun the occurrence.</summary>
+    /// <summary>This host has waited in vain. That is no error if another one runs the occurrence, or may have completed it.</summary>
     private async Task<int> AfterWaitAsync()
     {
         var status = await backend.Jobs.ReadAsync(Name, CancellationToken.None).ConfigureAwait(false);
-        return status.LastStarted >= Due ? Skip(status.OutcomeOf(Due) ?? JobOutcome.Busy) : throw Conflicts.Of(request.Lock);
+        if (status.LastStarted == Due || status.LastCompleted >= Due)
+            return Skip(status.OutcomeOf(Due) ?? JobOutcome.Busy, mayBeMissed: status.LastCompleted > Due);
+        throw status.LastStarted > Due
+            ? new FailedException(ExitCodes.Conflict, "conflict", $"job '{Name}' was not completed for {job.Occurrence}, and a later occurrence has started.")
+            : Conflicts.Of(request.Lock);
     }
 
-    private int Skip(JobOutcome outcome)
+    private int Skip(JobOutcome outcome, bool mayBeMissed = false)
     {
         var (why, sentence) = outcome switch
         {
@@ -125,7 +137,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         report.Event(new RunEvent("skipped", Name.Value, Token: null, Why: why), static () => RunJson.Default.RunEvent);
 
         // Cron sends a mail for any output.
-        if (!Console.IsErrorRedirected)
+        if (mayBeMissed || !Console.IsErrorRedirected)
             report.Note($"job '{Name}' is skipped for {job.Occurrence}, because {sentence}.");
         return ExitCodes.Done;
     }

@@ -124,6 +124,7 @@ internal sealed class ServiceAcquisition(ServiceClient client, WaitLimit limit, 
             new AcquireAnswer.Granted(new GrantedLease(granted.Lease, request.Name, granted.Token, request.Ttl, question.Asked)),
         (HttpStatusCode.Conflict, "conflict") => new AcquireAnswer.Held(),
         (HttpStatusCode.Conflict, "request-in-progress") => new AcquireAnswer.InProgress(),
+        (HttpStatusCode.NotFound, _) when _wasReached => throw client.NoRoute(request.Name),
         (HttpStatusCode.Gone, "lease-gone") => EndedUnused(),
         var (status, _) when limit.TryLearn(question.Wait, status, problem) => new AcquireAnswer.Undecided(client.Unexpected(request.Name, response, problem)),
         (HttpStatusCode.BadRequest, _) when request.MinHold > TimeSpan.Zero && problem!.Text.StartsWith("The body ", StringComparison.Ordinal) =>
@@ -137,7 +138,15 @@ internal sealed class ServiceAcquisition(ServiceClient client, WaitLimit limit, 
         if (clock.GetElapsedTime(granted.Lease.CountedFrom) < request.Ttl / 20)
             return granted;
 
-        return await Repetition.SendAsync(RenewAsync, GoesOn, clock, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await Repetition.SendAsync(RenewAsync, GoesOn, clock, cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            await new Withdrawal(client, timeout, clock).ReleaseAsync(request.Name, granted.Lease.Handle).ConfigureAwait(false);
+            throw;
+        }
 
         Task<AcquireAnswer> RenewAsync()
         {

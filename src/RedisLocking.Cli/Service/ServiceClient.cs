@@ -85,6 +85,9 @@ internal sealed class ServiceClient : IDisposable
     public LockUnavailableException Unavailable(LockName name, string what, Exception? why = null) =>
         new(name, $"Lock '{name}' is unavailable: the lock service at {Address} {what.TrimEnd('.')}.", why);
 
+    /// <summary>The failure for a 404 from an address that has worked. It comes from a proxy without ready servers, or from an old replica.</summary>
+    public LockUnavailableException NoRoute(LockName name) => Unavailable(name, "answered 404", new TryLaterException(retryAfter: null));
+
     /// <summary>The failure for an answer that is no result.</summary>
     public Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => (response.StatusCode, problem) switch
     {

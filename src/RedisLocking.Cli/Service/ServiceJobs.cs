@@ -44,7 +44,7 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
         return client.CallAsync(
             lease.Name, request, timeout, (response, problem, cancel) => problem is null || response.StatusCode == HttpStatusCode.Gone
                 ? read(response, cancel)
-                : throw Unexpected(lease.Name, response, problem),
+                : throw (response.StatusCode == HttpStatusCode.NotFound ? client.NoRoute(lease.Name) : client.Unexpected(lease.Name, response, problem)),
             CancellationToken.None);
     }
 

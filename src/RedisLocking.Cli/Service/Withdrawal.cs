@@ -29,6 +29,14 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
         }
     }
 
+    /// <summary>Tries once to release a lease that nobody will use. If that fails, the lease ends by its TTL.</summary>
+    public async Task ReleaseAsync(LockName name, string handle)
+    {
+        var release = new HttpRequestMessage(HttpMethod.Delete, ServicePaths.Lease(new LeaseHandle(handle)));
+        Task releasing = client.CallAsync(name, release, timeout, (_, _, _) => Task.FromResult(true), CancellationToken.None);
+        await releasing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     /// <summary>Returns false if the outcome of the request is still open.</summary>
     private async Task<bool> TryAsync(Question question, CancellationToken cancellationToken)
     {
@@ -46,11 +54,7 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
         }
 
         if (handle is not null)
-        {
-            var release = new HttpRequestMessage(HttpMethod.Delete, ServicePaths.Lease(new LeaseHandle(handle)));
-            await client.CallAsync(question.Lock.Name, release, timeout, (_, _, _) => Task.FromResult(true), cancellationToken).ConfigureAwait(false);
-        }
-
+            await ReleaseAsync(question.Lock.Name, handle).ConfigureAwait(false);
         return code != "request-in-progress";
     }
 

@@ -48,7 +48,14 @@ internal sealed class ScriptedService : IAsyncDisposable
                 continue;
             context.Response.StatusCode = answer.Status;
             context.Response.ContentType = answer is { Status: >= 400, Body: not "" } ? "application/problem+json" : "application/json";
-            context.Response.Close(Encoding.UTF8.GetBytes(answer.Body), willBlock: false);
+            try
+            {
+                context.Response.Close(Encoding.UTF8.GetBytes(answer.Body), willBlock: false);
+            }
+            catch (Exception closed) when (closed is HttpListenerException or ObjectDisposedException)
+            {
+                // A client that needs only the status may hang up, and its test may end, before the body is written.
+            }
         }
     }
 

@@ -45,9 +45,9 @@ public abstract class CronContract
     }
 
     [Fact]
-    public async Task A_failure_uses_up_an_attempt_and_a_shutdown_does_not()
+    public async Task A_failure_uses_up_an_attempt_and_a_shutdown_neither_does_nor_completes()
     {
-        await using var stopped = Host(_due, Blocks, "--attempts", "1");
+        await using var stopped = Host(_due, "trap 'exit 0' TERM; echo begun; while :; do sleep 0.1; done", "--attempts", "1");
         await stopped.NextLineAsync();
         stopped.Signal(Redislock.Term);
         (await stopped.EndAsync()).ExitCode.ShouldBe(143);

@@ -12,7 +12,7 @@ public sealed class CronFaultTests
     public async Task Every_step_outlasts_an_outage_and_a_recorded_run_is_a_success()
     {
         var failed = new HashSet<string>();
-        await using var service = new ScriptedService(request => failed.Add(request.Path) ? Problem(503, "unavailable") : request.Path.Split('/')[^1] switch
+        await using var service = new ScriptedService(request => failed.Add(request.Path) ? Outage(request.Path) : request.Path.Split('/')[^1] switch
         {
             "job" when request.Method == "GET" => Status(_due),
             "job" => Granted,
@@ -24,6 +24,24 @@ public sealed class CronFaultTests
         (await RunAsync(service)).ShouldBe(new Redislock.Ended(0, "ran\n", ""));
 
         service.Requests.Count(one => one.Method == "GET" || one.Path.Contains("/job/", StringComparison.Ordinal)).ShouldBe(6);
+
+        // The first request for the lock fails in a way that the wait itself does not repeat.
+        static Answer Outage(string path) => path == "/v1/locks/job" ? new Answer(500) : path.EndsWith("/complete", StringComparison.Ordinal) ? new Answer(404) : Problem(503, "unavailable");
+    }
+
+    [Fact]
+    public async Task An_occurrence_that_a_later_one_overtook_in_the_queue_is_a_conflict()
+    {
+        await using var service = new ScriptedService(request => request switch
+        {
+            { Number: 1 } => Status(_due),
+            { Method: "GET" } => new Answer(200, $$"""{"now":"{{_due:O}}","lastStarted":"{{_due.AddDays(1):O}}","attempts":1}"""),
+            _ => request.Path.EndsWith("/begin", StringComparison.Ordinal) ? new Answer(200, """{"outcome":"superseded"}""") : Granted,
+        });
+
+        var ended = await RunAsync(service);
+
+        (ended.ExitCode, ended.Output).ShouldBe((75, ""));
     }
 
     [Fact]

@@ -138,6 +138,24 @@ public sealed class RepetitionTests
         service.Requests.SkipLast(1).DistinctBy(one => one.Key).ShouldHaveSingleItem();
     }
 
+    [Fact]
+    public async Task A_404_of_an_address_that_has_worked_is_an_outage()
+    {
+        await using var service = new ScriptedService(request => request.Number switch { 1 => Away, 2 => new Answer(404), _ => Granted });
+
+        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task A_lease_whose_first_renewal_fails_is_released()
+    {
+        await using var service = new ScriptedService(request => request.Number == 1 ? Away : request.Method == "PUT" ? new Answer(500) : Granted);
+
+        await Should.ThrowAsync<LockUnavailableException>(() => AcquireAsync(service, Forever with { Ttl = TimeSpan.FromSeconds(1) }));
+
+        service.Requests[^1].Method.ShouldBe("DELETE");
+    }
+
     [Theory]
     [InlineData(204, true)]
     [InlineData(410, false)]
