@@ -83,7 +83,7 @@ public sealed class LockMetricsTests : IAsyncLifetime
     public async Task A_detached_lease_has_its_renewals_and_releases_counted_and_no_duration()
     {
         const string Read = "redislocking.lock.kind=read";
-        var lease = _locks.Attach(await _locks.ReadLock("a", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).AcquireDetachedAsync(TimeSpan.Zero));
+        var lease = _locks.Attach((await _locks.ReadLock("a", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).TryAcquireDetachedAsync(TimeSpan.Zero))!);
 
         await lease.RenewAsync();
         await lease.ReleaseAsync();

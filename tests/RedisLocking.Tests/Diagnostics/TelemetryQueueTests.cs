@@ -28,7 +28,13 @@ public sealed class TelemetryQueueTests : IDisposable
     {
         using var metrics = new LockMetrics(_application.Measured);
 
-        await OverfillAsync(_ => metrics.Ended("mutex", TimeSpan.FromSeconds(1)), by: 7);
+        await OverfillAsync(
+            _ =>
+            {
+                metrics.Held("mutex", -1);
+                metrics.HeldFor("mutex", TimeSpan.FromSeconds(1));
+            },
+            by: 7);
         await metrics.FlushAsync().WithPatience();
 
         _application.Measured.Sum("redislocking.leases.held", "redislocking.lock.kind=mutex").ShouldBe(-(TelemetryQueue.Capacity + 8));

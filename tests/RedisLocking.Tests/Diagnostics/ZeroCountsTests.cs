@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Diagnostics;
 
-public sealed class ZeroCountsTests
+public sealed class ZeroCountsTests(RedisServerFixture redis)
 {
     private static readonly string[] Kinds = ["mutex", "read", "write", "semaphore", "election", "session"];
 
@@ -20,7 +20,7 @@ public sealed class ZeroCountsTests
     public void A_listener_that_starts_after_the_provider_finds_each_series_at_0(string counter, string? tag, string values)
     {
         using var factory = new Measurements();
-        using var unused = new RedisLockProvider(new RedisLockOptions { ConnectionString = $"127.0.0.1:{LoopbackPort.Pick()}" }, meterFactory: factory);
+        using var unused = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString }, meterFactory: factory);
         using var late = new Measurements(factory);
 
         Collect(factory);
