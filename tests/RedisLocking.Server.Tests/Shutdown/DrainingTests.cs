@@ -35,7 +35,9 @@ public sealed class DrainingTests(RedisServerFixture redis)
 
         (await waiting).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await waiting).Headers["Retry-After"].ShouldBe("1");
-        (await other.Http.GetAsync("/v1/locks/a"))["waiters"].ShouldBe("0");
+
+        // The answer does not wait for the call that leaves the queue. Without that call, the place would stay for 30 s.
+        await Eventually.BecomesTrueAsync(async () => (await other.Http.GetAsync("/v1/locks/a"))["waiters"] == "0", "the request has left the queue", TimeSpan.FromSeconds(10));
         (await other.Http.PutAsync(held.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 
