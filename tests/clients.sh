@@ -9,6 +9,7 @@
 # Needs redis-server, node, npm and openssl. micromamba installs the oldest supported Python and its tools from conda-forge into artifacts/clients.
 # The last line is "N passed, N failed".
 set -uo pipefail
+. "$(dirname "$0")/signals.sh"
 cd "$(dirname "$0")/.." || exit 1
 . tests/runs.sh
 

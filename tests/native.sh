@@ -8,6 +8,7 @@
 #
 # The output ends with "N passed, N failed".
 set -uo pipefail
+. "$(dirname "$0")/signals.sh"
 cd "$(dirname "$0")/.." || exit 1
 . tests/runs.sh
 

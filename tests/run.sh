@@ -10,12 +10,7 @@
 # openapi-typescript, Kiota or spin are missing, it installs them if it runs as root on Debian or Ubuntu. The tests start their own servers on
 # free loopback ports and never touch another one. Tests that need micromamba are left to the other commands that .ci/run calls.
 set -uo pipefail
-
-# In the background and under nohup, a shell has signals ignored. Children inherit that, but tests send these signals to the processes that they
-# start. A session of its own keeps the tests from a hangup. It is one session for all, because Linux compares nice values only within a session.
-if grep -qE '^SigIgn:.*[1-7]$' /proc/self/status 2>/dev/null; then
-  exec setsid --wait env --default-signal=HUP,INT,QUIT bash "$0" "$@"
-fi
+. "$(dirname "$0")/signals.sh"
 cd "$(dirname "$0")/.." || exit 1
 
 configuration=Release
