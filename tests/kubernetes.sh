@@ -9,7 +9,7 @@
 #
 # The default is all three. --only runs the checks of the cluster whose names contain the text.
 #
-# micromamba installs Kubernetes, etcd and Helm from conda-forge into artifacts/servers. Also needed: git with the released commits, openssl,
+# micromamba installs Kubernetes, etcd and Helm from conda-forge into artifacts/servers. Also needed: openssl,
 # python3, shellcheck and redis-server. Everything listens on loopback addresses. The output ends with "N passed, N failed".
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1

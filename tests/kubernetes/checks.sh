@@ -41,11 +41,12 @@ report() {
   passed=0 failed=0 titles=() processes=()
 }
 
+# Each file is the output of "git archive COMMIT:charts/redis-locking". It is stored, because a shallow clone lacks the commit.
 unpack_releases() {
   local commit
   for commit in "${releases[@]}"; do
     mkdir "$results/$commit"
-    git archive "$commit:$chart" | tar --extract --directory "$results/$commit" || stop "The commit $commit is not in this clone."
+    tar --extract --gzip --file "tests/kubernetes/released/$commit.tgz" --directory "$results/$commit" || stop "The chart of $commit cannot be unpacked."
   done
 }
 
