@@ -14,6 +14,8 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     /// <summary>Stands in place of a machine. The name of a machine never contains <c>~</c>.</summary>
     private const string NoMachine = "~detached";
 
+    private const string ReleasedMark = "released-";
+
     /// <summary>The beginning of the ids of detached leases.</summary>
     public const string Detached = Version + "/" + NoMachine + "/0/";
 
@@ -26,7 +28,14 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     /// The id under which the store keeps a released lease for the rest of its MinHold. No process and no handle has it. It keeps the
     /// holder and the kind, so all versions read it.
     /// </summary>
-    public static string Released(string leaseId) => leaseId.Insert(leaseId.LastIndexOf('/', leaseId.LastIndexOf('/') - 1) + 1, "released-");
+    public static string Released(string leaseId) => leaseId.Insert(leaseId.LastIndexOf('/', leaseId.LastIndexOf('/') - 1) + 1, ReleasedMark);
+
+    /// <summary>Whether <see cref="Released"/> has made the id. An owner has an earlier part of the id.</summary>
+    public static bool IsReleased(string leaseId)
+    {
+        var start = leaseId.AsSpan(0, Math.Max(0, leaseId.LastIndexOf('/')));
+        return start[(start.LastIndexOf('/') + 1)..].StartsWith(ReleasedMark, StringComparison.Ordinal);
+    }
 
     /// <summary>Parses an id. Parts that cannot be read are null.</summary>
     public static LeaseIdText Read(string leaseId)

@@ -49,7 +49,8 @@ internal sealed class Crontab
     /// <exception cref="FailedException">No occurrence is near.</exception>
     public Occurrence Near(DateTimeOffset now)
     {
-        var last = Between(now - MostLate, now).Select(one => (DateTimeOffset?)one).LastOrDefault();
+        var latest = _schedules.Max(one => one.AtOrBefore(now));
+        DateTimeOffset? last = now - latest < MostLate ? latest : null;
         var next = After(now);
 
         // A late start that is taken for an early one loses its occurrence, so only the last tenth of an interval counts as early.
@@ -61,12 +62,6 @@ internal sealed class Crontab
                 + $"A start may be {MostEarly.TotalMinutes} minutes early or {MostLate.TotalMinutes} minutes late. "
                 + $"Give --cron and --time-zone the schedule and the zone of the scheduler, or leave them out to run the command now."));
         return new Occurrence(due, After(due) - due);
-    }
-
-    private IEnumerable<DateTimeOffset> Between(DateTimeOffset from, DateTimeOffset to)
-    {
-        for (var one = After(from); one <= to; one = After(one))
-            yield return one;
     }
 
     private DateTimeOffset After(DateTimeOffset time) => _schedules.Min(one => one.After(time));

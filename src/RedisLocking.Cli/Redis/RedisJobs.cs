@@ -17,9 +17,5 @@ internal sealed class RedisJobs(RedisLockProvider locks) : IJobBackend
 
     public Task CancelAsync(GrantedLease lease, int attempt) => _records.CancelAsync(Of(lease), attempt, CancellationToken.None).AsTask();
 
-    private JobLease Of(GrantedLease lease)
-    {
-        var attached = locks.Attach(new LeaseHandle(lease.Handle));
-        return new JobLease(attached.Name, attached.LeaseId, attached.FencingToken);
-    }
+    private JobLease Of(GrantedLease lease) => JobLease.Of(locks.Attach(new LeaseHandle(lease.Handle)));
 }

@@ -18,7 +18,7 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
 
     public Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts) =>
         PostAsync(lease, "begin", new JobStepBody(occurrence, maxAttempts), async (response, cancel) => response.StatusCode == HttpStatusCode.Gone
-            ? throw new LockLostException(lease.Name, $"The lease of job '{lease.Name}' was lost before its run began.")
+            ? throw JobLease.LostBeforeRun(lease.Name)
             : await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStartBody, cancel).ConfigureAwait(false) switch
             {
                 { Attempt: > 0 and int attempt } => JobStart.Of(attempt),

@@ -29,7 +29,7 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
         }
     }
 
-    /// <summary>Tries once to release a lease that nobody will use. If that fails, the lease ends by its TTL.</summary>
+    /// <summary>Tries once to release a lease that the tool will not use. If that fails, the lease ends by its TTL.</summary>
     public async Task ReleaseAsync(LockName name, string handle)
     {
         var release = new HttpRequestMessage(HttpMethod.Delete, ServicePaths.Lease(new LeaseHandle(handle)));

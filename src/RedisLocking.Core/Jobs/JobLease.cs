@@ -5,5 +5,7 @@ internal readonly record struct JobLease(LockName Name, string LeaseId, FencingT
 {
     public static JobLease Of(ILockLease lease) => new(lease.Name, lease.LeaseId, lease.FencingToken);
 
-    public LockLostException LostBeforeRun() => new(Name, $"The lease of job '{Name}' was lost before its run began.");
+    public static JobLease Of(IDetachedLease lease) => new(lease.Name, lease.LeaseId, lease.FencingToken);
+
+    public static LockLostException LostBeforeRun(LockName job) => new(job, $"The lease of job '{job}' was lost before its run began.");
 }

@@ -27,7 +27,7 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
         return Change(lease, (record, isHeld) =>
         {
-            var status = isHeld ? record.Status : throw lease.LostBeforeRun();
+            var status = isHeld ? record.Status : throw JobLease.LostBeforeRun(lease.Name);
             if (status.OutcomeOf(occurrence) is { } settled)
                 return JobStart.Refused(settled);
             if (occurrence == status.LastStarted && record.Token == lease.FencingToken)

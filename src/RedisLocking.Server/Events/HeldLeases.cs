@@ -1,3 +1,5 @@
+using RedisLocking.Leases;
+
 namespace RedisLocking.Server.Events;
 
 /// <summary>
@@ -108,7 +110,7 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
             return;
         }
 
-        if (_ended.Has(holder.LeaseId) || LeaseKind.IsReleased(holder.LeaseId) || (_hasLooked && holder.Since > now - Settling))
+        if (_ended.Has(holder.LeaseId) || LeaseIdText.IsReleased(holder.LeaseId) || (_hasLooked && holder.Since > now - Settling))
             return;
         var grant = new LockEvent(LockEventType.Granted, one.Name.Value, now, FormOf(one, holder), holder.LeaseId, holder.Owner);
         if (_hasLooked)

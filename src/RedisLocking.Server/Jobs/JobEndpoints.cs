@@ -48,7 +48,7 @@ internal static class JobEndpoints
         var (occurrence, maxAttempts) = (body.ReadOccurrence(), Positive("maxAttempts", body.MaxAttempts ?? JobOptions.DefaultMaxAttempts));
         try
         {
-            var start = await WriteAsync(context, locks, found.Name, records => records.BeginAsync(HeldBy(found), occurrence, maxAttempts, context.RequestAborted));
+            var start = await WriteAsync(context, locks, found.Name, records => records.BeginAsync(JobLease.Of(found), occurrence, maxAttempts, context.RequestAborted));
             return TypedResults.Ok(JobStartAnswer.Of(start));
         }
         catch (LockLostException)
@@ -63,7 +63,7 @@ internal static class JobEndpoints
         var occurrence = (await JsonRequestBody.RequireAsync(context, JobsJson.Default.OccurrenceBody, $"a JSON object with occurrence, {OccurrenceBody.Form}")).ReadOccurrence();
 
         // The work is done, so it is recorded even if the client hangs up.
-        return await WriteAsync(context, locks, found.Name, records => records.CompleteAsync(HeldBy(found), occurrence, CancellationToken.None))
+        return await WriteAsync(context, locks, found.Name, records => records.CompleteAsync(JobLease.Of(found), occurrence, CancellationToken.None))
             ? TypedResults.NoContent()
             : events.Gone(found);
     }
@@ -72,7 +72,7 @@ internal static class JobEndpoints
     {
         var found = FindMutex(context, locks, lease);
         var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.CancelJobBody, "a JSON object with attempt, a whole number");
-        await JobRecords.Of(locks).CancelAsync(HeldBy(found), Positive("attempt", body.Attempt), CancellationToken.None);
+        await JobRecords.Of(locks).CancelAsync(JobLease.Of(found), Positive("attempt", body.Attempt), CancellationToken.None);
         return TypedResults.NoContent();
     }
 
@@ -102,8 +102,6 @@ internal static class JobEndpoints
             ? found
             : throw ProblemException.BadRequest("A job runs under the lease of one mutex. Take the lock with the job's name, without mode and permits.");
     }
-
-    private static JobLease HeldBy(IDetachedLease lease) => new(lease.Name, lease.LeaseId, lease.FencingToken);
 
     private static int Positive(string field, int number) => number >= 1 ? number : throw ProblemException.BadRequest($"{field} must be 1 or more.");
 }

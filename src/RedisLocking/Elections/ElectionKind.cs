@@ -2,6 +2,7 @@ using System.Globalization;
 using RedisLocking.Contention;
 using RedisLocking.Deadlocks;
 using RedisLocking.DetachedLeases;
+using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Mutexes;
 using RedisLocking.Scripting;
@@ -13,7 +14,7 @@ namespace RedisLocking.Elections;
 /// The lock under an election: a mutex whose grants are leaderships. Each leadership has its own id in Redis, which also
 /// marks its proclaimed value. A leadership therefore never passes to another caller inside the process.
 /// </summary>
-internal class ElectionKind(LockStore store, ContentionServices services) : MutexKind(store, services, KindSuffix.Election, name: "election")
+internal class ElectionKind(LockStore store, ContentionServices services) : MutexKind(store, services, KindSuffix.Election, name: LockKinds.Election)
 {
     /// <summary>A campaign can wait forever, and has no way to report a conflict.</summary>
     public override DeadlockDetector? Deadlocks => null;

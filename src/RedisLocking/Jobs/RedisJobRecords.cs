@@ -30,7 +30,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
             "completed" => JobStart.Refused(JobOutcome.AlreadyCompleted),
             "superseded" => JobStart.Refused(JobOutcome.Superseded),
             "given-up" => JobStart.Refused(JobOutcome.GivenUp),
-            _ => throw lease.LostBeforeRun(),
+            _ => throw JobLease.LostBeforeRun(lease.Name),
         };
     }
 

@@ -1,4 +1,5 @@
 using RedisLocking.Contention;
+using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
@@ -6,7 +7,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Mutexes;
 
 /// <summary>A mutex in Redis: <c>SET NX PX</c> with a fencing token.</summary>
-internal class MutexKind(LockStore store, ContentionServices services, string idSuffix = "", string name = "mutex") : ScriptedKind(name, idSuffix, store, services)
+internal class MutexKind(LockStore store, ContentionServices services, string idSuffix = "", string name = LockKinds.Mutex) : ScriptedKind(name, idSuffix, store, services)
 {
     /// <summary>Follows the id in the lock's value if another process waits or the lock is pinned.</summary>
     private const string Mark = "+";

@@ -1,4 +1,5 @@
 using RedisLocking.Contention;
+using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
@@ -7,7 +8,7 @@ namespace RedisLocking.Permits;
 
 /// <summary>The reader's or writer's side of a reader-writer lock.</summary>
 internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks locks, LockStore store, ContentionServices services)
-    : PermitKind(mode == LockMode.Read ? "read" : "write", idSuffix, store, services)
+    : PermitKind(mode == LockMode.Read ? LockKinds.Read : LockKinds.Write, idSuffix, store, services)
 {
     /// <summary>Pinning turns a single holder into a set, which stays one while the lock is held. The set of a writer has no other holder.</summary>
     public override Condition? PinnedBy(LockKeys keys, string leaseId) => mode == LockMode.Write ? Condition.SortedSetContains(keys.LockBytes, leaseId) : null;

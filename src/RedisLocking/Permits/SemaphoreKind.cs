@@ -1,5 +1,6 @@
 using RedisLocking.Contention;
 using RedisLocking.DetachedLeases;
+using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Permits;
 
@@ -8,7 +9,7 @@ namespace RedisLocking.Permits;
 /// others log a warning once.
 /// </summary>
 internal sealed class SemaphoreKind(int permits, SemaphoreSizes sizes, LockStore store, ContentionServices services)
-    : PermitKind("semaphore", KindSuffix.Semaphore(permits), store, services)
+    : PermitKind(LockKinds.Semaphore, KindSuffix.Semaphore(permits), store, services)
 {
     public override bool ExcludesItself => false;
 

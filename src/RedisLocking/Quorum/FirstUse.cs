@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Connections;
 using RedisLocking.Diagnostics;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;
@@ -76,9 +77,13 @@ internal sealed class FirstUse(IReadOnlyList<QuorumServer> servers, MonotonicClo
     }
 
     // The server has just run a script, so statistics without one are hidden by a proxy. The uptime is a difference of whole seconds.
-    private bool HasLostNothing(IReadOnlyDictionary<string, string> info) =>
-        long.TryParse(info.GetValueOrDefault("uptime_in_seconds"), CultureInfo.InvariantCulture, out var uptime) && uptime - 1 >= holdOff.TotalSeconds
-        && (info.ContainsKey("cmdstat_eval") || info.ContainsKey("cmdstat_evalsha")) && !Losses.Any(info.ContainsKey)
-        && info.GetValueOrDefault("evicted_keys") == "0"
-        && info.GetValueOrDefault("master_replid2")?.Trim('0') == "";
+    private bool HasLostNothing(string info)
+    {
+        return long.TryParse(Field("uptime_in_seconds"), CultureInfo.InvariantCulture, out var uptime) && uptime - 1 >= holdOff.TotalSeconds
+            && (Field("cmdstat_eval") ?? Field("cmdstat_evalsha")) is not null && Losses.All(loss => Field(loss) is null)
+            && Field("evicted_keys") == "0"
+            && Field("master_replid2")?.Trim('0') == "";
+
+        string? Field(string name) => ServerQuestion.Field(info, name);
+    }
 }

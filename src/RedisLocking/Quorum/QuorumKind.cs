@@ -1,12 +1,13 @@
 using RedisLocking.Contention;
 using RedisLocking.DetachedLeases;
+using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Quorum;
 
 /// <summary>A mutex that a majority of several servers must grant.</summary>
-internal sealed class QuorumKind(QuorumStore store, ContentionServices services) : LockKind("mutex", "", store, services)
+internal sealed class QuorumKind(QuorumStore store, ContentionServices services) : LockKind(LockKinds.Mutex, "", store, services)
 {
     public override Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
         throw new NotSupportedException("A transaction on one Redis server cannot depend on a lease of a quorum. Check its fencing token at the resource.");

@@ -58,20 +58,13 @@ internal sealed class QuorumServer
         return new Membership((int)reply[0] == 1, (long)reply[1], TimeSpan.FromMilliseconds((long)reply[2]), (string)reply[3]!);
     }
 
-    /// <summary>Reads all fields of <c>INFO</c>.</summary>
+    /// <summary>Reads all sections of <c>INFO</c>.</summary>
     /// <exception cref="StoreFailure">The server did not answer.</exception>
-    public async Task<IReadOnlyDictionary<string, string>> InfoAsync()
+    public async Task<string> InfoAsync()
     {
         var deadline = Runner.Clock.Now + _operationDeadline;
         var info = await Runner.RunAsync(
             deadline, (client, until) => Runner.AnswerAsync(client.GetDatabase().ExecuteAsync("INFO", (object[])["all"], ScriptRunner.OnPrimary), until), deadline).ConfigureAwait(false);
-        Dictionary<string, string> fields = new(StringComparer.Ordinal);
-        foreach (var line in info.ToString().Split('\n', StringSplitOptions.TrimEntries))
-        {
-            if (line.Split(':', 2) is [var name, var value])
-                fields[name] = value;
-        }
-
-        return fields;
+        return info.ToString();
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using RedisLocking.Contention;
+using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.MultiLocks;
@@ -83,7 +84,7 @@ internal sealed class RedisSession : ILockSession
         var terms = new LeaseTerms(Ttl, MaxHold: null);
         _lease = (RedisLease)(await _table.AcquireAsync(_kind, _layout.Keys, terms, TimeSpan.Zero, OnConflict.Throw, cancellationToken).ConfigureAwait(false))!;
         var store = _sessions.StoreOfLeases(_layout);
-        _mutex = new SessionMutexKind("mutex", _layout.IdSuffix, Hold, store, _services, OnLeaseLost);
+        _mutex = new SessionMutexKind(LockKinds.Mutex, _layout.IdSuffix, Hold, store, _services, OnLeaseLost);
         SlotLeases = _layout.HasSlots ? new SlotLeases(this, _table, _keys, store, _services) : null;
         _newElection = _sessions.ElectionsOf(this);
     }

@@ -1,4 +1,5 @@
 using RedisLocking.Contention;
+using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Sessions;
@@ -10,7 +11,7 @@ namespace RedisLocking.Sessions;
 /// <param name="store">The store of ordinary mutexes.</param>
 /// <param name="services">The services that all kinds of locks share.</param>
 /// <param name="onLost">Called once if the session is lost: on a timer, on the client's reader thread, or on the thread that checked the clock.</param>
-internal sealed class SessionKind(LockStore store, ContentionServices services, Action<RedisLease> onLost) : ScriptedKind("session", "", store, services)
+internal sealed class SessionKind(LockStore store, ContentionServices services, Action<RedisLease> onLost) : ScriptedKind(LockKinds.Session, "", store, services)
 {
     public override RedisLease NewLease(Hold hold, FencingToken token, int pass) => new SessionLease(hold, token, onLost);
 
