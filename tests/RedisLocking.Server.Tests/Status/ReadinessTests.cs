@@ -28,6 +28,7 @@ public sealed class ReadinessTests
         var held = await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
 
         await redis.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
+        await Task.Delay(TimeSpan.FromSeconds(1.1)); // The service uses the result of an earlier probe for a second.
 
         var (renewal, probe) = (service.Http.PutAsync(held.Lease), service.Http.GetAsync("/readyz"));
         (await probe).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
