@@ -31,6 +31,12 @@ internal sealed partial class BlockedThread
             ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
     }
 
+    /// <summary>
+    /// Until the result is disposed, any thread works as if it were blocked. For steps that a blocked thread waits for, because the thread
+    /// that takes them may be the last free one of the pool. The blocked threads get the work afterwards, when its awaits are set up.
+    /// </summary>
+    public static StandIn StandInIf(bool isWaitedFor) => new(isWaitedFor && _current is null ? _current = new BlockedThread(threadId: 0) : null);
+
     /// <summary>Makes this the current context until the result is disposed.</summary>
     public Captured Capture()
     {
@@ -45,6 +51,17 @@ internal sealed partial class BlockedThread
         using (Capture())
             task.GetAwaiter().UnsafeOnCompleted(() => relay.SetFromTask(task));
         return relay.Task;
+    }
+
+    internal readonly ref struct StandIn(BlockedThread? thread)
+    {
+        public void Dispose()
+        {
+            if (thread is null)
+                return;
+            _current = null;
+            thread.Leave();
+        }
     }
 
     internal readonly ref struct Captured(SynchronizationContext? former)

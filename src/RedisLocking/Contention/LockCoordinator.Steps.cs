@@ -2,6 +2,7 @@ using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.Scripting;
+using RedisLocking.Timing;
 using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
@@ -83,6 +84,7 @@ internal partial class LockCoordinator
     public virtual void Do(Step step)
     {
         AssertGate(isHeld: false);
+        using var standIn = BlockedThread.StandInIf(HadBlockedCaller);
         if (step.Tokens > 0)
             _ = FetchTokensAsync(step.Hold!, step.Tokens);
 

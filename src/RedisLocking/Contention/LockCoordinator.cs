@@ -38,6 +38,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     /// <summary>Until when the held lock may pass inside the process although other processes wait.</summary>
     private TimeSpan _passUntil;
     private bool _othersWait;
+    private bool _hadBlockedCaller;
 
     public LockCoordinator(LockKind kind, LockTable.Stripe stripe, LockKeys keys, LeaseTerms terms)
     {
@@ -78,6 +79,9 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     protected TimeSpan Now => Host.Clock.Now;
 
+    /// <summary>Whether a <see cref="BlockedThread"/> may be waiting for the steps.</summary>
+    protected virtual bool HadBlockedCaller => _hadBlockedCaller;
+
     /// <summary>Whether a call is in progress whose result will show the state of the lock.</summary>
     private bool IsUnanswered => _stage is Stage.Attempting or Stage.Acknowledging or Stage.ToppingUp or Stage.Releasing || _place is { IsUnanswered: true };
 
@@ -108,6 +112,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     public Step Join_NeedsGate(Waiter waiter, LeaseTerms terms, bool asksOnce)
     {
         waiter.Enter_NeedsGate(this, terms, asksOnce);
+        _hadBlockedCaller |= BlockedThread.Current is not null;
         var step = _stage != Stage.Attempting || Waiters.Count > 0 ? Step.CountWaiter(Waiters.Count) : Step.Nothing;
         Waiters.Add(waiter);
         return step;

@@ -8,14 +8,14 @@ namespace RedisLocking.Contention;
 /// </summary>
 internal sealed partial class PermitQueue : IThreadPoolWorkItem
 {
-    private const int NoThread = 0, PoolThread = -1;
+    private const int NoThread = 0;
 
     private Queue<(PermitCoordinator Coordinator, Step Step)>? _steps;
     private int _runner = NoThread;
 
     /// <summary>
-    /// How many more steps the running thread takes: those that it found, and those that it adds itself. The thread pool gets the
-    /// rest. Other threads could otherwise keep it for ever, and it may be the one that renews leases.
+    /// How many more steps the running thread takes: those that it found, and those that it adds itself. The next caller or the
+    /// thread pool gets the rest. Other threads could otherwise keep it for ever, and it may be the one that renews leases.
     /// </summary>
     private int _share;
 
@@ -24,24 +24,20 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
     public void RunSteps()
     {
         // A thread that has added a step sees it without the gate.
-        if (_steps is { Count: > 0 })
-            RunSteps(from: NoThread);
-    }
-
-    void IThreadPoolWorkItem.Execute() => RunSteps(from: PoolThread);
-
-    private void RunSteps(int from)
-    {
+        if (_steps is not { Count: > 0 })
+            return;
         lock (stripe.Gate)
         {
-            if (_runner != from)
+            if (_runner != NoThread)
                 return;
-            (_runner, _share) = (Environment.CurrentManagedThreadId, _steps!.Count);
+            (_runner, _share) = (Environment.CurrentManagedThreadId, _steps.Count);
         }
 
         while (TryTakeStep(out var next))
             next.Coordinator.Run(next.Step);
     }
+
+    void IThreadPoolWorkItem.Execute() => RunSteps();
 
     private bool TryTakeStep(out (PermitCoordinator Coordinator, Step Step) next)
     {
@@ -50,17 +46,16 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
         {
             if (_share-- > 0)
                 return _steps!.TryDequeue(out next);
+            _runner = NoThread;
             if (_steps!.Count == 0)
             {
-                _runner = NoThread;
                 ForgetIfUnused_NeedsGate();
                 return false;
             }
-
-            _runner = PoolThread;
         }
 
-        BlockedThread.Enqueue(this);
+        using (BlockedThread.StandInIf(HadBlockedCaller))
+            BlockedThread.Enqueue(this);
         return false;
     }
 

@@ -1,5 +1,6 @@
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
+using RedisLocking.Timing;
 using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
@@ -23,6 +24,9 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
 
     public LockName Name => keys.Name;
 
+    /// <summary>Whether a <see cref="BlockedThread"/> may be waiting for the steps.</summary>
+    public bool HadBlockedCaller { get; private set; }
+
     /// <summary>Adds a waiter. Run the returned step with <paramref name="coordinator"/> after releasing the gate.</summary>
     public Step Join_NeedsGate(Waiter waiter, LockKind kind, LeaseTerms terms, out LockCoordinator coordinator)
     {
@@ -34,6 +38,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
 
         waiter.Enter_NeedsGate(group, terms, asksOnce: false);
         waiter.Arrival = ++_arrivals;
+        HadBlockedCaller |= BlockedThread.Current is not null;
         group.Waiters.Add(waiter);
         _waiters++;
         _uncovered ??= group.Node;

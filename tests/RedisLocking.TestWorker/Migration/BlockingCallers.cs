@@ -1,11 +1,10 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Medallion.Threading;
 using Medallion.Threading.Redis;
-using RedisLocking.TestWorker.Starvation;
 using RedLockNet.SERedis;
 using RedLockNet.SERedis.Configuration;
 using StackExchange.Redis;
+using static RedisLocking.TestWorker.Migration.StarvedCase;
 
 namespace RedisLocking.TestWorker.Migration;
 
@@ -17,11 +16,9 @@ internal static class BlockingCallers
 {
     private const int Callers = 200;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     /// <param name="redis">HOST:PORT. Several, separated by spaces, for a quorum.</param>
     /// <param name="setUp">
-    /// <c>own</c>, <c>traced</c>, <c>quorum</c>: the provider makes its clients. <c>dedicated</c>, <c>together</c>: it is given one with
+    /// <c>own</c>, <c>traced</c>, <c>mixed</c>, <c>quorum</c>: the provider makes its clients. <c>dedicated</c>, <c>together</c>: it is given one with
     /// threads of its own. <c>given</c>: it is given one without. <c>memory</c>: no Redis.
     /// </param>
     public static void Run(string redis, string setUp)
@@ -42,6 +39,10 @@ internal static class BlockingCallers
                 AllKinds(locks);
                 if (setUp == "own")
                     Contended("two providers", callers: 4, locks, Connected(new RedisLockProvider(options)));
+                break;
+            case "mixed":
+                (options.ConnectionString, options.LocalPassBudget) = (redis, TimeSpan.FromSeconds(10));
+                MixedCallers.Run(Connected(new RedisLockProvider(options)));
                 break;
             case "quorum":
                 options.Quorum = redis.Split(' ');
@@ -115,37 +116,6 @@ internal static class BlockingCallers
             if (Interlocked.Decrement(ref holders) != 0)
                 throw new InvalidOperationException("two holders");
         });
-    }
-
-    private static void Case(string name, int callers, Action<int> call) =>
-        Console.WriteLine($"{name}: {FirstError(callers, call, Patience) ?? "ok"}");
-
-    private static string? FirstError(int callers, Action<int> call, TimeSpan patience)
-    {
-        var errors = new ConcurrentQueue<string>();
-        var (blocked, ended) = (new TaskCompletionSource(), new TaskCompletionSource());
-        var left = callers;
-        for (var caller = 0; caller < callers; caller++)
-            ThreadPool.UnsafeQueueUserWorkItem(Call, caller, preferLocal: false);
-        using var others = new BlockedPool();
-        blocked.SetResult();
-        return ended.Task.Wait(patience) ? errors.FirstOrDefault() : "callers hang";
-
-        void Call(int caller)
-        {
-            blocked.Task.Wait();
-            try
-            {
-                call(caller);
-            }
-            catch (Exception error)
-            {
-                errors.Enqueue(error.Message);
-            }
-
-            if (Interlocked.Decrement(ref left) == 0)
-                ended.SetResult();
-        }
     }
 
     // Connecting needs the pool. Only a call that succeeds without it shows that the second client of the provider is connected.
