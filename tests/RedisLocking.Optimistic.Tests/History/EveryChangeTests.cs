@@ -30,6 +30,7 @@ public sealed class EveryChangeTests(ITestOutputHelper output)
         var watches = watchers.Select(watcher => Task.Run(() => FollowAsync(watcher, began))).ToList();
 
         var (kills, failovers) = await WriteAsync(redis, store);
+        await redis.SettleAsync();
         await store.PutAsync(End, 0);
 
         var kept = await store.ListChangesAsync<int>(KeyRange.All, began).TakeWhile(change => change.Key != End).ToListAsync();

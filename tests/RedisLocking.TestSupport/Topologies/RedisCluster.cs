@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 
 namespace RedisLocking.TestSupport;
@@ -9,6 +10,7 @@ public sealed class RedisCluster : IAsyncDisposable
     public const int Slots = 16_384;
 
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan BetweenElections = TimeSpan.FromSeconds(10);
 
     private readonly List<RedisServer> _nodes = [];
     private readonly Dictionary<RedisServer, string> _ids = [];
@@ -80,7 +82,23 @@ public sealed class RedisCluster : IAsyncDisposable
     public async Task<RedisServer> SwitchOverAsync(RedisServer primary)
     {
         var replica = await ReplicaOfAsync(primary);
-        await replica.CliAsync("CLUSTER", "FAILOVER");
+
+        // Redis gives up the request after 5 s, for example if the voters have not yet heard of the replica.
+        Stopwatch? sinceRequest = null;
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                if (await replica.IsAsync("master"))
+                    return true;
+                if (sinceRequest is null || sinceRequest.Elapsed > BetweenElections)
+                {
+                    sinceRequest = Stopwatch.StartNew();
+                    await replica.CliAsync("CLUSTER", "FAILOVER");
+                }
+
+                return false;
+            },
+            "a replica took the place of its primary", Generous);
         await PromotedAsync(replica);
         return replica;
     }

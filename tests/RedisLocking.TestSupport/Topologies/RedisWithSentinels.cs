@@ -97,6 +97,17 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         await Eventually.BecomesTrueAsync(() => server.IsAsync("slave"), "a replica follows its primary", Generous);
     }
 
+    /// <summary>
+    /// Ends all failovers, and returns when only one server takes writes. On a busy machine, the Sentinels also replace a primary that
+    /// still runs, and it loses its last writes.
+    /// </summary>
+    public async Task SettleAsync()
+    {
+        foreach (var sentinel in _sentinels)
+            await sentinel.CliAsync("SENTINEL", "SET", ServiceName, "down-after-milliseconds", "3600000");
+        await Eventually.BecomesTrueAsync(IsSettledAsync, "the Sentinels agree on a primary, and the other servers follow", Generous);
+    }
+
     /// <summary>Returns when Sentinels name another primary than this one, and it takes writes.</summary>
     public async Task PromotedAsync(RedisServer former)
     {
@@ -185,6 +196,25 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     {
         var known = RedisInfo.Pairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
         return known["num-slaves"] == "2" && known["num-other-sentinels"] == "2" && known["flags"] == "master";
+    }
+
+    private async Task<bool> IsSettledAsync()
+    {
+        _primary = _servers.IndexOf((await NamedPrimaryAsync())!);
+        foreach (var sentinel in _sentinels)
+        {
+            var known = RedisInfo.Pairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
+            if (known["flags"] != "master" || known["port"] != Text(Primary.Port))
+                return false;
+        }
+
+        foreach (var server in _servers)
+        {
+            if (!await server.IsAsync(server == Primary ? "master" : "slave"))
+                return false;
+        }
+
+        return true;
     }
 
     private async Task<RedisServer?> NamedPrimaryAsync()
