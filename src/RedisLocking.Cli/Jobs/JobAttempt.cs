@@ -20,7 +20,7 @@ internal sealed class JobAttempt(IJobBackend jobs, GrantedLease lease, Occurrenc
     {
         try
         {
-            return await RecordChange.RepeatAsync(() => new ValueTask<bool>(jobs.CompleteAsync(lease, occurrence.Due)), lease.Ttl, clock, CancellationToken.None).ConfigureAwait(false);
+            return await JobStep.RepeatAsync(() => jobs.CompleteAsync(lease, occurrence.Due), lease.Ttl, clock, CancellationToken.None).ConfigureAwait(false);
         }
         catch (LockUnavailableException unavailable)
         {

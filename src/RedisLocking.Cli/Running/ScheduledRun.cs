@@ -19,8 +19,6 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     /// <summary>All hosts start at the same moment, so an outage just then would cost the occurrence. A longer one may be a wrong address.</summary>
     private static readonly TimeSpan LongestRestart = TimeSpan.FromMinutes(10);
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
-
     private readonly CommandSignals _signals = new();
 
     private LockName Name => request.Lock.Name;
@@ -94,22 +92,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         }
     }
 
-    /// <summary>Repeats a step until the store answers, the time is over, or a signal comes.</summary>
-    private async Task<T> RepeatAsync<T>(Func<Task<T>> step, TimeSpan patience)
-    {
-        var began = clock.GetTimestamp();
-        while (true)
-        {
-            try
-            {
-                return await step().ConfigureAwait(false);
-            }
-            catch (LockUnavailableException failure) when (!failure.IsOtherKind && _signals.First is null && clock.GetElapsedTime(began) < patience)
-            {
-                await Task.Delay(Pause, clock, _signals.ToldToEnd).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
+    private Task<T> RepeatAsync<T>(Func<Task<T>> step, TimeSpan patience) => JobStep.RepeatAsync(step, patience, clock, _signals.ToldToEnd);
 
     /// <summary>This host has waited in vain. That is no error if another one runs the occurrence, or may have completed it.</summary>
     private async Task<int> AfterWaitAsync()

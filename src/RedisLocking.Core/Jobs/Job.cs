@@ -51,7 +51,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
     {
         // Not cancellable, because the attempt could be counted without a chance to take it back.
         var (held, ttl) = (JobLease.Of(lease), lease.Ttl ?? LeaseOptions.DefaultTtl);
-        var start = await RecordChange.RepeatAsync(() => records.BeginAsync(held, occurrence, _options.MaxAttempts, CancellationToken.None), ttl, time, lease.Lost).ConfigureAwait(false);
+        var start = await JobStep.RepeatAsync(() => records.BeginAsync(held, occurrence, _options.MaxAttempts, CancellationToken.None).AsTask(), ttl, time, lease.Lost).ConfigureAwait(false);
         if (start.Refusal is { } refusal)
             return refusal;
 
@@ -71,7 +71,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
         }
 
         lease.ThrowIfLost();
-        return await RecordChange.RepeatAsync(() => records.CompleteAsync(held, occurrence, CancellationToken.None), ttl, time, lease.Lost).ConfigureAwait(false)
+        return await JobStep.RepeatAsync(() => records.CompleteAsync(held, occurrence, CancellationToken.None).AsTask(), ttl, time, lease.Lost).ConfigureAwait(false)
             ? JobOutcome.Completed
             : throw new LockLostException(Name, string.Create(CultureInfo.InvariantCulture, $"The lease of job '{Name}' was lost before its run for {occurrence:u} was recorded as complete."));
     }

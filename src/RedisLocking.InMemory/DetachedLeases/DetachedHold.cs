@@ -7,22 +7,22 @@ internal sealed class DetachedHold : IHolder, IEnding
 {
     private readonly TimeProvider _time;
     private readonly long _grantedAt;
+    private readonly HoldAlarm _alarm;
     private long _renewedAt;
-    private Alarm? _alarm;
     private Action? _whenEnded;
-    private volatile bool _isStopped;
 
     public DetachedHold(DetachedGrant grant, LockMode mode, TimeProvider time, GrantMoment now)
     {
         _time = time;
         _grantedAt = _renewedAt = now.Timestamp;
+        _alarm = new HoldAlarm(time);
         Grant = grant;
         LeaseId = grant.LeaseId;
         Mode = mode;
         Place = new LinkedListNode<IHolder>(this);
     }
 
-    public bool HasEnded => _isStopped;
+    public bool HasEnded => _alarm.IsStopped;
 
     public void WhenEnded(Action act) => EndActions.Add(ref _whenEnded, act);
 
@@ -50,20 +50,12 @@ internal sealed class DetachedHold : IHolder, IEnding
     public bool IsOver_NeedsGate(GrantMoment now) => Attached.Count == 0 && _time.GetElapsedTime(_renewedAt, now.Timestamp) >= Grant.Ttl;
 
     /// <summary>Calls back when the current TTL ends. Later renewals do not move the alarm.</summary>
-    public void StartAlarm(Action callback)
-    {
-        var alarm = new Alarm(_time, Volatile.Read(ref _renewedAt), Grant.Ttl, callback);
-        Interlocked.Exchange(ref _alarm, alarm)?.Dispose();
-        alarm.Start();
-        if (_isStopped)
-            alarm.Dispose(); // The lease ended before StopAlarm could see this alarm.
-    }
+    public void StartAlarm(Action callback) => _alarm.Start(Volatile.Read(ref _renewedAt), Grant.Ttl, callback);
 
     /// <summary>Called when the lease or its provider has ended.</summary>
     public void StopAlarm()
     {
-        _isStopped = true;
-        Volatile.Read(ref _alarm)?.Dispose();
+        _alarm.Stop();
         _whenEnded?.Invoke();
     }
 

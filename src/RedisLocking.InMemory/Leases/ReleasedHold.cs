@@ -6,14 +6,14 @@ internal sealed class ReleasedHold : IHolder
     private readonly TimeProvider _time;
     private readonly long _releasedAt;
     private readonly TimeSpan _rest;
-    private Alarm? _alarm;
-    private volatile bool _isStopped;
+    private readonly HoldAlarm _alarm;
 
     public ReleasedHold(IHolder released, TimeSpan rest, TimeProvider time, GrantMoment now)
     {
         _time = time;
         _releasedAt = now.Timestamp;
         _rest = rest;
+        _alarm = new HoldAlarm(time);
         Name = released.Name;
         LeaseId = LeaseIdText.Released(released.LeaseId);
         Mode = released.Mode;
@@ -31,20 +31,9 @@ internal sealed class ReleasedHold : IHolder
     public TimeSpan ExpiresIn => TimeSpan.FromTicks(Math.Max(0, (_rest - _time.GetElapsedTime(_releasedAt)).Ticks));
 
     /// <summary>Calls back when the time has passed. Call it once, outside the gate.</summary>
-    public void StartAlarm(Action callback)
-    {
-        var alarm = new Alarm(_time, _releasedAt, _rest, callback);
-        Interlocked.Exchange(ref _alarm, alarm);
-        alarm.Start();
-        if (_isStopped)
-            alarm.Dispose(); // The hold ended before StopAlarm could see this alarm.
-    }
+    public void StartAlarm(Action callback) => _alarm.Start(_releasedAt, _rest, callback);
 
-    public void StopAlarm()
-    {
-        _isStopped = true;
-        Volatile.Read(ref _alarm)?.Dispose();
-    }
+    public void StopAlarm() => _alarm.Stop();
 
     public void Revoke(string why) => StopAlarm();
 }
