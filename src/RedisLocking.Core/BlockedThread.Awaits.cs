@@ -32,10 +32,11 @@ internal sealed partial class BlockedThread
     }
 
     /// <summary>
-    /// Until the result is disposed, any thread works as if it were blocked. For steps that a blocked thread waits for, because the thread
-    /// that takes them may be the last free one of the pool. The blocked threads get the work afterwards, when its awaits are set up.
+    /// Treats this thread as blocked until the result is disposed. Use it for steps that a blocked thread waits for, because this thread
+    /// may be the last free one of the pool. The blocked threads get the continuations after the disposal.
     /// </summary>
-    public static StandIn StandInIf(bool isWaitedFor) => new(isWaitedFor && _current is null ? _current = new BlockedThread(threadId: 0) : null);
+    public static StandIn StandInIf(bool isWaitedFor) =>
+        new(isWaitedFor && Volatile.Read(ref _count) > 0 && _current is null ? _current = new BlockedThread(threadId: 0) : null);
 
     /// <summary>Makes this the current context until the result is disposed.</summary>
     public Captured Capture()

@@ -95,7 +95,8 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
 
         // This may have been the last free thread of the pool, so further work goes to the blocked thread again.
         _current = this == Any ? null : this;
-        work.Callback(work.State);
+        using (StandInIf(this == Any))
+            work.Callback(work.State);
         _current = null;
     }
 

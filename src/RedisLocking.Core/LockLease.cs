@@ -120,7 +120,9 @@ internal abstract class LockLease : ILockLease, IDetachable
     {
         var wasHeld = IsHeld;
         var release = ReleaseAsync().AsTask();
-        if (wasHeld && TryContinueInBackground(release))
+
+        // The next call of a blocked thread would wait for the thread pool, which follows the releases in the background.
+        if (wasHeld && BlockedThread.Current is null && TryContinueInBackground(release))
             return;
         try
         {

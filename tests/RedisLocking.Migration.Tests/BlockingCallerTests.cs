@@ -18,12 +18,13 @@ public sealed class BlockingCallerTests
     [Theory]
     [InlineData("dedicated")]
     [InlineData("traced")]
+    [InlineData("background")]
     [InlineData("memory")]
     public async Task In_other_set_ups_they_need_none_either(string setUp) => (await OnRedisAsync(setUp)).ShouldBe(AllKinds);
 
     [Fact]
     public async Task They_need_none_if_another_thread_takes_the_next_step_for_them() =>
-        (await OnRedisAsync("mixed")).ShouldBe(["mutex: ok", "semaphore: ok", "writer: ok", "last free thread: ok"]);
+        (await OnRedisAsync("mixed")).ShouldBe(["reader: ok", "mutex: ok", "semaphore: ok", "writer: ok", "last free thread: ok"]);
 
     [Fact]
     public async Task Together_with_the_old_libraries_they_get_free_locks() => (await OnRedisAsync("together")).ShouldBe(FreeLocks);

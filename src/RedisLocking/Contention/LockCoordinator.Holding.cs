@@ -44,6 +44,8 @@ internal partial class LockCoordinator : IHoldOwner
         var passes = false;
         lock (_stripe.Gate)
         {
+            // The queue of the callers that wait for a permit may be younger than this hold.
+            _hadBlockedCaller |= _stripe.FindQueue_NeedsGate(_kind, Name) is { HadBlockedCaller: true };
             if (_hold != hold)
                 step = Step.Release(hold, answer); // The hold was lost, but its id may still be in Redis and must be deleted.
             else if (!(passes = TryPass_NeedsGate(hold, Now, out step)))

@@ -79,7 +79,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     protected TimeSpan Now => Host.Clock.Now;
 
-    /// <summary>Whether a <see cref="BlockedThread"/> may be waiting for the steps.</summary>
+    /// <summary>Whether a <see cref="BlockedThread"/> has ever joined. It may still wait for the steps.</summary>
     protected virtual bool HadBlockedCaller => _hadBlockedCaller;
 
     /// <summary>Whether a call is in progress whose result will show the state of the lock.</summary>

@@ -14,8 +14,8 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
     private int _runner = NoThread;
 
     /// <summary>
-    /// How many more steps the running thread takes: those that it found, and those that it adds itself. The next caller or the
-    /// thread pool gets the rest. Other threads could otherwise keep it for ever, and it may be the one that renews leases.
+    /// How many more steps the running thread takes: those that it found, and those that it adds itself. Another thread takes the
+    /// rest. Otherwise other threads could keep this one busy for ever, and it may be the thread that renews leases.
     /// </summary>
     private int _share;
 

@@ -24,7 +24,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
 
     public LockName Name => keys.Name;
 
-    /// <summary>Whether a <see cref="BlockedThread"/> may be waiting for the steps.</summary>
+    /// <summary>Whether a <see cref="BlockedThread"/> has ever joined. It may still wait for the steps.</summary>
     public bool HadBlockedCaller { get; private set; }
 
     /// <summary>Adds a waiter. Run the returned step with <paramref name="coordinator"/> after releasing the gate.</summary>

@@ -43,7 +43,7 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
             _ = SendAsync(database => database.StringSetAsync(keys.Trace, id, Kept, When.Always, CommandFlags.FireAndForget));
     }
 
-    /// <summary>Removes the trace. This is sent before the release on the same connection, so it never removes that of the next holder.</summary>
+    /// <summary>Removes the trace. This is sent before the release, so it removes that of the next holder only if the spare client sends the release.</summary>
     public void Clear(LockKeys keys) => _ = SendAsync(database => database.KeyDeleteAsync(keys.Trace, CommandFlags.FireAndForget));
 
     private async Task<T> SendAsync<T>(Func<IDatabase, Task<T>> send)

@@ -18,8 +18,8 @@ internal static class BlockingCallers
 
     /// <param name="redis">HOST:PORT. Several, separated by spaces, for a quorum.</param>
     /// <param name="setUp">
-    /// <c>own</c>, <c>traced</c>, <c>mixed</c>, <c>quorum</c>: the provider makes its clients. <c>dedicated</c>, <c>together</c>: it is given one with
-    /// threads of its own. <c>given</c>: it is given one without. <c>memory</c>: no Redis.
+    /// <c>own</c>, <c>traced</c>, <c>background</c>, <c>mixed</c>, <c>quorum</c>: the provider makes its clients. <c>dedicated</c>,
+    /// <c>together</c>: it is given one with threads of its own. <c>given</c>: it is given one without. <c>memory</c>: no Redis.
     /// </param>
     public static void Run(string redis, string setUp)
     {
@@ -33,8 +33,8 @@ internal static class BlockingCallers
         var options = new RedisLockOptions { OperationDeadline = Patience };
         switch (setUp)
         {
-            case "own" or "traced":
-                options.ConnectionString = redis;
+            case "own" or "traced" or "background":
+                (options.ConnectionString, options.ReleaseInBackground) = (redis, setUp == "background");
                 var locks = Connected(new RedisLockProvider(options));
                 AllKinds(locks);
                 if (setUp == "own")

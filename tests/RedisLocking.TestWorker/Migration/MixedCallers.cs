@@ -15,6 +15,9 @@ internal static class MixedCallers
     public static void Run(ILockProvider locks)
     {
         var provider = new DistributedSynchronizationProvider(locks);
+
+        // This comes first, so that Redis does not know the script of the release yet.
+        BehindHolder("reader", provider.AcquireReadLockAsync("book"), () => provider.AcquireWriteLock("book"));
         BehindHolder("mutex", provider.AcquireLockAsync("mutex"), () => provider.AcquireLock("mutex"));
         BehindHolder("semaphore", provider.AcquireSemaphoreAsync("one", 1), () => provider.AcquireSemaphore("one", 1));
         BehindHolder("writer", provider.AcquireWriteLockAsync("shelf"), () => provider.AcquireWriteLock("shelf"));
