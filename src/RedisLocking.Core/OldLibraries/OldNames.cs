@@ -13,7 +13,6 @@ namespace RedisLocking.OldLibraries;
 internal static class OldNames
 {
     private const string Mark = "~redislocking-sha256:";
-    private const int HashLength = 2 * SHA256.HashSizeInBytes;
     private const int KeptLength = 64;
 
     // While both libraries lock together, the old one needs the text that the other servers pass to it.
@@ -21,8 +20,9 @@ internal static class OldNames
 
     public static LockName ToLockName(string text)
     {
+        // Also a text that looks hashed stays, because the released adapters lock it as it is. At worst, two names share a lock.
         var valid = ValidLength(text);
-        if (valid > 0 && valid == text.Length && Encoding.UTF8.GetByteCount(text) <= LockName.MaxBytes && !LooksHashed(text))
+        if (valid > 0 && valid == text.Length && Encoding.UTF8.GetByteCount(text) <= LockName.MaxBytes)
             return new LockName(text);
 
         var beginning = text.AsSpan(0, Math.Min(text.Length, KeptLength));
@@ -33,9 +33,6 @@ internal static class OldNames
 
     /// <summary>The text from which the name was made.</summary>
     public static string TextOf(LockName name) => Originals.TryGetValue(name, out var text) ? text : name.Value;
-
-    // Such a text is hashed too, because it would otherwise share the lock of the text that it was made from.
-    private static bool LooksHashed(ReadOnlySpan<char> text) => text.Length > HashLength && text[..^HashLength].EndsWith(Mark, StringComparison.Ordinal);
 
     /// <summary>The length up to the first unpaired surrogate.</summary>
     private static int ValidLength(ReadOnlySpan<char> text)
