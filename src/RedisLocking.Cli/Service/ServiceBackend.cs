@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using RedisLocking.Cli.Backends;
+using RedisLocking.DetachedLeases;
 
 namespace RedisLocking.Cli.Service;
 
@@ -36,6 +37,8 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
             {
                 { IsSuccessStatusCode: true } => Task.FromResult(true),
                 { StatusCode: HttpStatusCode.Gone } => Task.FromResult(false),
+                { StatusCode: HttpStatusCode.BadRequest } when HandleText.HasMinHold(new LeaseHandle(handle)) =>
+                    throw _client.Unavailable("*", "has a replica that is too old for --min-hold", new TryLaterException(retryAfter: null)),
                 _ => throw _client.Unexpected("*", response, problem),
             },
             cancellationToken);

@@ -61,6 +61,19 @@ internal static class HandleText
         throw Unreadable(inner: null);
     }
 
+    /// <summary>Whether the handle is whole, and of a version that the first two releases refuse.</summary>
+    public static bool HasMinHold(LeaseHandle handle)
+    {
+        try
+        {
+            return Read(handle).Any(static grant => grant.MinHold is not null);
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
+
     private static List<DetachedGrant> Read(ReadOnlyMemory<byte> bytes)
     {
         using var reader = new BinaryReader(new MemoryStream(bytes.ToArray(), writable: false), Encoding.UTF8);

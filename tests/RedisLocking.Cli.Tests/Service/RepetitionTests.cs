@@ -1,4 +1,5 @@
 using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Service;
 using RedisLocking.Cli.Tests.Driving;
 using RedisLocking.TestSupport;
@@ -167,6 +168,22 @@ public sealed class RepetitionTests
         (await backend.ReleaseAsync(Handle, CancellationToken.None).WithPatience()).ShouldBe(wasHeld);
 
         service.Requests.Select(one => one.Key).Distinct().ShouldHaveSingleItem().ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task A_release_with_a_min_hold_is_repeated_until_a_replica_can_read_its_handle()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var lease = await locks.Mutex("job", new LeaseOptions { MinHold = TimeSpan.FromMinutes(1) }).AcquireAsync(TimeSpan.Zero);
+        var handle = await lease.DetachAsync();
+        await using var service = new ScriptedService(request => request.Number == 3 ? new Answer(204) : Problem(400, "bad-request"));
+        await using var backend = Backend(service, timeout: 30);
+
+        (await backend.ReleaseAsync(handle.Value, CancellationToken.None).WithPatience()).ShouldBeTrue();
+
+        (await Should.ThrowAsync<FailedException>(() => backend.ReleaseAsync(handle.Value[..^4], CancellationToken.None))).ExitCode.ShouldBe(64);
+        service.Requests.Count.ShouldBe(4);
     }
 
     [Fact]
