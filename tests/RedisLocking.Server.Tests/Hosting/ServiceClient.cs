@@ -74,7 +74,7 @@ internal sealed record Answer(HttpStatusCode Status, JsonElement Json, string Te
     public long Token => Json.GetProperty("token").GetInt64();
 
     /// <summary>The lease's path, as the answer to a POST gives it.</summary>
-    public string Lease => Headers["Location"];
+    public string Lease => Headers.GetValueOrDefault("Location") ?? throw new InvalidOperationException($"No lease was granted: {Status} {Text}");
 
     /// <summary>The end of a problem's type.</summary>
     public string Problem => this["type"].Replace("urn:redislocking:problem:", "", StringComparison.Ordinal);

@@ -10,8 +10,6 @@ internal static class Filling
 {
     public const int Megabyte = 1024 * 1024;
 
-    public static readonly string[] LongDeadlines = ["Redis:OperationDeadline=20s", "Store:OperationDeadline=20s"];
-
     public static Task<Answer> CreateAsync(this TestService service, string key, int bytes = 3) =>
         service.Http.PutAsync($"/v1/kv/{key}", new StringContent($"\"{new string('x', bytes - 2)}\"", Encoding.UTF8, "application/json"), ("If-None-Match", "*"));
 

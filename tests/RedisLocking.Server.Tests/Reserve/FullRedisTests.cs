@@ -14,7 +14,7 @@ public sealed class FullRedisTests
     public async Task A_Redis_at_its_maxmemory_says_so_and_holders_go_on()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var service = await TestService.StartAsync(redis, LongDeadlines);
+        await using var service = await TestService.StartAsync(redis, TestService.LongDeadlines);
         var held = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
         await service.CreateAsync("old");
 
@@ -41,7 +41,7 @@ public sealed class FullRedisTests
     public async Task At_the_limit_nothing_is_added_but_locks_jobs_reads_and_deletes_go_on()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var service = await TestService.StartAsync(redis, ["Store:MemoryLimit=50%", .. LongDeadlines]);
+        await using var service = await TestService.StartAsync(redis, ["Store:MemoryLimit=50%", .. TestService.LongDeadlines]);
         var job = await service.Http.PostAsync("/v1/locks/job", new { ttl = "10m" });
         await service.Http.PostAsync($"{job.Lease}/job/begin", Occurrence);
         await service.CreateAsync("old");
@@ -71,8 +71,8 @@ public sealed class FullRedisTests
         const int maxMemory = 40 * Megabyte;
         await using var redis = await RedisServer.StartAsync();
         await redis.LimitAsync(maxMemory);
-        await using var one = await TestService.StartAsync(redis, ["Store:MemoryLimit=75%", .. LongDeadlines]);
-        await using var other = await TestService.StartAsync(redis, ["Store:MemoryLimit=75%", .. LongDeadlines]);
+        await using var one = await TestService.StartAsync(redis, ["Store:MemoryLimit=75%", .. TestService.LongDeadlines]);
+        await using var other = await TestService.StartAsync(redis, ["Store:MemoryLimit=75%", .. TestService.LongDeadlines]);
 
         var answers = await Task.WhenAll(Enumerable.Range(0, 60).Select(number => (number % 2 == 0 ? one : other).CreateAsync($"v{number}", Megabyte)));
 
@@ -86,7 +86,7 @@ public sealed class FullRedisTests
     public async Task In_a_Cluster_one_full_primary_is_enough()
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromSeconds(30));
-        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={cluster.ConnectionString}", "Store:MemoryLimit=10mb", .. LongDeadlines]);
+        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={cluster.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
         (await service.CreateAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
 
         await (await cluster.PrimaryOfAsync(await cluster.SlotOfAsync("large"))).CliAsync("SETRANGE", "large", "12000000", "x");
@@ -99,7 +99,7 @@ public sealed class FullRedisTests
     public async Task A_size_works_on_a_rented_Redis_without_maxmemory_and_also_stops_a_new_index()
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloud);
-        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={redis.ConnectionString}", "Store:MemoryLimit=10mb", .. LongDeadlines]);
+        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={redis.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
         (await service.CreateAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
 
         await redis.Primaries[0].CliAsync("SETRANGE", "large", "12000000", "x");
@@ -115,7 +115,7 @@ public sealed class FullRedisTests
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", permission]);
-        await using var service = await TestService.StartAsync(redis.Server, [$"Store:MemoryLimit={limit}", .. LongDeadlines]);
+        await using var service = await TestService.StartAsync(redis.Server, [$"Store:MemoryLimit={limit}", .. TestService.LongDeadlines]);
 
         (await service.CreateAsync("a", Megabyte)).Status.ShouldBe(HttpStatusCode.Created);
 
@@ -128,7 +128,7 @@ public sealed class FullRedisTests
     public async Task With_a_limit_a_transaction_reads_at_most_8_MB(string limit, HttpStatusCode expected)
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var service = await TestService.StartAsync(redis, [$"Store:MemoryLimit={limit}", .. LongDeadlines]);
+        await using var service = await TestService.StartAsync(redis, [$"Store:MemoryLimit={limit}", .. TestService.LongDeadlines]);
         await service.CreateAsync("large", Megabyte);
         Task<Answer> ReadAndDeleteAsync(int reads, string key) =>
             service.Http.PostAsync("/v1/kv", new { then = Enumerable.Repeat(new { op = "get", key = "large" }, reads).Append(new { op = "delete", key }) });

@@ -10,13 +10,11 @@ namespace RedisLocking.Server.Tests.Stores;
 /// <summary>A rented Redis: a failover behind one name, a password that changes, and a policy that evicts.</summary>
 public sealed class ManagedRedisTests
 {
-    private static readonly string[] LongDeadlines = ["Redis:OperationDeadline=20s", "Store:OperationDeadline=20s"];
-
     [Fact]
     public async Task After_a_failover_behind_one_name_it_is_ready_and_its_leases_and_events_go_on()
     {
         await using var redis = await RedisBehindOneName.StartAsync();
-        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={redis.Name.Endpoint}", .. LongDeadlines]);
+        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={redis.Name.Endpoint}", .. TestService.LongDeadlines]);
         var granted = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
         await service.Http.PutAsync("/v1/kv/a", 1);
 
@@ -34,7 +32,7 @@ public sealed class ManagedRedisTests
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the default user" });
         using var password = await RotatingPassword.CreateAsync(redis);
         await using var service = await TestService.StartAsync(
-            [$"Redis:ConnectionString={redis.Endpoint},user={RotatingPassword.User}", $"Redis:PasswordFile={password.FilePath}", .. LongDeadlines]);
+            [$"Redis:ConnectionString={redis.Endpoint},user={RotatingPassword.User}", $"Redis:PasswordFile={password.FilePath}", .. TestService.LongDeadlines]);
         var granted = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
 
         for (var rotation = 0; rotation < 3; rotation++)
@@ -68,7 +66,7 @@ public sealed class ManagedRedisTests
     public async Task A_policy_that_evicts_is_in_the_status_and_the_service_is_ready()
     {
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "volatile-lru"] });
-        await using var service = await TestService.StartAsync(redis, LongDeadlines);
+        await using var service = await TestService.StartAsync(redis, TestService.LongDeadlines);
 
         await Eventually.BecomesTrueAsync(
             async () => (await service.Http.GetAsync("/v1/service"))["storeWarning"].Contains("maxmemory-policy volatile-lru", StringComparison.Ordinal), "the status has the warning");

@@ -11,7 +11,8 @@ internal static class LoopbackPort
 {
     // Below the range that systems hand out for outgoing connections (from 32768 on Linux). A client that reconnects to a
     // stopped server's port could otherwise be given that very port to connect from, and would then talk to itself.
-    private const int First = 20_000, Blocks = 12, BlockSize = 1_000;
+    // A node of a Cluster also listens 10,000 above its port, which must be below that range too, and in no block.
+    private const int First = 12_000, Blocks = 10, BlockSize = 1_000;
 
     private static readonly Lock Gate = new();
     private static readonly int Block = Random.Shared.Next(Blocks);
