@@ -20,7 +20,11 @@ internal static class ServerQuestion
         try
         {
             answer = ask();
-            return (await answer.WaitAsync(timeout, clock.Provider, cancellationToken).ConfigureAwait(false), null);
+            var inTime = answer.WaitAsync(timeout, clock.Provider, cancellationToken);
+            await ((Task)inTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // A starved thread pool may run the timeout before it passes on an answer that came in time.
+            return (await (answer.IsCompleted ? answer : inTime).ConfigureAwait(false), null);
         }
         catch (Exception failure)
         {
