@@ -83,10 +83,15 @@ public abstract class RunningChart : IAsyncLifetime
     /// <summary>Starts all pods at once and the service, and stores a value and takes a lock. Pod 0 is the primary.</summary>
     private protected async Task InstallAsync()
     {
-        await StartPodsAsync();
+        // On a busy machine, pod 0 can start so late that the Sentinels fail over. So they are patient until it runs.
+        const string DownAfter = "down-after-milliseconds";
+        var setting = Replicated.The("ConfigMap", LoopbackNetwork.Name).Data.SelectMany(file => file.Value.Split('\n')).Single(line => line.StartsWith($"sentinel {DownAfter} ", StringComparison.Ordinal));
+        await Task.WhenAll(Pods.Select(pod => pod.StartAsync(Replicated, text => text.Replace(setting, $"sentinel {DownAfter} locks 600000"))));
         await StartServiceAsync(Replicated);
         await UntilReadyAsync(Pods);
         await Client.StoreAndTakeAsync();
+        foreach (var pod in Pods)
+            (await pod.AskSentinelAsync("set", "locks", DownAfter, setting.Split(' ')[^1])).Trim().ShouldBe("OK");
         (await Pods[0].ReportsAsync("role:master")).ShouldBeTrue();
     }
 
