@@ -53,7 +53,7 @@ public sealed class NameTests(RedisServerFixture redis)
         const string OfEmpty = "~redislocking-sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
         using var locks = new TestLocks();
         var provider = new DistributedSynchronizationProvider(locks);
-        string[] valid = [new('n', 1024), "😀\n", "x" + OfEmpty];
+        string[] valid = [new('n', 1024), "😀\n", "x~redislocking-sha256:", "x" + OfEmpty];
 
         await using var all = await provider.AcquireAllLocksAsync([.. valid, "", "a\uD83D"]);
 

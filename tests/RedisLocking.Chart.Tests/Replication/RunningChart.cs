@@ -86,7 +86,7 @@ public abstract class RunningChart : IAsyncLifetime
         // On a busy machine, pod 0 can start so late that the Sentinels fail over. So they are patient until it runs.
         const string DownAfter = "down-after-milliseconds";
         var setting = Replicated.The("ConfigMap", LoopbackNetwork.Name).Data.SelectMany(file => file.Value.Split('\n')).Single(line => line.StartsWith($"sentinel {DownAfter} ", StringComparison.Ordinal));
-        await Task.WhenAll(Pods.Select(pod => pod.StartAsync(Replicated, text => text.Replace(setting, $"sentinel {DownAfter} locks 600000"))));
+        await StartPodsAsync(text => text.Replace(setting, $"sentinel {DownAfter} locks 600000"));
         await StartServiceAsync(Replicated);
         await UntilReadyAsync(Pods);
         await Client.StoreAndTakeAsync();
@@ -95,7 +95,7 @@ public abstract class RunningChart : IAsyncLifetime
         (await Pods[0].ReportsAsync("role:master")).ShouldBeTrue();
     }
 
-    private protected Task StartPodsAsync() => Task.WhenAll(Pods.Select(pod => pod.StartAsync(Replicated)));
+    private protected Task StartPodsAsync(Func<string, string>? edit = null) => Task.WhenAll(Pods.Select(pod => pod.StartAsync(Replicated, edit)));
 
     private protected Task KillPodsAsync() => Task.WhenAll(Pods.Select(pod => pod.KillAsync()));
 
