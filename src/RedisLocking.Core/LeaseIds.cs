@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using RedisLocking.Sessions;
 
 namespace RedisLocking.Leases;
 
@@ -23,15 +24,24 @@ internal sealed class LeaseIds
     private long _sequence;
 
     public LeaseIds(TimeProvider time)
+        : this(time, Machine(), Environment.ProcessId, SendsAlerts + RandomNumberGenerator.GetString("abcdefghijkmnpqrstuvwxyz23456789", RandomLength))
+    {
+    }
+
+    /// <summary>For the simulation, whose ids must be the same in each run.</summary>
+    public LeaseIds(TimeProvider time, string machine, int processId, string random)
     {
         _time = time;
-        Random = SendsAlerts + RandomNumberGenerator.GetString("abcdefghijkmnpqrstuvwxyz23456789", RandomLength);
-        _machine = $"{LeaseIdText.Version}/{Machine()}/{Environment.ProcessId.ToString(CultureInfo.InvariantCulture)}/";
+        Random = random;
+        _machine = $"{LeaseIdText.Version}/{machine}/{processId.ToString(CultureInfo.InvariantCulture)}/";
         _process = $"{_machine}{Random}/";
     }
 
     /// <summary>The random part, which all ids of this provider share and no other provider has.</summary>
     public string Random { get; }
+
+    /// <summary>Creates the id of a session.</summary>
+    public Func<string> NextSession { get; init; } = SessionText.NewId;
 
     /// <param name="kind">The end of the id, by which the store recognizes the kind of the lock.</param>
     /// <param name="owner">The owner label, or null if there is none.</param>

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Connections;
+using RedisLocking.Contention;
 using RedisLocking.Development;
 using RedisLocking.Diagnostics;
 using RedisLocking.Flows;
@@ -18,6 +19,8 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
 
+    public RedisLockOptions Options => options;
+
     public MonotonicClock Clock { get; } = new(timeProvider ?? TimeProvider.System);
 
     public IsolatedLogger Logger { get; } = new(loggerFactory?.CreateLogger(LockLog.Category));
@@ -25,6 +28,15 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     public LockMetrics Metrics { get; } = new(meterFactory);
 
     public KeySpace Keys { get; } = new(options.KeyPrefix);
+
+    // The simulation sets the next three, so that a seed repeats its run.
+    public LeaseIds Ids { get; init; } = new(timeProvider ?? TimeProvider.System);
+
+    /// <summary>Chooses the pauses of a quorum's waiters.</summary>
+    public Random Random { get; init; } = Random.Shared;
+
+    /// <inheritdoc cref="ContentionServices.Stripes"/>
+    public int Stripes { get; init; } = 64;
 
     /// <summary>The lease settings of callers that pass none.</summary>
     public LeaseTerms Defaults { get; } = LeaseTerms.Of(options.Ttl, options.MaxHold, owner: null, options.ReleaseInBackground);

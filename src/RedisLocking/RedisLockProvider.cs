@@ -68,7 +68,7 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
     /// <param name="meterFactory">Creates the meter <c>RedisLocking</c>. If null, the provider creates it.</param>
     /// <exception cref="ArgumentException">An option is missing or out of range. The message names it.</exception>
     public RedisLockProvider(RedisLockOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null, IMeterFactory? meterFactory = null)
-        : this(Checked(options, needsConnection: true), client: null, (clock, logger) => RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials), timeProvider, loggerFactory, meterFactory)
+        : this(new ProviderSetup(Checked(options, needsConnection: true), timeProvider, loggerFactory, meterFactory), client: null)
     {
     }
 
@@ -80,20 +80,22 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
     /// <param name="meterFactory">Creates the meter <c>RedisLocking</c>. If null, the provider creates it.</param>
     /// <exception cref="ArgumentException">An option is out of range. The message names it.</exception>
     public RedisLockProvider(IConnectionMultiplexer connection, RedisLockOptions? options = null, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null, IMeterFactory? meterFactory = null)
-        : this(Checked(options ?? new RedisLockOptions(), needsConnection: false), connection, (clock, logger) => RedisConnection.Of(connection, clock, logger), timeProvider, loggerFactory, meterFactory)
+        : this(
+            new ProviderSetup(Checked(options ?? new RedisLockOptions(), needsConnection: false), timeProvider, loggerFactory, meterFactory),
+            connection ?? throw new ArgumentNullException(nameof(connection)))
     {
-        ArgumentNullException.ThrowIfNull(connection);
     }
 
-    private RedisLockProvider(RedisLockOptions options, IConnectionMultiplexer? client, Func<MonotonicClock, ILogger, RedisConnection> connect, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
+    /// <param name="setup">The checked options, and what was created from them.</param>
+    /// <param name="client">The application's client. Null opens our own.</param>
+    internal RedisLockProvider(ProviderSetup setup, IConnectionMultiplexer? client)
     {
-        var setup = new ProviderSetup(options, timeProvider, loggerFactory, meterFactory);
-        var (clock, logger) = (setup.Clock, setup.Logger);
+        var (options, clock, logger, ids) = (setup.Options, setup.Clock, setup.Logger, setup.Ids);
         _options = options;
         _defaults = setup.Defaults;
         _setup = setup;
         _keys = setup.Keys;
-        _connection = connect(clock, logger);
+        _connection = client is null ? RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials) : RedisConnection.Of(client, clock, logger);
         _messages = MessageConnection.Beside(_connection, client, options.Credentials, clock, logger);
         _connection.WarnOfEviction(ProviderSetup.Evicted);
         _host = setup.NewHost(_connection);
@@ -115,7 +117,6 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
             _acks = new ReplicaAcks(options.ReplicaAcks, options.ReplicaTimeout, new ScriptRunner(RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials), _keys, clock), options.OperationDeadline);
         var mutexes = new LockStore(MutexScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _permits = new LockStore(PermitScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
-        var ids = new LeaseIds(clock.Provider);
         _wake = new WakeChannel(_messages, clock, _host.Wheel, _keys.WakeChannels + ids.Random, grant => GiveBack(grant, PermitKind.IsOne(grant.LeaseId) ? _permits : mutexes));
         if (_messages != _connection)
             _connection.WhenChanged(_wake.Echo.Forget);
@@ -123,6 +124,7 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
         {
             Acks = _acks,
             MaxOutage = options.MaxOutage,
+            Stripes = setup.Stripes,
             Deadlocks = new DeadlockDetector([new ReportStore(runner, options.OperationDeadline)], _host, ids.Random),
             Detacher = new LeaseDetacher(_host, _sweeper, _acks, options.RestartHoldOff, Attach),
         };

@@ -54,17 +54,23 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
     /// <param name="meterFactory">Creates the meter <c>RedisLocking</c>. If null, the provider creates it.</param>
     /// <exception cref="ArgumentException">An option is missing or out of range. The message names it.</exception>
     public RedisQuorumLockProvider(RedisLockOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null, IMeterFactory? meterFactory = null)
+        : this(new ProviderSetup(Checked(options), timeProvider, loggerFactory, meterFactory), Connect)
     {
-        _options = RedisLockOptionsRules.Checked(options, static rest => rest.Quorum.Count == 0 ? $"{nameof(rest.Quorum)} names no servers." : null);
-        var setup = new ProviderSetup(_options, timeProvider, loggerFactory, meterFactory);
-        var (clock, logger) = (setup.Clock, setup.Logger);
+    }
+
+    /// <param name="setup">The checked options, and what was created from them.</param>
+    /// <param name="connect">Creates the connection to a server of the options.</param>
+    internal RedisQuorumLockProvider(ProviderSetup setup, Func<ProviderSetup, string, RedisConnection> connect)
+    {
+        var (clock, logger, ids) = (setup.Clock, setup.Logger, setup.Ids);
+        _options = setup.Options;
         _defaults = setup.Defaults;
         _setup = setup;
         _keys = setup.Keys;
         _host = setup.NewHost(connection: null);
         _sweeper = new Sweeper(_host);
-        _freed = new FreedChannel(_keys.FreedChannel, clock);
-        _servers = [.. _options.Quorum.Select(server => new QuorumServer(NameOf(server), RedisConnection.To(server, clock, logger, _options.Credentials), _keys, _host, _options.OperationDeadline))];
+        _freed = new FreedChannel(_keys.FreedChannel, clock, setup.Random);
+        _servers = [.. _options.Quorum.Select(server => new QuorumServer(NameOf(server), connect(setup, server), _keys, _host, _options.OperationDeadline))];
         foreach (var server in _servers)
         {
             _freed.ListenOn(server.Connection);
@@ -74,11 +80,11 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
 
         _admission = new ServerRejoin(_servers, clock, _options.HoldOff);
         _firstUse = new FirstUse(_servers, clock, _options.HoldOff, logger);
-        var ids = new LeaseIds(clock.Provider);
         var reports = _servers.OrderBy(server => server.Name, StringComparer.Ordinal).Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
         _services = new ContentionServices(_host, ids, _freed, _sweeper, _options.LocalPassBudget)
         {
             MaxOutage = _options.MaxOutage,
+            Stripes = setup.Stripes,
             Deadlocks = new DeadlockDetector([.. reports], _host, ids.Random),
         };
         _table = new LockTable(_services);
@@ -183,6 +189,11 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
     }
 
     void IRedisProvider.ExpectUnusedServers() => _firstUse.Expect();
+
+    private static RedisLockOptions Checked(RedisLockOptions options) =>
+        RedisLockOptionsRules.Checked(options, static rest => rest.Quorum.Count == 0 ? $"{nameof(rest.Quorum)} names no servers." : null);
+
+    private static RedisConnection Connect(ProviderSetup setup, string server) => RedisConnection.To(server, setup.Clock, setup.Logger, setup.Options.Credentials);
 
     private static NotSupportedException Unsupported(string what) =>
         new($"{what} are not offered on a quorum of Redis servers, only mutexes: use a provider on one Redis (or Sentinel or Cluster) for them.");

@@ -41,6 +41,9 @@ internal sealed class ContentionServices
     /// <inheritdoc cref="RedisLockOptions.MaxOutage"/>
     public required TimeSpan MaxOutage { get; init; }
 
+    /// <summary>The number of parts of a <see cref="LockTable"/>, each of which has its own gate. It must be a power of two.</summary>
+    public required int Stripes { get; init; }
+
     public required DeadlockDetector Deadlocks { get; init; }
 
     /// <summary>Turns leases into detached leases. Null on a quorum, which has none.</summary>

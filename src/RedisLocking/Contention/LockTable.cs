@@ -13,13 +13,15 @@ namespace RedisLocking.Contention;
 /// </summary>
 internal sealed partial class LockTable
 {
-    private const int Stripes = 64;
-
     private readonly ContentionServices _services;
-    private readonly Stripe[] _stripes = [.. Enumerable.Range(0, Stripes).Select(_ => new Stripe())];
+    private readonly Stripe[] _stripes;
     private volatile bool _closed;
 
-    public LockTable(ContentionServices services) => _services = services;
+    public LockTable(ContentionServices services)
+    {
+        _services = services;
+        _stripes = [.. Enumerable.Range(0, services.Stripes).Select(_ => new Stripe())];
+    }
 
     /// <summary>Acquires a lock. If it is also passed as <paramref name="addToFlow"/>, the caller's flow will know the lease.</summary>
     public ValueTask<ILockLease?> AcquireAsync(
@@ -222,5 +224,5 @@ internal sealed partial class LockTable
         return isNew ? coordinator.Begin_NeedsGate() : joined;
     }
 
-    private Stripe StripeOf(LockName name) => _stripes[(uint)name.GetHashCode() % Stripes];
+    private Stripe StripeOf(LockName name) => _stripes[name.GetHashCode() & (_stripes.Length - 1)];
 }

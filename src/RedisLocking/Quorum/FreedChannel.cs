@@ -10,7 +10,7 @@ namespace RedisLocking.Quorum;
 /// The channel on which this process learns that a lock was freed, one on each server of a quorum. Each waiting process
 /// asks again after a random pause, so that they rarely ask at the same time. The message grants nothing.
 /// </summary>
-internal sealed class FreedChannel(string channel, MonotonicClock clock) : IWakeChannel
+internal sealed class FreedChannel(string channel, MonotonicClock clock, Random random) : IWakeChannel
 {
     /// <summary>One or two round trips between servers. Processes that ask within a round trip of each other take votes from each other.</summary>
     private static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(3);
@@ -58,7 +58,7 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock) : IWake
     }
 
     /// <summary>A random delay of up to <paramref name="times"/> × <see cref="Spread"/>.</summary>
-    public static TimeSpan Pause(int times) => Spread * (times * Random.Shared.NextDouble());
+    public TimeSpan Pause(int times) => Spread * (times * random.NextDouble());
 
     public Task CloseAsync(RedisConnection connection, TimeSpan timeout) =>
         connection.Current?.UnsubscribeAsync(_channel, onMessage: null, timeout, clock) ?? Task.CompletedTask;

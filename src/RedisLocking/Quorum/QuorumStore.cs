@@ -128,7 +128,7 @@ internal sealed class QuorumStore : ILockStore
                     call.OnFailure(outcome.Failure!);
                     return;
                 case GrantOutcome.Kind.Split when attempt < MostAttempts:
-                    await Task.Delay(FreedChannel.Pause(attempt), _clock.Provider).ConfigureAwait(false);
+                    await Task.Delay(_freed.Pause(attempt), _clock.Provider).ConfigureAwait(false);
 
                     // A release of the last attempt may still be on its way, and must not take a vote from the next one.
                     call.ChangeId();

@@ -12,6 +12,9 @@ internal sealed class RedisScript
 {
     private static readonly ConcurrentDictionary<string, RedisScript> All = new(StringComparer.Ordinal);
 
+    // Each provider loads its scripts, and joining the files would be most of the time that it takes to create one.
+    private static readonly ConcurrentDictionary<(TimeSpan? HoldOff, string Files), RedisScript> Loaded = new();
+
     // Dragonfly refuses undeclared keys unless a script begins with this line, and then runs nothing beside the script. Other servers
     // read a comment.
     private static readonly ScriptFile Flag = new("FLAG", "--!df flags=allow-undeclared-keys");
@@ -84,17 +87,20 @@ internal sealed class RedisScript
     public bool NeedsFlag(string error) => Flagged is not null && ServerErrors.IsUndeclaredKey(error);
 
     /// <summary>Loads a script of the engine. Its variants are files that come first: they override a function, or take a step of their own.</summary>
-    public static RedisScript Load(string file, params ReadOnlySpan<string> variants) => new(Resolve(typeof(RedisScript).Assembly, [.. variants, file]));
+    public static RedisScript Load(string file, params ReadOnlySpan<string> variants) => LoadGranting(holdOff: null, file, variants);
 
     /// <summary>Loads a script of another assembly.</summary>
     public static RedisScript LoadFrom(Assembly assembly, string file) => new(Resolve(assembly, [file]));
 
     /// <summary>Loads a script that grants locks. With a hold-off, a server that was started, emptied or promoted grants nothing for this time.</summary>
-    public static RedisScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants) => holdOff is not { } longest
-        ? Load(file, variants)
+    public static RedisScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants) =>
+        Loaded.GetOrAdd((holdOff, string.Join(' ', [.. variants, file])), static wanted => Join(wanted.HoldOff, wanted.Files.Split(' ')));
+
+    private static RedisScript Join(TimeSpan? holdOff, string[] files) => holdOff is not { } longest
+        ? new(Resolve(typeof(RedisScript).Assembly, files))
         : new([
             new ScriptFile("HOLD_OFF", string.Create(CultureInfo.InvariantCulture, $"local HOLD_OFF = {(long)longest.TotalMilliseconds}")),
-            .. Resolve(typeof(RedisScript).Assembly, ["Scripting/heldoff.lua", .. variants, file])]);
+            .. Resolve(typeof(RedisScript).Assembly, ["Scripting/heldoff.lua", .. files])]);
 
     private static List<ScriptFile> Resolve(Assembly assembly, ReadOnlySpan<string> files) => ScriptFile.Resolve(files, file =>
     {

@@ -45,7 +45,7 @@ internal sealed class RedisSessions
     /// <exception cref="LockUnavailableException">Redis did not answer.</exception>
     public async ValueTask<ILockSession> OpenAsync(TimeSpan ttl, CancellationToken cancellationToken)
     {
-        var id = SessionText.NewId();
+        var id = _services.Ids.NextSession();
         try
         {
             await _runner.OpenAsync(_services.Host.Clock.Now + _ofSessions.OperationDeadline).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
