@@ -34,7 +34,7 @@ internal sealed class LockStore : ILockStore
         OperationDeadline = operationDeadline;
         Acquires = Share(new BatchedScript(scripts.Acquire, TakesToken: true, TakesQueue: scripts.AcquireArguments > 2, scripts.AcquireArguments, FillAcquire) { Session = session });
         Releases = Share(new BatchedScript(scripts.Release, TakesToken: true, TakesQueue: true, CommonCount: 2, (_, arguments) => (arguments[0], arguments[1]) = (_claim, _channels), TakesLeader: scripts.TakesLeader));
-        Renewals = Share(new BatchedScript(scripts.Renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds, InBackground: true, scripts.TakesLeader));
+        Renewals = Share(BatchedScript.ForRenewals(scripts.Renew, scripts.TakesLeader));
         Stays = Share(new BatchedScript(scripts.Stay, TakesToken: true, TakesQueue: true, CommonCount: 2, (_, arguments) => (arguments[0], arguments[1]) = (_channels, _queueTtl), InBackground: true) { Session = session });
 
         BatchingQueue Share(BatchedScript shared) => new(shared, runner, host.Wheel, host.Metrics, operationDeadline);

@@ -2,7 +2,7 @@
 --
 -- KEYS[i]    the i-th lock
 -- ARGV[1]    the TTL in ms
--- ARGV[1+i]  the i-th lease id
+-- ARGV[1+i]  the i-th lease id. If the TTLs differ, that of each lease follows the ids.
 -- Returns    one string of signed big-endian numbers of 8 bytes: one for each lock, or a single one that applies to all
 --            1  renewed
 --            0  another lease has the lock, or none
@@ -14,7 +14,7 @@ local holders = call('MGET', unpack(KEYS))
 local replies
 for i = 1, #KEYS do
   if is_held_by(holders[i], ARGV[1 + i]) then
-    outlast(KEYS[i], ttl)
+    outlast(KEYS[i], ARGV[1 + #KEYS + i] or ttl)
   else
     replies = replies or {}
     replies[i] = 0

@@ -2,17 +2,17 @@
 --
 -- KEYS[i]    the i-th lock
 -- ARGV[1]    the TTL in ms
--- ARGV[1+i]  the i-th lease id; for a reader, its upgrade is renewed while its process has not learned of the grant
+-- ARGV[1+i]  the i-th lease id; for a reader, its upgrade is renewed while its process has not learned of the grant. If the TTLs
+--            differ, that of each lease follows the ids.
 -- Returns    one string of signed big-endian numbers of 8 bytes: one for each lock, or a single one that applies to all
 --            1  renewed
 --            0  the lease has ended
 -- Late       A late or repeated one never shortens a TTL.
 -- Needs      Scripting/outlast.lua, Permits/holders.lua
-local ttl = ARGV[1]
 local alone = redis.call('MGET', unpack(KEYS))
 local replies, are_ones = {}, true
 for i = 1, #KEYS do
-  local lock, id = KEYS[i], ARGV[1 + i]
+  local lock, id, ttl = KEYS[i], ARGV[1 + i], ARGV[1 + #KEYS + i] or ARGV[1]
   local found = alone[i] == id
   if found then
     outlast(lock, ttl)

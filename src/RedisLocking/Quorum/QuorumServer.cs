@@ -22,7 +22,7 @@ internal sealed class QuorumServer
         Acquires = Share(new BatchedScript(QuorumScripts.Acquire, TakesToken: true, TakesQueue: true, CommonCount: 2, (terms, arguments) => (arguments[0], arguments[1]) = (terms.Milliseconds, remembered)));
         Extensions = Share(new BatchedScript(QuorumScripts.Extend, TakesToken: true, TakesQueue: true, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds));
         WriteBacks = Share(new BatchedScript(QuorumScripts.WriteBack, TakesToken: true, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
-        Renewals = Share(new BatchedScript(QuorumScripts.Renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds, InBackground: true));
+        Renewals = Share(BatchedScript.ForRenewals(QuorumScripts.Renew));
         Releases = Share(new BatchedScript(QuorumScripts.Release, TakesToken: false, TakesQueue: true, CommonCount: 1, (_, arguments) => arguments[0] = freed));
         MinHolds = Share(new BatchedScript(QuorumScripts.MinHold, TakesToken: false, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
 

@@ -139,24 +139,17 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         if (_waiting.Count == 0 || !(takesAll || IsTime_NeedsGate(now)))
             return null;
 
-        ScriptBatch? next = null;
         var dispatch = new Dispatch { SentAt = now };
-        for (var index = _waiting.Count - 1; index >= 0; index--)
+        foreach (var pending in _waiting)
         {
-            while (_waiting[index].TakeNext(now, ref late) is { } batch)
-            {
+            // The limit is on calls, because calls with different terms need a batch each.
+            var limit = takesAll || cluster.IsKnownToBeCluster ? int.MaxValue : dispatch.Calls + (cluster.IsKnown ? pending.CallsInDispatch : 1);
+            while (dispatch.Calls < limit && pending.TakeNext(now, ref late) is { } batch)
                 dispatch.Add(batch);
-                batch.Next = next;
-                next = batch;
-                if (!takesAll && !cluster.IsKnownToBeCluster)
-                    break;
-            }
-
-            if (_waiting[index].WaitingCount == 0)
-                _waiting.RemoveAt(index);
         }
 
-        if (next is null)
+        _waiting.RemoveAll(static pending => pending.WaitingCount == 0);
+        if (dispatch.First is not { } next)
             return null;
         _dispatches++;
         _calls += dispatch.Calls;
@@ -194,6 +187,10 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     internal sealed class Dispatch
     {
         private int _unanswered;
+        private ScriptBatch? _last;
+
+        /// <summary>The first batch. Each has a reference to the next, in the order in which they must be sent.</summary>
+        public ScriptBatch? First { get; private set; }
 
         public TimeSpan SentAt { get; init; }
 
@@ -203,6 +200,9 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         public void Add(ScriptBatch batch)
         {
             batch.Dispatch = this;
+            First ??= batch;
+            _last?.Next = batch;
+            _last = batch;
             _unanswered++;
             Calls += batch.Count;
         }

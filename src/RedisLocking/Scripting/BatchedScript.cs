@@ -30,8 +30,24 @@ internal sealed record BatchedScript(RedisScript Script, bool TakesToken, bool T
     /// <summary>The largest number of locks in one call.</summary>
     public int MostLocks { get; } = InBackground ? MostLocksInBackground : MostLocksAwaited;
 
+    /// <summary>
+    /// How many waiting calls are sent at once. In the background, two dispatches must carry all renewals that fall due in a round
+    /// trip: those of 100,000 leases with a TTL of 30 s, for a round trip of up to 200 ms.
+    /// </summary>
+    public int CallsInDispatch => InBackground ? 4 * MostLocks : MostLocks;
+
+    /// <summary>Whether calls with different TTLs can share a batch. The TTL of each then follows the lease ids.</summary>
+    public bool TakesTtlOfEach { get; private init; }
+
     /// <summary>The session of all calls, if KEYS ends with one.</summary>
     public RedisKey? Session { get; init; }
+
+    /// <summary>The layout of a script that renews leases.</summary>
+    public static BatchedScript ForRenewals(RedisScript renew, bool takesLeader = false) =>
+        new(renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds, InBackground: true, takesLeader)
+        {
+            TakesTtlOfEach = true,
+        };
 
     public int KeyCount(int locks) => (TakesToken ? 1 : 0) + (locks * (1 + (TakesQueue ? 1 : 0) + (TakesLeader ? 1 : 0))) + (Session is null ? 0 : 1);
 

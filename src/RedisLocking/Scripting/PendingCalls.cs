@@ -21,6 +21,9 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
 
     public int WaitingCount => _waiting.Count;
 
+    /// <inheritdoc cref="BatchedScript.CallsInDispatch"/>
+    public int CallsInDispatch => script.CallsInDispatch;
+
     public bool InBackground => script.InBackground;
 
     /// <summary>Releases are sent before the other calls of their dispatch, because an acquire of the same lock may follow one at once.</summary>

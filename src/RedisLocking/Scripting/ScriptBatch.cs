@@ -11,6 +11,7 @@ internal sealed class ScriptBatch
     private readonly BatchedCall[] _calls;
     private readonly RedisKey[]?[] _keys;
     private readonly RedisValue[]?[] _arguments;
+    private bool _hasMixedTerms;
 
     public ScriptBatch(BatchingQueue queue, PendingCalls pending, BatchedScript shared)
     {
@@ -57,7 +58,8 @@ internal sealed class ScriptBatch
 
     public RedisKey[] Keys => _keys[Count] ??= new RedisKey[_shared.KeyCount(Count)];
 
-    public RedisValue[] Arguments => _arguments[Count] ??= new RedisValue[_shared.ArgumentCount(Count)];
+    /// <summary>The arguments, after <see cref="Fill"/>.</summary>
+    public RedisValue[] Arguments { get; private set; } = [];
 
     /// <summary>Appends a list of batches to another one.</summary>
     public static ScriptBatch? Join(ScriptBatch? list, ScriptBatch? after)
@@ -73,19 +75,21 @@ internal sealed class ScriptBatch
 
     /// <summary>Whether the call may share this batch.</summary>
     public bool Takes(BatchedCall call) =>
-        Count == 0 || (Count < _shared.MostLocks && call.Terms == _calls[0].Terms);
+        Count == 0 || (Count < _shared.MostLocks && (_shared.TakesTtlOfEach || call.Terms == _calls[0].Terms));
 
     public void Add(BatchedCall call)
     {
         if (Count == 0)
             Deadline = call.Deadline;
         _calls[Count++] = call;
+        _hasMixedTerms |= _shared.TakesTtlOfEach && call.Terms != _calls[0].Terms;
     }
 
     public void Fill(ScriptRunner runner, bool cluster, TimeSpan now)
     {
         var keys = Keys;
-        var arguments = Arguments;
+        var firstTtl = _shared.ArgumentCount(Count);
+        var arguments = Arguments = _hasMixedTerms ? new RedisValue[firstTtl + Count] : _arguments[Count] ??= new RedisValue[firstTtl];
         var firstLock = _shared.TakesToken ? 1 : 0;
         if (_shared.TakesToken)
             keys[0] = runner.CounterOf(_calls[0].Keys.Name, cluster);
@@ -102,6 +106,8 @@ internal sealed class ScriptBatch
             if (_shared.TakesLeader)
                 keys[firstLeader + index] = call.Keys.Leader;
             arguments[_shared.CommonCount + index] = call.Argument;
+            if (_hasMixedTerms)
+                arguments[firstTtl + index] = call.Terms.Milliseconds;
             call.OnSending(now);
         }
     }
@@ -135,7 +141,7 @@ internal sealed class ScriptBatch
     {
         Answer = default;
         Next = null;
-        IsSent = false;
+        IsSent = _hasMixedTerms = false;
         Array.Clear(_calls, 0, Count);
         Count = 0;
     }
