@@ -46,8 +46,9 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var database = multiplexer.GetDatabase();
         try
         {
-            var call = database.ScriptEvaluateAsync(script.Script.Hash, batch.Keys, batch.Arguments, ScriptRunner.OnPrimary);
-            var answer = script.InBackground ? await WithoutThreadPool(call, batch) : await BlockedThread.Relay(call).ConfigureAwait(false);
+            var answer = script.InBackground
+                ? await WithoutThreadPool(database, batch)
+                : await BlockedThread.Relay(Evaluate(database, batch.Keys, batch.Arguments)).ConfigureAwait(false);
             runner.OnAnswered();
             return answer;
         }
@@ -80,14 +81,18 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     // A batch cannot be filled again, because a Cluster needs a call for each lock.
     private static StoreFailure OtherLayout() => new("the server has just gained or lost its hash slots", mayHaveRun: false, innerException: null);
 
-    /// <summary>Awaits a renewal, also if all threads of the thread pool are blocked. Then only the spare client answers.</summary>
-    private ReaderAwaitable WithoutThreadPool(Task<RedisResult> call, ScriptBatch batch)
+    private Task<RedisResult> Evaluate(IDatabase database, RedisKey[] keys, RedisValue[] arguments) =>
+        database.ScriptEvaluateAsync(script.Script.Hash, keys, arguments, ScriptRunner.OnPrimary);
+
+    /// <summary>Sends a renewal and awaits it, also if all threads of the thread pool are blocked. Then only the spare client answers.</summary>
+    private ReaderAwaitable WithoutThreadPool(IDatabase database, ScriptBatch batch)
     {
         if (runner.Connection.Spare is not { } spare)
-            return new ReaderAwaitable(call);
+            return new ReaderAwaitable(Evaluate(database, batch.Keys, batch.Arguments));
 
-        // Copied, because the batch may contain other calls when this one is repeated.
+        // Copied, because the first answer frees the batch for other calls, and the other client may not have sent its call yet.
         var (keys, arguments) = (batch.Keys.ToArray(), batch.Arguments.ToArray());
+        var call = Evaluate(database, keys, arguments);
         return new ReaderAwaitable(RepeatedCall.AnswerAsync(
             call, () => spare.Connected?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(script.Script, keys, arguments), ScriptRunner.OnPrimary), runner.Clock, batch.Deadline));
     }
