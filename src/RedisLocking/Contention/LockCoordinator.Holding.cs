@@ -13,6 +13,12 @@ namespace RedisLocking.Contention;
 /// </summary>
 internal partial class LockCoordinator : IHoldOwner
 {
+    /// <summary>
+    /// The release of the last lease, while its hold waits for tokens. It is answered when the hold has a new lease or is released in
+    /// Redis. So it says whether Redis still had the lock, and a provider that closes waits for the hold.
+    /// </summary>
+    private TaskCompletionSource<bool>? _openRelease;
+
     /// <summary>Creates the lease of a hold that this coordinator did not acquire itself.</summary>
     public RedisLease Adopt(string leaseId, TimeSpan until, FencingToken token)
     {
@@ -41,24 +47,37 @@ internal partial class LockCoordinator : IHoldOwner
     public void Release(Hold hold, TaskCompletionSource<bool> answer)
     {
         Step step;
-        var passes = false;
+        var hasPassed = false;
         lock (_stripe.Gate)
         {
             // The queue of the callers that wait for a permit may be younger than this hold.
             _hadBlockedCaller |= _stripe.FindQueue_NeedsGate(_kind, Name) is { HadBlockedCaller: true };
             if (_hold != hold)
                 step = Step.Release(hold, answer); // The hold was lost, but its id may still be in Redis and must be deleted.
-            else if (!(passes = TryPass_NeedsGate(hold, Now, out step)))
+            else if (!TryPass_NeedsGate(hold, Now, out step))
                 step = BeginRelease_NeedsGate(hold, answer);
+            else if (IsShared && _stage == Stage.ToppingUp)
+                _openRelease = answer;
+            else
+                hasPassed = true;
         }
 
-        if (passes)
-        {
-            Host.Released(hold, stillOurs: true);
-            answer.SetResult(true);
-        }
-
+        if (hasPassed)
+            ConfirmPass(hold, answer);
         Do(step);
+    }
+
+    private void ConfirmPass(Hold hold, TaskCompletionSource<bool> answer)
+    {
+        Host.Released(hold, stillOurs: true);
+        answer.SetResult(true);
+    }
+
+    private TaskCompletionSource<bool>? TakeOpenRelease_NeedsGate()
+    {
+        var answer = _openRelease;
+        _openRelease = null;
+        return answer;
     }
 
     /// <summary>The release was answered, or it failed and the id is being swept.</summary>
@@ -72,16 +91,22 @@ internal partial class LockCoordinator : IHoldOwner
     private void EndTurn(Hold hold)
     {
         Step step;
+        TaskCompletionSource<bool>? answer;
         lock (_stripe.Gate)
         {
             if (_hold != hold)
                 return;
             OnTurnEnding_NeedsGate();
             _hold = null;
+            answer = TakeOpenRelease_NeedsGate();
             step = ContinueOrForget_NeedsGate();
         }
 
         _kind.Wake.Remove(hold.Id);
+
+        // A hold that is lost between two leases has no holder that would release it.
+        if (answer is not null)
+            Do(Step.Release(hold, answer));
         Do(step);
     }
 
@@ -167,13 +192,14 @@ internal partial class LockCoordinator : IHoldOwner
     protected Step Give_NeedsGate(Hold hold, Waiter waiter, FencingToken token, string? how, TimeSpan now)
     {
         MoveTo_NeedsGate(Stage.Held);
-        return Step.Give(hold, NewLease_NeedsGate(hold, token, now), waiter, how);
+        return Step.Give(hold, NewLease_NeedsGate(hold, token, now), waiter, how, TakeOpenRelease_NeedsGate());
     }
 
     private RedisLease NewLease_NeedsGate(Hold hold, FencingToken token, TimeSpan now)
     {
         var lease = _kind.NewLease(hold, token, _grants.Next());
         lease.GrantedAt = now;
+        Host.CountUnreleased();
         return lease;
     }
 
@@ -220,7 +246,7 @@ internal partial class LockCoordinator : IHoldOwner
     protected Step BeginRelease_NeedsGate(Hold hold, TaskCompletionSource<bool>? answer)
     {
         MoveTo_NeedsGate(Stage.Releasing);
-        return Step.Release(hold, answer);
+        return Step.Release(hold, answer ?? TakeOpenRelease_NeedsGate());
     }
 
     /// <summary>No caller in this process takes the lock.</summary>

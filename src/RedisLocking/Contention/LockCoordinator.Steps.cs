@@ -116,6 +116,8 @@ internal partial class LockCoordinator
                 _ = AcknowledgeAsync(step.Hold!, step.How);
                 break;
             case Step.Kind.Give:
+                if (step.Answer is { } answer)
+                    ConfirmPass(step.Hold!, answer);
                 step.Hold!.GiveTo(step.Lease!);
                 if (step.How is { } how)
                     Host.Metrics.HandedOff(Kind, how);

@@ -47,6 +47,7 @@ internal readonly record struct Step
     /// <summary>The number of tokens to fetch for the hold, in addition to the action.</summary>
     public int Tokens { get; init; }
 
+    /// <summary>The answer to the release of the last lease of the hold.</summary>
     public TaskCompletionSource<bool>? Answer { get; private init; }
 
     /// <summary>Waiters that end without a lease, in addition to the action.</summary>
@@ -74,7 +75,8 @@ internal readonly record struct Step
 
     public static Step Acknowledge(Hold hold, string? how) => new() { What = Kind.Acknowledge, Hold = hold, How = how };
 
-    public static Step Give(Hold hold, RedisLease lease, Waiter waiter, string? how) => new() { What = Kind.Give, Hold = hold, Lease = lease, Waiter = waiter, How = how };
+    public static Step Give(Hold hold, RedisLease lease, Waiter waiter, string? how, TaskCompletionSource<bool>? answer) =>
+        new() { What = Kind.Give, Hold = hold, Lease = lease, Waiter = waiter, How = how, Answer = answer };
 
     public static Step FetchTokens(Hold hold, int tokens) => new() { Hold = hold, Tokens = tokens };
 

@@ -46,9 +46,11 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public int Unreleased => Volatile.Read(ref _unreleased);
 
+    /// <summary>Counts a new lease. Call it under the gate that a closing table takes, so that the provider waits for a pass that it crosses.</summary>
+    public void CountUnreleased() => Interlocked.Increment(ref _unreleased);
+
     public void Granted(RedisLease lease)
     {
-        Interlocked.Increment(ref _unreleased);
         metrics.Held(lease.Kind);
         if (logger.IsEnabled(LogLevel.Debug)) // After a hand-off, the id is created only when it is read.
             logger.Granted(lease.Name, lease.LeaseId, lease.FencingToken);
