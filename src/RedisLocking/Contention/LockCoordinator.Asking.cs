@@ -138,7 +138,7 @@ internal partial class LockCoordinator : IWakeable
         {
             case AskResult.Granted:
                 var token = _kind.HasSeveralHolders ? _place.TokenInQueueOrder(reply.Number) : reply.Number;
-                return StartHold_NeedsGate(id, LeaseClock.Deadline(sent, _terms.Ttl), token, tokens, joins ? null : _place.HasClaim ? LockResults.Remote : LockResults.Promoted);
+                return StartHold_NeedsGate(id, sent, token, tokens, joins ? null : _place.HasClaim ? LockResults.Remote : LockResults.Promoted);
             case AskResult.Queued or AskResult.QueuedNotSubscribed:
                 _place.OnQueued(sent, Now);
                 return StayQueued_NeedsGate(TimeSpan.FromMilliseconds(reply.Number));

@@ -19,6 +19,9 @@ internal partial class LockCoordinator : IHoldOwner
     /// </summary>
     private TaskCompletionSource<bool>? _openRelease;
 
+    /// <summary>For how long a grant vouches for its hold. See the remarks of <see cref="Hold"/>.</summary>
+    private TimeSpan FirstTtl => Session?.Ttl ?? _terms.Ttl;
+
     /// <summary>Creates the lease of a hold that this coordinator did not acquire itself.</summary>
     public RedisLease Adopt(string leaseId, TimeSpan until, FencingToken token)
     {
@@ -135,9 +138,9 @@ internal partial class LockCoordinator : IHoldOwner
         _stage == Stage.Held && Waiters.First is { } next && hold.HasTermsOf(next.Terms) && !hold.IsOverAt(now) && !hold.IsPinned
         && _kind.LocalPassBudget > TimeSpan.Zero && (!_othersWait || now < _passUntil);
 
-    private Step StartHold_NeedsGate(string id, TimeSpan until, long token, int tokens, string? how)
+    private Step StartHold_NeedsGate(string id, TimeSpan sent, long token, int tokens, string? how)
     {
-        var hold = new Hold(this, id, _terms, until) { IsContended = how is not null };
+        var hold = new Hold(this, id, _terms, LeaseClock.Deadline(sent, FirstTtl)) { IsContended = how is not null };
         if (hold.IsOver)
             return FailLateGrant_NeedsGate();
 

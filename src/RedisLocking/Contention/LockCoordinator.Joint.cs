@@ -13,7 +13,7 @@ internal partial class LockCoordinator
     {
         Step step;
         lock (_stripe.Gate)
-            step = StartHold_NeedsGate(_id, LeaseClock.Deadline(sent, _terms.Ttl), token, tokens: 1, how: null);
+            step = StartHold_NeedsGate(_id, sent, token, tokens: 1, how: null);
         Do(step);
     }
 

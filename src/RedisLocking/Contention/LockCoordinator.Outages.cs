@@ -57,7 +57,7 @@ internal partial class LockCoordinator
     }
 
     private Step FailLateGrant_NeedsGate() => FailAttempt_NeedsGate(
-        new StoreFailure($"the answer took longer than the TTL of {_terms.Ttl.TotalMilliseconds:0} ms", mayHaveRun: true, innerException: null));
+        new StoreFailure($"the answer took longer than the TTL of {FirstTtl.TotalMilliseconds:0} ms", mayHaveRun: true, innerException: null));
 
     private Step WaitOut_NeedsGate(StoreFailure failure)
     {

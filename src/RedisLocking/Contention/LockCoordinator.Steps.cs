@@ -32,7 +32,7 @@ internal partial class LockCoordinator
 
         Step step;
         lock (_stripe.Gate)
-            step = StartHold_NeedsGate(id, LeaseClock.Deadline(sent, _terms.Ttl), reply.Token, tokens: 1, how: null);
+            step = StartHold_NeedsGate(id, sent, reply.Token, tokens: 1, how: null);
         Do(step);
     }
 

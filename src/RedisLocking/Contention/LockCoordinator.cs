@@ -159,7 +159,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         lock (_stripe.Gate)
         {
             step = reply.Result == AskResult.Granted
-                ? StartHold_NeedsGate(_id, LeaseClock.Deadline(_sent, _terms.Ttl), reply.Number, _reserved, how: null)
+                ? StartHold_NeedsGate(_id, _sent, reply.Number, _reserved, how: null)
                 : HandleConflict_NeedsGate(Now + TimeSpan.FromMilliseconds(reply.Number));
         }
 

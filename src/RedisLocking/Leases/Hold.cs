@@ -13,6 +13,11 @@ namespace RedisLocking.Leases;
 /// A hold is live, pinned or not, until it is over. It ends once: by a release, or by a loss (deadline passed, renewal refused, longest hold
 /// reached, provider closed). The wheel calls <see cref="OnDue"/> when a renewal is due, and at the deadline while a renewal is unanswered. The
 /// hold itself is the call that renews it, so a held lease needs no timer and no task.
+/// <para>
+/// The hold of a session has a very long TTL, and rests on the renewals of the session. But a promoted replica may have the session and lack the
+/// hold. So the hold is <em>young</em> at first, and is renewed as if it had the TTL of the session. That ends with a renewal that was sent a
+/// whole such TTL after the grant. A server on which the session still lasts has then got one of its later renewals, and so the grant before it.
+/// </para>
 /// </remarks>
 internal sealed class Hold : BatchedCall, IScheduled
 {
@@ -22,6 +27,7 @@ internal sealed class Hold : BatchedCall, IScheduled
 
     private readonly IHoldOwner _owner;
     private readonly LeaseTerms _terms;
+    private readonly TimeSpan _youngUntil;
     private long _deadline;
     private TimeSpan _renewalTtl;
     private int _state;
@@ -37,6 +43,7 @@ internal sealed class Hold : BatchedCall, IScheduled
         _owner = owner;
         _terms = terms;
         _deadline = deadline.Ticks;
+        _youngUntil = Session is { } session ? Host.Clock.Now + session.Ttl + LeaseClock.Margin(session.Ttl) : TimeSpan.Zero;
         _state = terms.MinHold is null ? 0 : Pinned;
         Id = id;
     }
@@ -94,6 +101,9 @@ internal sealed class Hold : BatchedCall, IScheduled
 
     private TimeSpan OwnUntil => TimeSpan.FromTicks(Volatile.Read(ref _deadline));
 
+    /// <summary>The TTL from which the current deadline was counted.</summary>
+    private TimeSpan Term => Session is { } session && OwnUntil - session.Ttl < _youngUntil ? session.Ttl : Ttl;
+
     private TimeSpan GiveUpAt => OwnUntil - (Lease?.TimeToSignal ?? TimeSpan.Zero);
 
     /// <summary>When the longest hold of the current lease ends.</summary>
@@ -108,7 +118,7 @@ internal sealed class Hold : BatchedCall, IScheduled
     public bool IsOverAt(TimeSpan now) => HasEnded || Session is { HasEnded: true } || now >= Until;
 
     /// <summary>Whether less than half of the TTL is left, because a renewal is overdue or the longest hold is near.</summary>
-    public bool IsShortAt(TimeSpan now) => OwnUntil - now < Ttl / 2;
+    public bool IsShortAt(TimeSpan now) => OwnUntil - now < Term / 2;
 
     public bool HasTermsOf(LeaseTerms terms) => terms == _terms;
 
@@ -121,13 +131,13 @@ internal sealed class Hold : BatchedCall, IScheduled
 
         // Renewals may have ended for the longest hold of the previous lease.
         if (first || _terms.MaxHold is not null)
-            ScheduleNext(LeaseClock.RenewalDue(OwnUntil + LeaseClock.Margin(Ttl) - Ttl, Ttl));
+            ScheduleNext(LeaseClock.RenewalDue(OwnUntil + LeaseClock.Margin(Term) - Term, Term));
         if (HasEnded)
             lease.LoseWithHold();
     }
 
     /// <summary>Called after Redis has set the full TTL again, in a call that was sent at <paramref name="sent"/>.</summary>
-    public void Extended(TimeSpan sent) => Raise(LeaseClock.Deadline(sent, Ttl));
+    public void Extended(TimeSpan sent) => Raise(LeaseClock.Deadline(sent, TermOf(sent, Ttl)));
 
     /// <summary>Stops the hand-off inside the process. This is a full memory barrier: pinning then checks for a release, and a release checks for a pin.</summary>
     public void MarkPinned() => Interlocked.Or(ref _state, Pinned);
@@ -145,8 +155,7 @@ internal sealed class Hold : BatchedCall, IScheduled
             return false;
         }
 
-        Raise(LeaseClock.Deadline(sent, ttl));
-        ScheduleNext(LeaseClock.RenewalDue(sent, ttl));
+        OnRenewed(sent, ttl);
         Host.Metrics.Renewed(Kind, LockResults.Renewed);
         return true;
     }
@@ -238,9 +247,7 @@ internal sealed class Hold : BatchedCall, IScheduled
         if (reply == 1)
         {
             Host.Metrics.Renewed(Kind, LockResults.Renewed);
-            var sent = _owner.Renewals.SentAt(this);
-            Raise(LeaseClock.Deadline(sent, _renewalTtl));
-            ScheduleNext(LeaseClock.RenewalDue(sent, _renewalTtl));
+            OnRenewed(_owner.Renewals.SentAt(this), _renewalTtl);
         }
         else if (_isBeingReplaced)
         {
@@ -263,20 +270,23 @@ internal sealed class Hold : BatchedCall, IScheduled
             return;
 
         var now = Host.Clock.Now;
-        if (Session is not null)
-        {
-            // The renewal of the session is the important one, and it is logged. When the connection is restored, all holds are renewed.
-            ScheduleNext(now + (Ttl / 60));
-        }
-        else
-        {
-            if (_lease is { } lease)
-                Host.RenewalFailed(lease, Until - now, failure);
-            ScheduleNext(now + LeaseClock.RetryAfter(Ttl));
-        }
 
+        // A session may have a hundred thousand leases. Only its own renewal is logged.
+        if (Session is null && _lease is { } lease)
+            Host.RenewalFailed(lease, Until - now, failure);
+        ScheduleNext(now + LeaseClock.RetryAfter((Session ?? this).Ttl));
         EndRenewal();
     }
+
+    private void OnRenewed(TimeSpan sent, TimeSpan ttl)
+    {
+        var term = TermOf(sent, ttl);
+        Raise(LeaseClock.Deadline(sent, term));
+        ScheduleNext(LeaseClock.RenewalDue(sent, term));
+    }
+
+    /// <summary>For how long a call that has set this TTL vouches for the hold.</summary>
+    private TimeSpan TermOf(TimeSpan sent, TimeSpan ttl) => sent < _youngUntil ? Session!.Ttl : ttl;
 
     /// <summary>Returns false if a renewal is unanswered. Another one then follows it at once, because the first may have gone to a former primary.</summary>
     private bool TryBeginRenewal()

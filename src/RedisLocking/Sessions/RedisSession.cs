@@ -116,8 +116,8 @@ internal sealed class RedisSession : ILockSession
     /// <summary>Called for a lost lease. If it was lost with the session or the provider, Redis may still have it, and closing the session releases it.</summary>
     public void OnLeaseLost(RedisLease lease)
     {
-        // The node of this lock may give it away now, and the session's Lost must fire before that.
-        if (_layout.HasSlots && lease.Hold.Loss == LossCause.Expired)
+        // Redis may give this lock away now, and the session's Lost must fire before that.
+        if (lease.Hold.Loss == LossCause.Expired)
             Hold.Expire();
         if (lease.Hold.Loss != LossCause.Session && lease.Hold.Loss != LossCause.Shutdown)
             return;
