@@ -11,6 +11,9 @@ internal readonly record struct AskReply(AskResult Result, long Number, int InFr
     // acquire.lua inverts this bit if another provider uses a different number of permits.
     private const long OtherPermitCount = 1L << 62;
 
+    /// <summary>How many tokens an ask has reserved with its grant.</summary>
+    public int Tokens { get; init; } = 1;
+
     /// <summary>Parses the answer of <c>acquire.lua</c>, which is one number.</summary>
     public static AskReply From(long reply)
     {
@@ -33,7 +36,8 @@ internal readonly record struct AskReply(AskResult Result, long Number, int InFr
     public static AskReply From(RedisResult reply)
     {
         var parts = (RedisResult[])reply!;
-        return new AskReply((AskResult)(int)parts[0], (long)parts[1], (int)parts[2], parts.Length > 3 && (int)parts[3] != 0);
+        var answer = new AskReply((AskResult)(int)parts[0], (long)parts[1], InFront: 0, parts.Length > 3 && (int)parts[3] != 0);
+        return answer.Result == AskResult.Granted ? answer with { Tokens = (int)parts[2] } : answer with { InFront = (int)parts[2] };
     }
 }
 

@@ -91,10 +91,10 @@ internal partial class LockCoordinator : IWakeable
             return;
         }
 
-        HandleAskReply(id, joins, sent, tokens, reply);
+        HandleAskReply(id, joins, sent, reply);
     }
 
-    private void HandleAskReply(string id, bool joins, TimeSpan sent, int tokens, AskReply reply)
+    private void HandleAskReply(string id, bool joins, TimeSpan sent, AskReply reply)
     {
         Step step;
         QueuePlace? gone = null;
@@ -106,7 +106,7 @@ internal partial class LockCoordinator : IWakeable
             if (IsAsking_NeedsGate(id))
             {
                 gone = reply.Result is AskResult.Gone or AskResult.Refused ? _place : null;
-                step = ApplyAskReply_NeedsGate(id, joins, sent, tokens, reply);
+                step = ApplyAskReply_NeedsGate(id, joins, sent, reply);
             }
             else
             {
@@ -131,14 +131,14 @@ internal partial class LockCoordinator : IWakeable
         Do(step);
     }
 
-    private Step ApplyAskReply_NeedsGate(string id, bool joins, TimeSpan sent, int tokens, AskReply reply)
+    private Step ApplyAskReply_NeedsGate(string id, bool joins, TimeSpan sent, AskReply reply)
     {
         _place!.OnAnswered(sent);
         switch (reply.Result)
         {
             case AskResult.Granted:
                 var token = _kind.HasSeveralHolders ? _place.TokenInQueueOrder(reply.Number) : reply.Number;
-                return StartHold_NeedsGate(id, sent, token, tokens, joins ? null : _place.HasClaim ? LockResults.Remote : LockResults.Promoted);
+                return StartHold_NeedsGate(id, sent, token, reply.Tokens, joins ? null : _place.HasClaim ? LockResults.Remote : LockResults.Promoted);
             case AskResult.Queued or AskResult.QueuedNotSubscribed:
                 _place.OnQueued(sent, Now);
                 return StayQueued_NeedsGate(TimeSpan.FromMilliseconds(reply.Number));

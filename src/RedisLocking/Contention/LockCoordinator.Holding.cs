@@ -208,12 +208,13 @@ internal partial class LockCoordinator : IHoldOwner
 
     private int ExpectTokens_NeedsGate(Hold hold)
     {
-        var wanted = TokensWanted();
+        // If the budget has ended a block that was not used up, the holds are long, and a larger block would be wasted too.
+        var wanted = hold.Tokens.Left > 0 ? Math.Min(TokensWanted(), 2 * hold.Tokens.Used) : TokensWanted();
         hold.Tokens.Expect(wanted);
         return wanted;
     }
 
-    protected virtual Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, int tokens, TimeSpan sent, StoreFailure? failure)
+    protected virtual Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
     {
         hold.Tokens.Expect(0);
         if (_hold != hold)
@@ -229,7 +230,7 @@ internal partial class LockCoordinator : IHoldOwner
         if (reply.IsHeld)
         {
             hold.Extended(sent);
-            hold.Tokens = new HoldTokens(reply.Token, tokens);
+            hold.Tokens = new HoldTokens(reply.Token, reply.Count);
             _passUntil = _othersWait ? _passUntil : now + _kind.LocalPassBudget;
         }
 

@@ -53,7 +53,7 @@ internal partial class LockCoordinator
 
         Step step;
         lock (_stripe.Gate)
-            step = ApplyFetchedTokens_NeedsGate(hold, reply, tokens, sent, failure);
+            step = ApplyFetchedTokens_NeedsGate(hold, reply, sent, failure);
         Do(step);
     }
 

@@ -145,11 +145,13 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             _id = _kind.NextId(_terms.Owner);
     }
 
+    public override void OnFewerTokens(int tokens) => _reserved = (ushort)tokens;
+
     protected override void OnReply(AskReply reply)
     {
         if (_stage != Stage.Attempting)
         {
-            HandleAskReply(_id, joins: true, _sent, tokens: 1, reply);
+            HandleAskReply(_id, joins: true, _sent, reply);
             return;
         }
 
@@ -244,8 +246,8 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         return true;
     }
 
-    // Only an estimate, so an attempt reads it without the gate.
-    private ushort TokensWanted() => _grants.TokensWanted(here: Math.Max(_waiters.Count, 1 + (_waiters.First?.Followers ?? 0)));
+    // Only an estimate, so an attempt reads it without the gate. A PermitQueue fetches its tokens itself.
+    private ushort TokensWanted() => IsShared ? _grants.TokensWanted(here: Math.Max(_waiters.Count, 1 + (_waiters.First?.Followers ?? 0))) : (ushort)1;
 
     private TimeSpan? HolderExpiresIn_NeedsGate(TimeSpan now) => (_hold?.Until ?? _holderUntil) is var until && until > now ? until - now : null;
 

@@ -66,7 +66,7 @@ internal sealed class LockStore : ILockStore
             [leaseId, LeaseClock.Milliseconds(ttl), tokens, !joins ? 0 : inFront ? 2 : 1, _claim, _channels, _queueTtl, _since], deadline).ConfigureAwait(false));
 
     public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline) =>
-        ExtendReply.From((long)await _runner.RunAsync(
+        ExtendReply.From(await _runner.RunAsync(
             _scripts.Extend, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)],
             [leaseId, LeaseClock.Milliseconds(ttl), tokens], deadline).ConfigureAwait(false));
 

@@ -110,7 +110,7 @@ internal sealed class PermitCoordinator : LockCoordinator
             && Stripe.FindQueue_NeedsGate(LockKind, Name) is { } queue && queue.TryPass_NeedsGate(this, LockKind, hold.For, now, out step);
     }
 
-    protected override Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, int tokens, TimeSpan sent, StoreFailure? failure)
+    protected override Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
     {
         if (reply.IsHeld)
             hold.Extended(sent);

@@ -52,7 +52,7 @@ internal sealed partial class PermitQueue
     /// <summary>The call for tokens has ended. Returns the waiters that end without a lease.</summary>
     public List<Waiter>? OnFetched_NeedsGate(PermitCoordinator source, ExtendReply reply, StoreFailure? failure, TimeSpan now)
     {
-        _tokens.OnFetched(reply.Token);
+        _tokens.OnFetched(reply.Token, reply.Count);
         foreach (var coordinator in _passing!)
         {
             if (reply is { IsHeld: true, OthersWait: false })

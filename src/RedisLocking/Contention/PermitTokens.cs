@@ -8,7 +8,7 @@ namespace RedisLocking.Contention;
 /// </remarks>
 internal struct PermitTokens
 {
-    // Unused tokens make the counter run ahead of the clock. So a call reserves at most twice as many as the last one has served.
+    // All locks share the tokens that the counter may be ahead of the clock. So a call asks for at most twice as many as the last has served.
     private const int FirstTokens = 64;
     private const int MostTokens = 2048;
 
@@ -41,7 +41,7 @@ internal struct PermitTokens
         return true;
     }
 
-    /// <summary>A call for tokens will be sent. Returns how many it reserves.</summary>
+    /// <summary>A call for tokens will be sent. Returns how many it asks for.</summary>
     /// <param name="source">The token with which Redis granted the hold that the call names.</param>
     /// <param name="arrivals">The number of the latest waiter.</param>
     /// <param name="waiters">How many wait.</param>
@@ -54,12 +54,13 @@ internal struct PermitTokens
     }
 
     /// <param name="first">The first of the reserved tokens. 0 if the call has reserved none.</param>
-    public void OnFetched(long first)
+    /// <param name="count">How many there are.</param>
+    public void OnFetched(long first, int count)
     {
         // Redis has lost its counter, and its clock is behind. No token would be greater than the last one.
         if (first != 0 && first <= _expected.First)
             _last = 0;
-        (_block, _used, _expected) = (first == 0 ? default : _expected with { First = first }, 0, default);
+        (_block, _used, _expected) = (first == 0 ? default : _expected with { First = first, Count = count }, 0, default);
     }
 
     /// <param name="First">The first token. Until the answer, the last token that was given before the call.</param>

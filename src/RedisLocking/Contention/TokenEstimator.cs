@@ -7,9 +7,8 @@ namespace RedisLocking.Contention;
 internal struct TokenEstimator
 {
     // A turn of 2 ms uses fewer tokens than this. Fetching tokens during a turn costs a round trip, and separates callers
-    // that follow each other through several locks. But unused tokens make the counter run ahead of the clock, and it must
-    // stay close to the clock, which keeps tokens rising after a loss of data. The number is therefore that of the last
-    // turn, and grows only slowly if that was too few.
+    // that follow each other through several locks. But all locks share the tokens that the counter may be ahead of the
+    // clock (Scripting/token.lua). The number is therefore that of the last turn, and grows only slowly if that was too few.
     private const int MostTokens = 2048;
     private const int MostMoreTokens = 256;
 

@@ -3,14 +3,17 @@ namespace RedisLocking.Leases;
 /// <summary>The reserved fencing tokens of a hold. Each hand-off inside the process takes one.</summary>
 internal struct HoldTokens(long first, int count)
 {
-    private long _next = first;
-    private int _left = count;
+    private readonly long _first = first;
+    private readonly ushort _count = (ushort)count;
+    private ushort _used;
     private int _expected;
 
-    public readonly int Left => _left;
+    public readonly int Left => _count - _used;
+
+    public readonly int Used => _used;
 
     /// <summary>The tokens that are left, or that were requested.</summary>
-    public readonly int LeftSoon => Math.Max(_left, _expected);
+    public readonly int LeftSoon => Math.Max(Left, _expected);
 
     /// <summary>Whether tokens were requested.</summary>
     public readonly bool AreExpected => _expected > 0;
@@ -18,9 +21,5 @@ internal struct HoldTokens(long first, int count)
     /// <summary>Sets the number of requested tokens. 0 if the request has ended.</summary>
     public void Expect(int count) => _expected = count;
 
-    public FencingToken Take()
-    {
-        _left--;
-        return new FencingToken(_next++);
-    }
+    public FencingToken Take() => new(_first + _used++);
 }

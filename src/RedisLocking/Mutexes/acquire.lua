@@ -14,6 +14,7 @@
 --            < 0     held; negated, this is the remaining TTL of the holder's lease in ms
 --            0       held without an end, because the key was made persistent
 --            -2^53   an error; a call for this lock alone returns it
+--            If each lock got fewer tokens than wanted, two more bytes say how many.
 -- Errors     LOCK, LAYOUT: a key holds what this version did not write. Nothing was changed.
 -- Late       It is never repeated. A late one takes only free locks, for ids that their process sweeps.
 -- Needs      Scripting/token.lua, Scripting/bytes.lua, Scripting/layout.lua, Scripting/session.lua
@@ -22,7 +23,7 @@ if failure then
   return failure
 end
 
-local pcall, ttl, tokens = redis.pcall, ARGV[1], ARGV[2]
+local pcall, ttl, tokens = redis.pcall, ARGV[1], tokens_from(first, ARGV[2], #KEYS - 1)
 local next_free = first
 local replies
 for i = 1, #KEYS - 1 do
@@ -70,4 +71,5 @@ end
 if next_free > first then
   keep_token(KEYS[1], next_free - 1)
 end
-return replies and table.concat(replies) or as_bytes(first)
+local fewer = tokens < tonumber(ARGV[2]) and string.char(math.floor(tokens / 256), tokens % 256) or ''
+return (replies and table.concat(replies) or as_bytes(first)) .. fewer

@@ -12,7 +12,7 @@
 -- ARGV[6]  the beginning of the names of wake channels
 -- ARGV[7]  how long the queue outlives its last ask, in ms
 -- ARGV[8]  when the provider was started; a mutex does not use it
--- Returns  { 1, token, 0 }      granted, for the full TTL; this is the first token
+-- Returns  { 1, token, count }  granted, for the full TTL; the first token, and how many were reserved
 --          { 2, ms, in front }  queued and subscribed; the remaining TTL of the holder's lease (0: no end), and how many are in front
 --          { 3, ms, in front }  queued, but this process is not subscribed to its wake channel
 --          { 0, 0, 0 }          the id is no longer in the queue: join again with a new id
@@ -28,11 +28,13 @@ local function granted()
   if failure then
     return failure
   end
+  local count = tokens_from(token, ARGV[3], 1)
+
   -- A late ask must not remove the mark of a pin.
   local mark = (holder == id .. '+' or redis.call('EXISTS', queue) == 1) and '+' or ''
   redis.call('SET', lock, id .. mark, 'PX', ttl)
-  keep_token(counter, token + ARGV[3] - 1)
-  return { 1, token, 0 }
+  keep_token(counter, token + count - 1)
+  return { 1, token, count }
 end
 
 if holder then

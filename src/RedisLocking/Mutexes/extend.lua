@@ -8,9 +8,9 @@
 -- ARGV[1]  the lease id
 -- ARGV[2]  the TTL in ms
 -- ARGV[3]  how many tokens to reserve (at least 1)
--- Returns  > 0  the lease holds the lock and no other process waits; this is the first token
---          < 0  the same, negated, if another process waits
---          0    the lease does not hold the lock; an acquire may still arrive, so the caller sweeps the id
+-- Returns  { token, count }   the lease holds the lock and no other process waits; the first token, and how many were reserved
+--          { -token, count }  the same, if another process waits
+--          { 0, 0 }           the lease does not hold the lock; an acquire may still arrive, so the caller sweeps the id
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
 -- Late     A late one sets the full TTL, which shortens nothing. Its tokens stay unused.
 -- Needs    Scripting/refusals.lua, Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua
@@ -19,7 +19,7 @@ if is_denied(holder) then
   redis.call('GET', KEYS[1])
 end
 if not is_held_by(holder, ARGV[1]) then
-  return 0
+  return { 0, 0 }
 end
 
 local token, failure = next_token(KEYS[3])
@@ -28,5 +28,6 @@ if failure then
 end
 
 redis.call('PEXPIRE', KEYS[1], ARGV[2])
-keep_token(KEYS[3], token + ARGV[3] - 1)
-return holder == ARGV[1] and token or -token
+local count = tokens_from(token, ARGV[3], 1)
+keep_token(KEYS[3], token + count - 1)
+return { holder == ARGV[1] and token or -token, count }

@@ -5,15 +5,15 @@
 -- KEYS[1+i]     the i-th lock
 -- KEYS[1+n+i]   its queue, where n is the number of locks; a lock may occur several times, for several leases
 -- ARGV[1]       the TTL in ms
--- ARGV[2]       how many tokens to reserve for each lock (at least 1)
+-- ARGV[2]       how many tokens a mutex would reserve; these kinds get one
 -- ARGV[3]       the TTL of a claim in ms
 -- ARGV[4]       the beginning of the names of wake channels
 -- ARGV[5]       when the provider was started, in ms on its own clock
 -- ARGV[6]       how long a queue outlives its last ask, in ms
 -- ARGV[6+i]     the i-th lease id, followed by '?' if it is willing to wait
--- Returns       one string of signed big-endian numbers of 8 bytes. If all locks were granted, it is one number: the first token
---               of the first lock. The tokens of the next lock follow, and so on. Otherwise there is one number for each lock:
---               > 0     granted; this is its first token
+-- Returns       one string of signed big-endian numbers of 8 bytes. If all locks were granted, it is one number: the token of
+--               the first lock. That of the next lock is one more, and so on. Otherwise there is one number for each lock:
+--               > 0     granted; this is its token
 --               < 0     not granted; negated, it is ms + 2^28 * (how + 4 * in front). ms is the remaining TTL of the first lease that
 --                       must end before. how is 0 for refused, 1 for queued, and 2 for queued and subscribed. in front is the number
 --                       of waiters before this one.
@@ -27,7 +27,7 @@ local REFUSED, QUEUED, HEARD = 0, 1, 2
 local MOST_IN_FRONT = 1048575
 
 local n = #ARGV - FIXED
-local ttl, tokens, claim, channels, since, queue_ttl = unpack(ARGV, 1, FIXED)
+local ttl, _, claim, channels, since, queue_ttl = unpack(ARGV, 1, FIXED)
 
 local is_quiet = redis.call('EXISTS', unpack(KEYS, 2, 2 * n + 1)) == 0
 
@@ -55,7 +55,7 @@ if is_quiet then
     granted = granted + 1
   end
   if granted == n then
-    keep_token(KEYS[1], first + n * tokens - 1)
+    keep_token(KEYS[1], first + n - 1)
     return as_bytes(first)
   end
 end
@@ -105,7 +105,7 @@ if not first then
   end
 end
 
-local next_free = first + granted * tokens
+local next_free = first + granted
 local replies
 
 -- For locks that this call has already handled: the kind of their holder, and their PTTL.
@@ -118,7 +118,7 @@ local function reply(i, number)
   if not replies and (number < 0 or other_size[i]) then
     replies = {}
     for before = 1, i - 1 do
-      replies[before] = as_bytes(first + (before - 1) * tokens)
+      replies[before] = as_bytes(first + before - 1)
     end
   end
   if replies then
@@ -179,7 +179,7 @@ for i = granted + 1, n do
     end
     taken_by[lock] = kind
     reply(i, next_free)
-    next_free = next_free + tokens
+    next_free = next_free + 1
   else
     refuse(i, lock, queue, id, ends)
     taken_by[lock] = taken_by[lock] or '?'

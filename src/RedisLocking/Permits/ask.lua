@@ -6,13 +6,13 @@
 -- KEYS[3]  the last token
 -- ARGV[1]  the lease id, which is also the place in the queue
 -- ARGV[2]  the TTL in ms
--- ARGV[3]  how many tokens to reserve if the lock is granted (at least 1)
+-- ARGV[3]  how many tokens a mutex would reserve; these kinds get one
 -- ARGV[4]  1: join; 2: join in front, after a missed turn; 0: ask again. An id joins only once, and asking again never adds it.
 -- ARGV[5]  the TTL of a claim in ms
 -- ARGV[6]  the beginning of the names of wake channels
 -- ARGV[7]  how long the queue outlives its last ask, in ms
 -- ARGV[8]  when the provider was started, in ms on its own clock
--- Returns  { 1, token, 0, other }      granted, for the full TTL; this is the first token
+-- Returns  { 1, token, 1, other }      granted, for the full TTL
 --          { 2, ms, in front, other }  queued and subscribed; the remaining TTL of the first lease, and how many are in front
 --          { 3, ms, in front, other }  queued, but this process is not subscribed to its wake channel
 --          { 0, 0, 0, 0 }              the id is no longer in the queue: join again with a new id
@@ -32,8 +32,8 @@ local function granted()
     return failure
   end
   hold(lock, id, ttl, ARGV[8])
-  keep_token(counter, token + ARGV[3] - 1)
-  return { 1, token, 0, other }
+  keep_token(counter, token)
+  return { 1, token, 1, other }
 end
 
 local admitted, ends, failure = admits(lock, id)

@@ -7,9 +7,9 @@
 -- ARGV[1]  the lease id
 -- ARGV[2]  the TTL in ms
 -- ARGV[3]  how many tokens to reserve (at least 1)
--- Returns  > 0  the lease holds the lock; this is the first token
---          < 0  the same, negated, if its turn must end: another process waits, or another number of permits applies or is asked for
---          0    the lease does not hold the lock; an acquire may still arrive, so the caller sweeps the id
+-- Returns  { token, count }   the lease holds the lock; the first token, and how many were reserved
+--          { -token, count }  the same, if its turn must end: another process waits, or another number of permits applies or is asked for
+--          { 0, 0 }           the lease does not hold the lock; an acquire may still arrive, so the caller sweeps the id
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
 -- Late     A late one never shortens the lease. Its tokens stay unused.
 -- Needs    Scripting/token.lua, Scripting/refusals.lua, Scripting/layout.lua, Waiting/wake.lua, Permits/holders.lua
@@ -35,7 +35,7 @@ end
 spread(KEYS[1])
 local found, ends = find(KEYS[1], ARGV[1])
 if not found then
-  return 0
+  return { 0, 0 }
 end
 
 local token, failure = next_token(KEYS[3])
@@ -45,5 +45,6 @@ end
 
 local sign = others_wait(KEYS[1], KEYS[2], ARGV[1]) and -1 or 1
 prolong(KEYS[1], found, ARGV[2], ends)
-keep_token(KEYS[3], token + ARGV[3] - 1)
-return sign * token
+local count = tokens_from(token, ARGV[3], 1)
+keep_token(KEYS[3], token + count - 1)
+return { sign * token, count }

@@ -27,6 +27,9 @@ internal readonly record struct GrantOutcome
 
     public FencingToken Token { get; private init; }
 
+    /// <summary>How many tokens were reserved, from <see cref="Token"/> on.</summary>
+    public int Tokens { get; private init; }
+
     /// <summary>Whether another process waits.</summary>
     public bool OthersWait { get; private init; }
 
@@ -36,7 +39,8 @@ internal readonly record struct GrantOutcome
     /// <summary>The reason if the lock is unavailable. For a split, the failure to report if further attempts fail too. Null reports a conflict.</summary>
     public StoreFailure? Failure { get; private init; }
 
-    public static GrantOutcome Granted(long token, bool othersWait) => new() { What = Kind.Granted, Token = new FencingToken(token), OthersWait = othersWait };
+    public static GrantOutcome Granted(long token, int tokens, bool othersWait) =>
+        new() { What = Kind.Granted, Token = new FencingToken(token), Tokens = tokens, OthersWait = othersWait };
 
     public static GrantOutcome Held(long milliseconds) => new() { What = Kind.Held, Milliseconds = milliseconds };
 

@@ -19,7 +19,7 @@ namespace RedisLocking.Quorum;
 /// <c>writeback.lua</c>. Each id requests only one vote from a server, so a late packet cannot take the lock again.
 /// </para>
 /// </remarks>
-internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer> servers, MonotonicClock clock, bool extends, Action<QuorumServer> onNoMember) : IAnswerCounter
+internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer> servers, MonotonicClock clock, bool extends, ServerRejoin rejoin) : IAnswerCounter
 {
     private const int MillisecondBits = 28;
 
@@ -33,12 +33,12 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
     private readonly TaskCompletionSource<GrantOutcome> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly int _majority = (servers.Count / 2) + 1;
     private readonly string _id = call.Id;
-    private readonly long _tokens = call.Terms.Tokens;
     private readonly List<QuorumServer> _taken = [];
     private readonly List<long> _refusals = [];
     private readonly List<StoreFailure> _failures = [];
     private long _last;
     private long _token;
+    private int _tokens = call.Terms.Tokens;
     private int _written;
     private int _notWritten;
     private int _releasing;
@@ -121,7 +121,11 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         _last = Math.Max(_last, last);
         if (_taken.Count < _majority)
             return Decide();
-        _token = Math.Max(_last, (clock.Provider.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+        var now = (clock.Provider.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        _token = Math.Max(_last, now);
+
+        // If all servers lose their counters, the clock must have passed every token by the end of their hold-off.
+        _tokens = (int)Math.Clamp(now + (long)(rejoin.HoldOff.TotalMicroseconds / 2) - _token, 1, _tokens);
         return [.. _taken.Select(taken => (taken, QuorumRequestKind.WriteBack))];
     }
 
@@ -133,7 +137,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
 
     private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnNoMember(QuorumServer server)
     {
-        onNoMember(server);
+        rejoin.Begin(server);
         return OnUnanswered(new StoreFailure($"{server.Name} has lost its data and is held off", mayHaveRun: false, innerException: null) { IsLasting = true });
     }
 
@@ -161,7 +165,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         if (_outcome is not null)
             return null;
         if (_written >= _majority)
-            return End(GrantOutcome.Granted(_token, _othersWait));
+            return End(GrantOutcome.Granted(_token, _tokens, _othersWait));
         if (!extends && OnlyOthersCanTell)
         {
             // The remaining servers can tell whether another caller has the lock or we have it after all. But they may

@@ -67,7 +67,7 @@ internal sealed class QuorumStore : ILockStore
             _freed.Tell(keys.Lock, times: 2);
         return outcome.What switch
         {
-            GrantOutcome.Kind.Granted => new AskReply(AskResult.Granted, outcome.Token.Value, InFront: 0, HasOtherPermitCount: false),
+            GrantOutcome.Kind.Granted => new AskReply(AskResult.Granted, outcome.Token.Value, InFront: 0, HasOtherPermitCount: false) { Tokens = outcome.Tokens },
             _ when outcome.Failure is { } failure => throw failure,
             _ => new AskReply(AskResult.Queued, outcome.Milliseconds, InFront: 0, HasOtherPermitCount: false),
         };
@@ -78,7 +78,7 @@ internal sealed class QuorumStore : ILockStore
         var outcome = await GrantAsync(new Answer(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens)), extends: true, deadline).ConfigureAwait(false);
         return outcome.What switch
         {
-            GrantOutcome.Kind.Granted => new ExtendReply(outcome.Token.Value, outcome.OthersWait),
+            GrantOutcome.Kind.Granted => new ExtendReply(outcome.Token.Value, outcome.Tokens, outcome.OthersWait),
             GrantOutcome.Kind.Unavailable => throw outcome.Failure!,
             _ => default, // Too few servers have the lease, even if the others do not answer.
         };
@@ -117,6 +117,8 @@ internal sealed class QuorumStore : ILockStore
             switch (outcome.What)
             {
                 case GrantOutcome.Kind.Granted:
+                    if (outcome.Tokens < call.Terms.Tokens)
+                        call.OnFewerTokens(outcome.Tokens);
                     call.OnReply(outcome.Token.Value);
                     return;
                 case GrantOutcome.Kind.Unavailable when mayBeFirstUse && outcome.Failure!.IsLasting && await _firstUse.TryAsync(call.Deadline).ConfigureAwait(false):
@@ -145,7 +147,7 @@ internal sealed class QuorumStore : ILockStore
 
     private async Task<GrantOutcome> GrantAsync(BatchedCall call, bool extends, TimeSpan deadline)
     {
-        var ballot = new QuorumAcquire(call, _servers, _clock, extends, _admission.Begin);
+        var ballot = new QuorumAcquire(call, _servers, _clock, extends, _admission);
         var end = BlockedThread.Relay(ballot.RunAsync());
         try
         {

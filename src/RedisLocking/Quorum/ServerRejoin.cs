@@ -34,6 +34,9 @@ internal sealed class ServerRejoin : IDisposable
         _end = _closed.Token;
     }
 
+    /// <summary>How long a server that was started does not vote.</summary>
+    public TimeSpan HoldOff => _holdOff;
+
     /// <summary>Starts to readmit a server that has said that it is not a member. Does nothing if this is already in progress.</summary>
     public void Begin(QuorumServer server)
     {

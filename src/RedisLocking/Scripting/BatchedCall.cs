@@ -35,6 +35,11 @@ internal abstract class BatchedCall
     /// <summary>Gives up the id and takes a new one, before a quorum tries an acquire again.</summary>
     public virtual void ChangeId() => throw new InvalidOperationException("Only an acquire can change its id.");
 
+    /// <summary>Called before <see cref="OnReply"/> if the store has reserved fewer tokens than <see cref="Terms"/> asks for.</summary>
+    public virtual void OnFewerTokens(int tokens)
+    {
+    }
+
     /// <summary>Called with the answer of the script for this lock.</summary>
     public abstract void OnReply(long reply);
 

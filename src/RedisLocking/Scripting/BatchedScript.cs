@@ -6,7 +6,8 @@ namespace RedisLocking.Scripting;
 /// A script that serves many locks in one call, and the layout of its KEYS and ARGV. KEYS are the token counter, the locks,
 /// their queues, the values of their leaders, and the session. ARGV are the common arguments, and then the lease ids.
 /// </summary>
-/// <param name="Script">The script. It returns signed big-endian numbers of 8 bytes: one for each lock, or a single one for all.</param>
+/// <param name="Script">The script. It returns signed big-endian numbers of 8 bytes: one for each lock, or a single one for all.
+/// Two more bytes say how many tokens each lock has got, if these are fewer than wanted.</param>
 /// <param name="TakesToken">Whether KEYS begins with the token counter.</param>
 /// <param name="TakesQueue">Whether the queues follow the locks.</param>
 /// <param name="Common">Fills in the common arguments.</param>

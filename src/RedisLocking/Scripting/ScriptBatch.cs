@@ -113,15 +113,20 @@ internal sealed class ScriptBatch
     }
 
     /// <summary>Whether the answer has the length that this batch expects.</summary>
-    public bool IsAnswer(byte[]? replies) => replies is { Length: sizeof(long) } || replies?.Length == Count * sizeof(long);
+    public bool IsAnswer(byte[]? replies) =>
+        replies is not null && replies.Length % sizeof(long) is 0 or sizeof(ushort) && (replies.Length / sizeof(long) is var numbers && (numbers == 1 || numbers == Count));
 
     /// <summary>Passes the answers to the calls. If a call failed, its error is unknown, and <paramref name="sendAlone"/> sends it again.</summary>
     public void Reply(ReadOnlySpan<byte> replies, Action<BatchedCall> sendAlone)
     {
-        var forAll = replies.Length == sizeof(long);
-        var tokens = _calls[0].Terms.Tokens;
+        var forAll = replies.Length < 2 * sizeof(long);
+        var hasFewerTokens = replies.Length % sizeof(long) != 0;
+        var tokens = hasFewerTokens ? BinaryPrimitives.ReadUInt16BigEndian(replies[^sizeof(ushort)..]) : _calls[0].Terms.Tokens;
         for (var index = 0; index < Count; index++)
         {
+            if (hasFewerTokens)
+                _calls[index].OnFewerTokens(tokens);
+
             // A single number is the answer to all calls. For tokens, it is the first, and the others follow it.
             var reply = BinaryPrimitives.ReadInt64BigEndian(forAll ? replies : replies[(index * sizeof(long))..]) + (forAll ? index * tokens : 0);
             if (reply == BatchedScript.Error)

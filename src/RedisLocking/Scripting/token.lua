@@ -5,6 +5,9 @@
 -- second. This rises through both, as long as a new server's clock is not behind by more than the outage took. It fits in
 -- 2^53, so Lua's numbers, JSON and JavaScript carry it exactly.
 --
+-- That holds only while the counter stays near the clock. So a block of tokens ends LEAD ahead of the clock at the latest, and
+-- a missing counter begins there. Single tokens cannot outrun the clock, because a grant takes more than a microsecond.
+--
 -- The counter of a single lock ends with ':expiring'. It is kept for ten minutes, so that counters do not pile up.
 --
 -- KEYS     of the script that uses it: the key of the last token, a string of decimal digits
@@ -12,7 +15,10 @@
 -- Returns  last_token(key): the last token, 0 when there was none, and nil; or nil and an error reply.
 --          next_token(key): the token and nil, or nil and an error reply. It only reads, so that an error leaves nothing
 --          half done; the script stores the last token it gave with keep_token(key, token) once it grants.
+--          tokens_from(first, wanted, locks): how many tokens each of these locks may have, from 1 to wanted.
 -- Needs    Scripting/clock.lua
+local LEAD = 2500
+
 local function last_token(key)
   local last = redis.pcall('GET', key)
   if type(last) == 'table' then
@@ -38,9 +44,14 @@ local function next_token(key)
   if failure then
     return nil, failure
   end
-  -- A counter that was lost may have given tokens in this very tick of the clock.
+  -- A counter that was lost may have been ahead, in this very tick of the clock.
   local now, tick = clock_us()
-  return math.max(number + 1, number == 0 and now + tick or now), nil
+  return math.max(number + 1, number == 0 and now + tick + LEAD + 1 or now), nil
+end
+
+local function tokens_from(first, wanted, locks)
+  wanted = tonumber(wanted)
+  return wanted == 1 and 1 or math.max(math.min(wanted, math.floor((clock_us() + LEAD + 1 - first) / locks)), 1)
 end
 
 local function keep_token(key, token)
