@@ -7,23 +7,9 @@
 -- ARGV[4]  the id that replaces that of the lease. No process and no handle has it.
 -- ARGV[5]  the time in ms
 -- ARGV[6]  the token from which that time counts; 0: from now
--- Returns  min_hold_left()                      the rest in ms; 0 or less if there is none
---          announce_end(queue, channels, left)  tells the first 16 places when the rest ends, because no release will wake them. The
---                                               first two releases ask four times a second, and need no message.
--- Needs    Scripting/clock.lua, Waiting/wake.lua, Waiting/alert.lua
+-- Returns  min_hold_left()  the rest in ms; 0 or less if there is none
+-- Needs    Scripting/clock.lua
 local function min_hold_left()
   local time, token = tonumber(ARGV[5]), tonumber(ARGV[6])
   return token == 0 and time or math.min(time, math.ceil(token / 1000) + time - clock_ms())
-end
-
-local function announce_end(queue, channels, left)
-  -- No failure here may fail a call that has already changed the lock.
-  local places = redis.pcall('ZREVRANGE', queue, -16, -1)
-  for i = #places, 1, -1 do
-    local id = places[i]
-    if sends_alerts(id) then
-      -- A key still exists in the millisecond in which it expires.
-      redis.pcall('PUBLISH', wake_channel(channels, id), 'ends ' .. (left + 1) .. ' ' .. id)
-    end
-  end
 end

@@ -47,6 +47,12 @@ if holder then
   end
 elseif joins and redis.call('EXISTS', queue) == 0 then
   return granted()
+else
+  -- Without a token, as in a hold-off, the caller would wait beside a free lock and take that for a conflict.
+  local _, failure = next_token(counter)
+  if failure then
+    return failure
+  end
 end
 
 local heard = is_heard(ARGV[6], id)

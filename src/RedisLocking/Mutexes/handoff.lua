@@ -12,8 +12,8 @@
 -- KEYS     of the calling script: lock, queue and counter
 -- ARGV     of the calling script: claim (in ms), and channels, the beginning of the names of wake channels
 -- Returns  hand_off(lock, queue, counter, claim, channels)
---          the id that now has the lock, and its token. Nil if there is no waiter, if 64 places were dropped, or if the counter
---          contains other data. The lock is then free.
+--          the id that now has the lock, and its token. Nil if there is no waiter, if 64 places were dropped, or if there is no token,
+--          as in a hold-off. The lock is then free, and the waiters are told to ask.
 -- Needs    Scripting/token.lua, Scripting/refusals.lua, Scripting/session.lua, Waiting/wake.lua, Waiting/alert.lua
 local MOST_DEAD_PLACES = 64
 
@@ -21,6 +21,7 @@ local function hand_off(lock, queue, counter, claim, channels)
   -- Read the counter first, so that an unusable counter costs no process its place.
   local token, failure = next_token(counter)
   if failure then
+    announce_end(queue, channels, 0)
     return nil
   end
 

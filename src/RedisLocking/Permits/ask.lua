@@ -19,6 +19,7 @@
 --          { 4, ms, 0, 0 }             refused for good: an upgrade whose reader has ended, or while another upgrade waits
 --          other is 1 if another provider uses a different number of permits for the semaphore
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write, or the lock is one of another kind. Nothing was changed.
+--          The lock has room, but there is no token, as in a hold-off: the id keeps its place until its process leaves.
 -- Late     A late join is swept. Any other late ask only sets the full TTL of an id that has the lock.
 -- Needs    Scripting/token.lua, Scripting/layout.lua, Waiting/alert.lua, Permits/holders.lua, Permits/handoff.lua
 local lock, queue, counter = KEYS[1], KEYS[2], KEYS[3]
@@ -69,8 +70,11 @@ elseif not joins then
   place = math.floor(tonumber(score))
 end
 local heard = join(queue, id, place, ARGV[6], ARGV[7])
-if hand_off(lock, queue, counter, ARGV[5], ARGV[6])[id] then
+local handed, refusal = hand_off(lock, queue, counter, ARGV[5], ARGV[6])
+if handed[id] then
   return granted()
+elseif refusal then
+  return refusal
 end
 
 local _, first_ends = first_holder(lock, kind)

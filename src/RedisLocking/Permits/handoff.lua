@@ -17,7 +17,7 @@
 -- ARGV     of the calling script: claim (in ms), and channels, the beginning of the names of wake channels
 -- Returns  hand_off(lock, queue, counter, claim, channels)
 --                     a table with the token of each id that was granted the lock. It stops after 256 places, and the next asks
---                     continue.
+--                     continue. If there is room but no token, as in a hold-off, the error follows, and the waiters are told to ask.
 --          join(queue, id, place, channels, ttl)
 --                     gives the id its place, or the last place if place is nil. Returns whether the process is subscribed.
 --          is_refused(lock, queue, id, channels)
@@ -45,8 +45,11 @@ local function hand_off(lock, queue, counter, claim, channels)
     else
       -- Read the counter first, so that an unusable counter costs no caller its place.
       local token, failure = next_token(counter)
-      if failure or not admits(lock, id) then
+      if not admits(lock, id) then
         break
+      elseif failure then
+        announce_end(queue, channels, 0)
+        return granted, failure
       end
       redis.call('ZREM', queue, id)
       hold(lock, id, claim, 0)

@@ -45,7 +45,7 @@ for _, i in ipairs(others) do
   local reply = 0
   if not alone[i] and remove(lock, ARGV[2 + i]) then
     reply = 1
-    if somebody_waits and redis.call('EXISTS', queue) == 1 and next(hand_off(lock, queue, KEYS[1], ARGV[1], ARGV[2])) then
+    if somebody_waits and redis.call('EXISTS', queue) == 1 and next((hand_off(lock, queue, KEYS[1], ARGV[1], ARGV[2]))) then
       reply = 2
     end
   end

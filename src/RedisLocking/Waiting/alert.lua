@@ -8,6 +8,9 @@
 -- Returns  sends_alerts(id)              whether the process of this lease does. The random part of its id then begins with 'o'. False
 --                                        for a detached lease, because any process may release it.
 --          alert(queue, channels, all)   alerts those of the first 16 places that have asked for it. With all, also the others.
+--          announce_end(queue, channels, left)
+--                                        tells the first 16 places to ask in so many ms, because no hand-off will wake them. The first
+--                                        two releases ask four times a second, and need no message.
 -- Needs    Waiting/wake.lua
 local WANTS_ALERT = 0.25
 
@@ -26,6 +29,18 @@ local function alert(queue, channels, all)
     end
     if (has_asked or all) and sends_alerts(id) then
       redis.pcall('PUBLISH', wake_channel(channels, id), 'alert ' .. id)
+    end
+  end
+end
+
+local function announce_end(queue, channels, left)
+  -- No failure here may fail a call that has already changed the lock.
+  local places = redis.pcall('ZREVRANGE', queue, -16, -1)
+  for i = #places, 1, -1 do
+    local id = places[i]
+    if sends_alerts(id) then
+      -- A key still exists in the millisecond in which it expires.
+      redis.pcall('PUBLISH', wake_channel(channels, id), 'ends ' .. (left + 1) .. ' ' .. id)
     end
   end
 end
