@@ -140,7 +140,7 @@ internal partial class LockCoordinator : IWakeable
                 var token = _kind.HasSeveralHolders ? _place.TokenInQueueOrder(reply.Number) : reply.Number;
                 return StartHold_NeedsGate(id, sent, token, reply.Tokens, joins ? null : _place.HasClaim ? LockResults.Remote : LockResults.Promoted);
             case AskResult.Queued or AskResult.QueuedNotSubscribed:
-                _place.OnQueued(sent, Now);
+                _place.OnQueued(sent, Now, TimeSpan.FromMilliseconds(reply.Number));
                 return StayQueued_NeedsGate(TimeSpan.FromMilliseconds(reply.Number));
             case AskResult.Refused:
                 _holderUntil = Now + TimeSpan.FromMilliseconds(reply.Number);

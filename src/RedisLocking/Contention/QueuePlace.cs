@@ -65,11 +65,14 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
     }
 
     /// <summary>An ask has found the place in the queue. It does not request alerts, so the first stay follows soon.</summary>
-    public void OnQueued(TimeSpan sent, TimeSpan now)
+    /// <param name="sent">When the ask was sent.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="holderLeft">The remaining TTL of the first lease that must end. Zero if it is unknown.</param>
+    public void OnQueued(TimeSpan sent, TimeSpan now, TimeSpan holderLeft)
     {
         IsQueued = true;
         _pause = WaitTimes.AskEvery;
-        ScheduleAfterAnswer(sent, now, now + _pause);
+        ScheduleAfterAnswer(sent, now, now + (holderLeft > TimeSpan.Zero ? Min(_pause, holderLeft) : _pause));
     }
 
     /// <summary>A stay has found that the place waits on. The pauses double, so a lost message costs a short wait little.</summary>
@@ -87,7 +90,7 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
         var next = seen + _pause;
         if (_pause > WaitTimes.Claim)
             next -= TimeSpan.FromTicks(next.Ticks % WaitTimes.AskEvery.Ticks);
-        ScheduleAfterAnswer(sent, now, Max(Min(next, seen + reply.HolderLeft), now + WaitTimes.AskEvery));
+        ScheduleAfterAnswer(sent, now, Min(Max(next, now + WaitTimes.AskEvery), seen + reply.HolderLeft));
     }
 
     /// <summary>Asks again after the pause at the latest, because the lock may be free by then.</summary>

@@ -12,11 +12,9 @@
 --          0  it did not hold the lock
 -- Errors   TRYAGAIN: the slot of the lock moves to another node of a Cluster. The id only left the queue.
 -- Late     An id that was given up is never used again, so a late copy ends no lease.
--- Needs    Scripting/refusals.lua, Scripting/layout.lua, Permits/holders.lua, Permits/handoff.lua
+-- Needs    Scripting/refusals.lua, Scripting/layout.lua, Waiting/alert.lua, Permits/holders.lua, Permits/handoff.lua
 local lock, queue, id = KEYS[1], KEYS[2], ARGV[1]
-if is_denied(redis.pcall('ZREM', queue, id)) then
-  redis.call('ZREM', queue, id)
-end
+leave_queue(queue, ARGV[3], id)
 local failure = moving(lock)
 if failure then
   return failure

@@ -33,7 +33,7 @@ internal readonly record struct GrantOutcome
     /// <summary>Whether another process waits.</summary>
     public bool OthersWait { get; private init; }
 
-    /// <summary>The longest time until a majority may be free, unless the holder renews its lease.</summary>
+    /// <summary>The longest time until a majority may be free, unless the holder renews its lease. 0 for a split.</summary>
     public long Milliseconds { get; private init; }
 
     /// <summary>The reason if the lock is unavailable. For a split, the failure to report if further attempts fail too. Null reports a conflict.</summary>
@@ -44,7 +44,7 @@ internal readonly record struct GrantOutcome
 
     public static GrantOutcome Held(long milliseconds) => new() { What = Kind.Held, Milliseconds = milliseconds };
 
-    public static GrantOutcome Split(StoreFailure? failure = null) => new() { What = Kind.Split, Milliseconds = 1, Failure = failure };
+    public static GrantOutcome Split(StoreFailure? failure = null) => new() { What = Kind.Split, Failure = failure };
 
     public static GrantOutcome Unavailable(StoreFailure failure) => new() { What = Kind.Unavailable, Failure = failure };
 }
