@@ -190,8 +190,9 @@ end
 
 -- Renews a lease that the lock contains, and never shortens it. The last argument is its current end.
 local function prolong(lock, id, ttl, ends)
+  -- At maxmemory, Redis lets a script add data only after it has written.
+  redis.call('PEXPIRE', lock, math.max(redis.call('PTTL', lock), tonumber(ttl)))
   redis.call('ZADD', lock, 'XX', math.max(now() + ttl, ends), id)
-  outlast(lock, ttl)
 end
 
 -- Removes an id. Returns whether the lock contained it. Also deletes the number of permits with the last holder.
