@@ -210,11 +210,13 @@ local function drop(lock, id)
   return true
 end
 
--- Same, but for a reader also removes its upgrade.
+-- Same, but for a reader also removes its upgrade. For an upgrade it also removes the reader, which a leave that has overtaken the
+-- release has brought back.
 local function remove(lock, id)
   if drop(lock, id) then
     return true
   end
-  local upgrade = kind_of(id) == 'r' and find(lock, id)
-  return upgrade and drop(lock, upgrade) or false
+  local kind = kind_of(id)
+  local other = (kind == 'r' and find(lock, id)) or (kind == 'u' and reader_of(id))
+  return other and drop(lock, other) or false
 end

@@ -5,7 +5,7 @@
 -- KEYS[1+n+i]   its queue, where n is the number of locks
 -- ARGV[1]       the TTL of a claim in ms
 -- ARGV[2]       the beginning of the names of wake channels
--- ARGV[2+i]     the i-th lease id; for a reader, its upgrade ends too
+-- ARGV[2+i]     the i-th lease id; for a reader, its upgrade ends too, and for an upgrade its reader
 -- Returns       one string of signed big-endian numbers of 8 bytes: one for each lock, or a single one that applies to all
 --               2  the lease held the lock, and a waiter has it now
 --               1  the lease held the lock
