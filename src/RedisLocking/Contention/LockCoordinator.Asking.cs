@@ -61,6 +61,7 @@ internal partial class LockCoordinator : IWakeable
             if (!IsAsking_NeedsGate(id))
                 return;
             _reserved = 1;
+            _openJoins++;
         }
 
         _kind.Store.Acquires.Send(this);
@@ -78,6 +79,8 @@ internal partial class LockCoordinator : IWakeable
             tokens = TokensWanted();
             inFront = _place!.IsInFront;
             _place.OnSent(sent);
+            if (joins)
+                _openJoins++;
         }
 
         AskReply reply;
@@ -100,6 +103,8 @@ internal partial class LockCoordinator : IWakeable
         QueuePlace? gone = null;
         lock (_stripe.Gate)
         {
+            if (joins)
+                _openJoins--;
             if (_hold?.Id == id)
                 return;
 

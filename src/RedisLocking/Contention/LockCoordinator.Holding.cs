@@ -168,6 +168,10 @@ internal partial class LockCoordinator : IHoldOwner
         var now = Now;
         _passUntil = now + _kind.LocalPassBudget;
         var step = GiveToNext_NeedsGate(hold, how, now);
+
+        // A grant that no caller has got refuses no caller. They ask again when it is gone.
+        if (step.What != Step.Kind.Give)
+            return step;
         var refused = TakeOverdue_NeedsGate(failure: null);
 
         // If the holds are short, fetch tokens for the next callers while the first one holds the lock.

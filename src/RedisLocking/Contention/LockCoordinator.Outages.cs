@@ -20,6 +20,8 @@ internal partial class LockCoordinator
         Step step;
         lock (_stripe.Gate)
         {
+            if (joins)
+                _openJoins--;
             if (_hold?.Id == id)
                 return;
             var mayBeLate = joins && failure.MayHaveRun;

@@ -88,6 +88,7 @@ internal partial class LockCoordinator
         if (step.Tokens > 0)
             _ = FetchTokensAsync(step.Hold!, step.Tokens);
 
+        Task? leave = null;
         switch (step.What)
         {
             case Step.Kind.CountWaiter:
@@ -106,7 +107,7 @@ internal partial class LockCoordinator
                 SendJoin(step.Id!);
                 break;
             case Step.Kind.Leave:
-                _ = _kind.LeaveAsync(Keys, step.Id!);
+                leave = _kind.LeaveAsync(Keys, step.Id!);
                 break;
             case Step.Kind.Sweep:
                 _kind.Wake.Remove(step.Id!);
@@ -128,6 +129,9 @@ internal partial class LockCoordinator
                 new ReleaseCall(this, step.Hold, step.Answer).Send(_kind);
                 break;
         }
+
+        if (_abandonment is { } abandonment)
+            _ = EndIfSettledAsync(abandonment, leave);
 
         // This comes last. If a caller closes the provider as soon as its wait ends, the provider then waits for the
         // calls that were sent.

@@ -13,7 +13,7 @@ namespace RedisLocking.Contention;
 /// callers can hold the lock at once, each hold has its own coordinator: see <see cref="PermitQueue"/>.) This file has the attempts and the ends of waits,
 /// <c>LockCoordinator.Stages.cs</c> the stages, <c>LockCoordinator.Asking.cs</c> and <c>LockCoordinator.Staying.cs</c> the place in the queue in Redis,
 /// <c>LockCoordinator.Holding.cs</c> the held lock, <c>LockCoordinator.Outages.cs</c> failed calls, <c>LockCoordinator.Joint.cs</c>
-/// attempts for several locks, and <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
+/// attempts for several locks, <c>LockCoordinator.Leaving.cs</c> the end without a waiter, and <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
 /// </summary>
 /// <remarks>
 /// Each transition (<c>…_NeedsGate</c>) runs under the stripe's gate and returns a <see cref="Step"/>, which runs after the
@@ -270,18 +270,6 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         _terms = next.Terms;
         _id = _kind.NextId(_terms.Owner);
         return Step.Attempt();
-    }
-
-    private Step LeaveIfUnused_NeedsGate() => Waiters.Count == 0 ? LeaveQueue_NeedsGate() : Step.Nothing;
-
-    /// <summary>No caller in this process waits any more. A call in progress or a held lock ends on its own.</summary>
-    protected Step LeaveQueue_NeedsGate()
-    {
-        if (_stage != Stage.Asking)
-            return Step.Nothing;
-        var joinMayBeLate = _place!.JoinMayBeLate;
-        Forget_NeedsGate();
-        return joinMayBeLate ? Step.Sweep(_id) : Step.Leave(_id);
     }
 
     private Step Forget_NeedsGate()

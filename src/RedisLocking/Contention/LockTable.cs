@@ -192,6 +192,7 @@ internal sealed partial class LockTable
     public async Task SettledAsync()
     {
         await EmptiedAsync().ConfigureAwait(false);
+        await _services.Host.Abandoned.WaitForAllAsync().ConfigureAwait(false);
         await _services.LeftAsync().ConfigureAwait(false);
     }
 

@@ -27,8 +27,8 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     public virtual bool IsOfSession => false;
 
-    /// <inheritdoc cref="BackgroundReleases.WaitAsync"/>
-    public Task OpenReleases => Host.Background.WaitAsync(Name);
+    /// <inheritdoc cref="LeaseHost.CleanedUpAsync"/>
+    public Task OpenReleases => Host.CleanedUpAsync(Name);
 
     private LeaseHost Host => kind.Host;
 
@@ -75,7 +75,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     private async ValueTask<ILockLease?> AskBehindAsync(Task releases, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         // A caller that overtook its release would have two permits for a moment, and a caller beside it could be refused for that.
-        if (kind.Permits > 1)
+        if (kind.Permits > 1 && !Host.Background.WaitAsync(Name, CancellationToken.None).IsCompleted)
             return await AskAfterAsync(wait, onConflict).ConfigureAwait(false);
 
         try

@@ -42,9 +42,16 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public BackgroundReleases Background { get; } = new(logger);
 
+    /// <summary>The requests whose callers have left before the answer. Each is open until its grant, if it got one, is given back.</summary>
+    public OpenCalls Abandoned { get; } = new();
+
     public bool IsClosing => _closing;
 
     public int Unreleased => Volatile.Read(ref _unreleased);
+
+    /// <summary>Completes when Redis no longer has the ids of a lock that callers of this process have left behind so far.</summary>
+    public Task CleanedUpAsync(LockName name) =>
+        Abandoned.WaitAsync(name) is { IsCompleted: false } requests ? Task.WhenAll(requests, Background.WaitAsync(name)) : Background.WaitAsync(name);
 
     /// <summary>Counts a new lease. Call it under the gate that a closing table takes, so that the provider waits for a pass that it crosses.</summary>
     public void CountUnreleased() => Interlocked.Increment(ref _unreleased);

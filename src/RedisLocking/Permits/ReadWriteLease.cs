@@ -22,7 +22,8 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, Hold h
 
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        await Hold.Host.Background.WaitAsync(Name, cancellationToken).ConfigureAwait(false); // Disposed readers must not refuse the upgrade.
+        // Disposed readers and a cancelled upgrade must not refuse this one.
+        await Hold.Host.CleanedUpAsync(Name).WaitAsync(cancellationToken).ConfigureAwait(false);
         ThrowIfLost();
         FlowLeases.Lend(this);
         if (await locks.UpgradeAsync(Hold, wait, cancellationToken).ConfigureAwait(false) is { } writer)
