@@ -176,7 +176,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
             return;
 
         await _host.CloseAsync(_table.SettledAsync, _options.OperationDeadline).ConfigureAwait(false);
-        await _sweeper.DisposeAsync().ConfigureAwait(false);
+        await _sweeper.DrainAsync(Task.WhenAll(_servers.Select(server => server.DrainAsync()))).ConfigureAwait(false);
         await Task.WhenAll(_servers.Select(server => server.Connection.DisposeAsync().AsTask())).ConfigureAwait(false);
         await _setup.FlushTelemetryAsync().ConfigureAwait(false);
         End();

@@ -61,7 +61,10 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
     }
 
     /// <summary>Tries once more to delete the remaining ids, for one second at most. The others end by their TTL.</summary>
-    public async ValueTask DisposeAsync() => await Task.WhenAny(TryAllAsync(), Task.Delay(DrainTimeout, host.Clock.Provider)).ConfigureAwait(false);
+    public ValueTask DisposeAsync() => new(DrainAsync(Task.CompletedTask));
+
+    /// <summary>Same, and waits for other calls that clean up within the same second.</summary>
+    public Task DrainAsync(Task others) => Task.WhenAny(Task.WhenAll(TryAllAsync(), others), Task.Delay(DrainTimeout, host.Clock.Provider));
 
     private Task<bool[]> TryAllAsync()
     {

@@ -36,6 +36,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
     private readonly List<QuorumServer> _taken = [];
     private readonly List<long> _refusals = [];
     private readonly List<StoreFailure> _failures = [];
+    private List<QuorumServer>? _mayHaveTaken;
     private long _last;
     private long _token;
     private int _tokens = call.Terms.Tokens;
@@ -75,7 +76,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
 
     public void OnFailure(QuorumRequest vote, StoreFailure failure) => Do(() => vote.Kind switch
     {
-        QuorumRequestKind.Grant => OnUnanswered(new StoreFailure($"{vote.Server.Name}: {failure.Message}", failure.MayHaveRun, failure) { IsLasting = failure.IsLasting }),
+        QuorumRequestKind.Grant => OnVoteFailed(vote.Server, failure),
         QuorumRequestKind.WriteBack => OnWritten(isWritten: false),
         _ => OnReleased(),
     });
@@ -141,6 +142,15 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         return OnUnanswered(new StoreFailure($"{server.Name} has lost its data and is held off", mayHaveRun: false, innerException: null) { IsLasting = true });
     }
 
+    private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnVoteFailed(QuorumServer server, StoreFailure failure)
+    {
+        if (failure.MayHaveRun && _outcome is null)
+            (_mayHaveTaken ??= []).Add(server);
+        else if (failure.MayHaveRun && !KeepsVotes(_outcome!.Value))
+            server.Unanswered.Add(call.Keys, _id);
+        return OnUnanswered(new StoreFailure($"{server.Name}: {failure.Message}", failure.MayHaveRun, failure) { IsLasting = failure.IsLasting });
+    }
+
     private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnUnanswered(StoreFailure failure)
     {
         _failures.Add(failure);
@@ -191,6 +201,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         _outcome = outcome;
         if (KeepsVotes(outcome))
             return null;
+        _mayHaveTaken?.ForEach(server => server.Unanswered.Add(call.Keys, _id));
         _releasing = _taken.Count;
         return [.. _taken.Select(taken => (taken, QuorumRequestKind.Release))];
     }

@@ -22,6 +22,9 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IAnsw
 
     public QuorumRequestKind Kind => kind;
 
+    /// <summary>For a release, the end of the lease's MinHold.</summary>
+    public TimeSpan NotBefore { get; init; }
+
     public override LockKeys Keys => call.Keys;
 
     public override string Id => _id;
@@ -35,7 +38,12 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IAnsw
 
     public override void OnReply(long reply) => counter.OnReply(this, reply);
 
-    public override void OnFailure(StoreFailure failure) => counter.OnFailure(this, failure);
+    public override void OnFailure(StoreFailure failure)
+    {
+        if (kind == QuorumRequestKind.Release)
+            server.Unanswered.Add(Keys, _id, NotBefore);
+        counter.OnFailure(this, failure);
+    }
 }
 
 /// <summary>The request to a server.</summary>

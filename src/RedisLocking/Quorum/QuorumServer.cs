@@ -1,5 +1,6 @@
 using RedisLocking.Connections;
 using RedisLocking.Leases;
+using RedisLocking.Providers;
 using RedisLocking.Scripting;
 using RedisLocking.Waiting;
 using StackExchange.Redis;
@@ -25,6 +26,7 @@ internal sealed class QuorumServer
         Renewals = Share(BatchedScript.ForRenewals(QuorumScripts.Renew));
         Releases = Share(new BatchedScript(QuorumScripts.Release, TakesToken: false, TakesQueue: true, CommonCount: 1, (_, arguments) => arguments[0] = freed));
         MinHolds = Share(new BatchedScript(QuorumScripts.MinHold, TakesToken: false, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
+        Unanswered = new UnansweredReleases(Releases, host.Wheel);
 
         BatchingQueue Share(BatchedScript shared) => new(shared, Runner, host.Wheel, host.Metrics, operationDeadline);
     }
@@ -47,6 +49,25 @@ internal sealed class QuorumServer
     public BatchingQueue Releases { get; }
 
     public BatchingQueue MinHolds { get; }
+
+    public UnansweredReleases Unanswered { get; }
+
+    /// <summary>Frees the votes that this process has left on the server. The majority may have answered before it.</summary>
+    public async Task DrainAsync()
+    {
+        if (!Connection.WasConnected)
+            return;
+
+        // A release of no lease is answered after the calls before it. The first waits for votes, and the second for their releases.
+        for (var round = 0; round < 2; round++)
+        {
+            var last = new Answer(Runner.Keys.Of(HealthCheckLock.Name), leaseId: "");
+            Releases.Send(last);
+            await ((Task)last.Reply).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await Unanswered.TryAsync().ConfigureAwait(false);
+    }
 
     /// <summary>Reads the membership of the server, or makes it a member. The script describes the arguments.</summary>
     /// <exception cref="StoreFailure">The server did not answer.</exception>

@@ -101,7 +101,7 @@ internal sealed class QuorumStore : ILockStore
         var ballot = new QuorumCall(answer, _servers.Count);
         var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.Released(leaseId)} {left}");
         foreach (var server in _servers)
-            server.MinHolds.Send(new QuorumRequest(answer, server, ballot, QuorumRequestKind.Release, argument));
+            server.MinHolds.Send(new QuorumRequest(answer, server, ballot, QuorumRequestKind.Release, argument) { NotBefore = end.Time });
         return await answer.Reply.ConfigureAwait(false) != 0;
     }
 

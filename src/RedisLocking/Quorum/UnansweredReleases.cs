@@ -1,0 +1,80 @@
+using RedisLocking.Scripting;
+using RedisLocking.Timing;
+
+namespace RedisLocking.Quorum;
+
+/// <summary>
+/// Repeats the releases that one server has not answered. The majority decides without them, but each vote that stays behind takes away
+/// the tolerance of one fault. Only one batch is tried at a time, because a server that is down fails the release of every lease.
+/// </summary>
+internal sealed class UnansweredReleases(ICallQueue releases, TimingWheel wheel) : IScheduled
+{
+    // The first ones are kept, because a server that has been away for long has no later votes.
+    private const int MostAtOnce = 65_536;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(2);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, (LockKeys Keys, TimeSpan Due)> _open = new(StringComparer.Ordinal);
+    private bool _isRunning;
+    private WheelLinks _links;
+
+    ref WheelLinks IScheduled.Links => ref _links;
+
+    /// <param name="keys">The lock.</param>
+    /// <param name="leaseId">The id, which no current lease has.</param>
+    /// <param name="notBefore">The end of its MinHold, if it has one.</param>
+    public void Add(LockKeys keys, string leaseId, TimeSpan notBefore = default)
+    {
+        lock (_gate)
+        {
+            var now = wheel.Now;
+            if (_open.Count < MostAtOnce)
+                _open.TryAdd(leaseId, (keys, notBefore > now ? notBefore : now));
+            _isRunning = _isRunning || wheel.Schedule(this, now);
+        }
+    }
+
+    public void OnDue() => _ = RunAsync();
+
+    /// <summary>Sends the releases that are due, until none is left or one fails.</summary>
+    public async Task TryAsync()
+    {
+        while (TakeDue() is { Length: > 0 } batch)
+        {
+            Array.ForEach(batch, releases.Send);
+            await ((Task)Task.WhenAll(batch.Select(static release => release.Reply))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var answered = Array.FindAll(batch, static release => release.Reply.IsCompletedSuccessfully);
+            lock (_gate)
+                Array.ForEach(answered, release => _open.Remove(release.Id));
+            if (answered.Length < batch.Length)
+                return;
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        await TryAsync().ConfigureAwait(false);
+        lock (_gate)
+        {
+            var now = wheel.Now;
+            foreach (var (id, (_, due)) in _open)
+            {
+                if (now - due > Longest)
+                    _open.Remove(id);
+            }
+
+            _isRunning = _open.Count > 0 && wheel.Schedule(this, now + Pause);
+        }
+    }
+
+    private Answer[] TakeDue()
+    {
+        lock (_gate)
+        {
+            var now = wheel.Now;
+            return [.. _open.Where(open => open.Value.Due <= now).Take(BatchedScript.MostLocksAwaited).Select(static open => new Answer(open.Value.Keys, open.Key))];
+        }
+    }
+}
