@@ -173,6 +173,13 @@ internal sealed class QuorumStore : ILockStore
     private void Yield(string lockKey, bool othersWait)
     {
         if (othersWait)
-            _yielding[lockKey] = _clock.Now + WaitTimes.Yield;
+            _ = YieldAsync(lockKey);
+    }
+
+    private async Task YieldAsync(string lockKey)
+    {
+        var until = _yielding[lockKey] = _clock.Now + WaitTimes.Yield;
+        await Task.Delay(WaitTimes.Yield, _clock.Provider).ConfigureAwait(false);
+        _yielding.TryRemove(KeyValuePair.Create(lockKey, until));
     }
 }
