@@ -1,23 +1,23 @@
 namespace RedisLocking.Simulation.Tests;
 
-/// <summary>Random choices from a seed (SplitMix64). Unlike <see cref="Random"/>, neighbouring seeds give unrelated choices.</summary>
-internal sealed class Dice(int seed)
+/// <summary>Random choices from a seed (SplitMix64). Unlike in the base class, neighbouring seeds give unrelated choices.</summary>
+internal sealed class Dice(int seed) : Random
 {
     private ulong _state = (ulong)seed;
 
     /// <summary>A number from <paramref name="least"/> to <paramref name="most"/>.</summary>
-    public int Between(int least, int most) => least + (int)(Next() * (most - least + 1));
+    public int Between(int least, int most) => least + (int)(NextDouble() * (most - least + 1));
 
-    public bool Chance(double probability) => Next() < probability;
+    public bool Chance(double probability) => NextDouble() < probability;
 
     public T OneOf<T>(params ReadOnlySpan<T> choices) => choices[Between(0, choices.Length - 1)];
 
-    public TimeSpan UpTo(TimeSpan longest) => longest * Next();
+    public TimeSpan UpTo(TimeSpan longest) => longest * NextDouble();
 
     /// <summary>A duration for which each order of magnitude is equally likely.</summary>
-    public TimeSpan Scale(TimeSpan shortest, TimeSpan longest) => shortest * Math.Pow(longest / shortest, Next());
+    public TimeSpan Scale(TimeSpan shortest, TimeSpan longest) => shortest * Math.Pow(longest / shortest, NextDouble());
 
-    private double Next()
+    public override double NextDouble()
     {
         var mixed = _state += 0x9E3779B97F4A7C15;
         mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9;

@@ -1,64 +1,51 @@
-using System.Globalization;
-using RedisLocking.Simulation.Tests.World;
+using System.Diagnostics;
 
 namespace RedisLocking.Simulation.Tests;
 
-/// <summary>The engine under seeded orders and faults. <c>tests/simulate.sh</c> sets the variables for other seeds.</summary>
+/// <summary>The engine under seeded orders and faults. <c>tests/simulate.sh</c> plays other seeds.</summary>
 public sealed class SimulationTests
 {
     [Fact]
-    public Task Every_seed_keeps_the_promises() => Task.Run(() =>
+    public async Task Every_seed_keeps_the_promises()
     {
-        var first = Variable("SIMULATION_FIRST") ?? 1;
-        foreach (var seed in Enumerable.Range(first, Variable("SIMULATION_SEEDS") ?? 10_000))
-        {
-            if (new Run(seed, traces: false).Play() is not null)
-                Assert.Fail(Report(seed, lines: Variable("SIMULATION_LINES") ?? 40));
-        }
-    });
+        var output = await OutputOfAsync("play", "1", "10000", "40");
+
+        output.Trim().ShouldBe("10000 passed, 0 failed", output);
+    }
 
     [Fact]
-    public Task A_seed_repeats_its_run() => Task.Run(() =>
+    public async Task A_seed_repeats_its_run_in_another_process_and_after_other_seeds()
     {
-        foreach (var seed in Enumerable.Range(1, 100))
-            TraceOf(seed).SequenceEqual(TraceOf(seed)).ShouldBeTrue($"seed {seed}");
-    });
+        var (all, last) = (await OutputOfAsync("trace", "1", "200"), await OutputOfAsync("trace", "51", "150"));
+
+        last.ShouldStartWith("Seed 51:");
+        all.EndsWith(last, StringComparison.Ordinal).ShouldBeTrue();
+    }
 
     [Fact]
-    public Task The_seeds_reach_every_script_fault_and_outcome() => Task.Run(() =>
+    public async Task The_seeds_reach_every_script_fault_and_outcome()
     {
-        var trace = Enumerable.Range(1, 200).SelectMany(TraceOf).ToList();
+        var trace = await OutputOfAsync("trace", "1", "500");
 
+        string[] families = ["Mutexes", "Permits"], operations = ["acquire", "ask", "stay", "renew", "extend", "release", "leave"];
         string[] expected =
         [
-            "runs acquire", "runs join", "runs ask", "runs stay", "runs renew", "runs extend", "runs release", "runs leave", "hears of the hand-off", "hears an alert",
-            "it was not sent", "the connection broke", "no answer in time", "has no network", "pauses", "crashes", "closes", "evicts the lock", "evicts the queue",
-            "has the lock", "gets a conflict", "is cancelled", "finds the lock unavailable", "releases its lost lease",
+            .. families.SelectMany(family => operations.Select(operation => $"runs {family}/{operation}")),
+            "runs Permits/downgrade", "runs MultiLocks/acquire", "runs Quorum/writeback", "runs Quorum/minhold", "runs Quorum/admit", "runs DELIFEQ",
+            "hears 'v1", "hears 'alert", "hears 'ends", "HELDOFF", "OOM", "NOREPLICAS", "NOSCRIPT",
+            "it was not sent", "the connection broke", "did not answer in time", "has no network", "pauses", "crashes", "exits", "closes its session",
+            "evicts locks:{order:1}\n", "evicts locks:{order:1}:queue", "fails over", "is flushed",
+            "as an upgrade", "in a session", "has the lock", "gets a conflict", "is cancelled", "gets LockUnavailableException", "releases its lost lease", "answers False",
         ];
-        expected.Where(words => !trace.Exists(line => line.Contains(words, StringComparison.Ordinal))).ShouldBeEmpty();
-    });
+        expected.Where(words => !trace.Contains(words, StringComparison.Ordinal)).ShouldBeEmpty();
+    }
 
     [Fact]
     public void The_coordinator_asserts_in_tests() => (AppContext.TryGetSwitch("RedisLocking.Asserts", out var isOn) && isOn).ShouldBeTrue();
 
-    private static IReadOnlyList<string> TraceOf(int seed)
+    private static async Task<string> OutputOfAsync(params string[] arguments)
     {
-        var run = new Run(seed, traces: true);
-        run.Play();
-        return run.Timeline.Lines;
+        using var seeds = Process.Start(new ProcessStartInfo("dotnet", [typeof(Seeds).Assembly.Location, .. arguments]) { RedirectStandardOutput = true })!;
+        return await seeds.StandardOutput.ReadToEndAsync();
     }
-
-    private static string Report(int seed, int lines)
-    {
-        var run = new Run(seed, traces: true);
-        var broken = run.Play() ?? "the seed does not repeat its failure";
-        return $"""
-            Seed {seed} breaks a promise: {broken}
-            Repeat it with: tests/simulate.sh --first {seed} --seeds 1
-            {run.Scenario}
-            {string.Join('\n', run.Timeline.Lines.TakeLast(lines))}
-            """;
-    }
-
-    private static int? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 }

@@ -1,18 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
-using Microsoft.Extensions.Logging.Abstractions;
-using RedisLocking.Contention;
-using RedisLocking.Deadlocks;
-using RedisLocking.DetachedLeases;
-using RedisLocking.Diagnostics;
+using RedisLocking.Connections;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
-using RedisLocking.Scripting;
-using RedisLocking.Timing;
 
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>One provider: the real table, coordinators, holds, sweeper and timing wheel, on a simulated store and wake channel.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "Its only timer is virtual, and ends with the run.")]
+/// <summary>An application with a real provider. Its clock and its Redis clients are simulated.</summary>
 internal sealed class Process
 {
     // After a pause, the events that are overdue run in any order within this time.
@@ -21,47 +12,49 @@ internal sealed class Process
     // The timing wheel's tick, and the resolution of its timer.
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(6);
 
-    private static readonly LockMetrics Metrics = new(null);
+    private static readonly string[] QuorumAddresses = ["127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"];
 
-    private readonly Dictionary<string, string> _shortIds = [];
-    private readonly Dictionary<string, string> _leaseIds = [];
     private readonly Run _run;
-    private readonly LockKeys _keys = new KeySpace("locks").Of("order:42");
-    private readonly LeaseHost _host;
-    private readonly Sweeper _sweeper;
-    private readonly LockTable _table;
-    private readonly Kind _kind;
-    private readonly Kind _reader;
     private TimeSpan _pausedUntil = TimeSpan.FromSeconds(-1);
+    private Task<ILockSession>? _session;
+    private int _sessions;
 
     public Process(Run run, char name)
     {
         (_run, Name) = (run, name);
-        var (scenario, time) = (run.Scenario, new ProcessTime(run, this));
-        _host = new LeaseHost(new MonotonicClock(time), Metrics, NullLogger.Instance);
-        _sweeper = new Sweeper(_host);
-        Network = new Network(run, this);
-        Wake = new SimulatedWakeChannel(run, this, _host.Wheel, onUnknown: id => _ = _kind!.LeaveAsync(_keys, id));
-        var services = new ContentionServices(_host, new LeaseIds(time), Wake, _sweeper, scenario.LocalPassBudget)
-        {
-            MaxOutage = scenario.MaxOutage,
-            Deadlocks = new DeadlockDetector([], _host, $"{name}"),
-        };
-        _table = new LockTable(services);
-        var store = new SimulatedStore(run, this);
-        _kind = new Kind(scenario, scenario.Permits is null ? "mutex" : scenario.HasReaders ? "write" : "semaphore", store, services);
-        _reader = new Kind(scenario, "read", store, services);
+        IsOlder = !run.Scenario.IsQuorum && run.Dice.Chance(0.15);
+        Connections = [.. run.Servers.Select(server => new Connection(run, this, server))];
+        foreach (var (server, connection) in run.Servers.Zip(Connections))
+            server.Connections.Add(connection);
+
+        var clients = Array.ConvertAll(Connections, connection => new Client(connection, run.Scenario.HasNativeDelete).Multiplexer);
+        Setup = CreateSetup();
+        Locks = run.Scenario.IsQuorum
+            ? new RedisQuorumLockProvider(Setup, (setup, address) => RedisConnection.Of(clients[Array.IndexOf(QuorumAddresses, address)], setup.Clock, setup.Logger))
+            : new RedisLockProvider(Setup, clients[0]);
     }
 
     public char Name { get; }
 
-    public Network Network { get; }
+    public ProviderSetup Setup { get; }
 
-    public SimulatedWakeChannel Wake { get; }
+    public ILockProvider Locks { get; }
+
+    public Connection[] Connections { get; }
+
+    /// <summary>Whether the process is like one of the first two releases, which send no alerts and ask four times a second.</summary>
+    public bool IsOlder { get; }
+
+    /// <summary>For each answer that it has got: when the server ran the call, and when the answer arrived.</summary>
+    public List<(TimeSpan RanAt, TimeSpan ArrivedAt)> Answers { get; } = [];
 
     public bool HasCrashed { get; private set; }
 
-    public bool IsClosed { get; private set; }
+    /// <summary>Whether it has crashed, or has exited after its provider was closed.</summary>
+    public bool HasEnded { get; private set; }
+
+    /// <summary>When it began to close its provider. Null if it has not.</summary>
+    public TimeSpan? ClosingSince { get; private set; }
 
     /// <summary>Whether a loss may not be signalled yet. An answer that is handled first after a pause moves its timer to the next tick.</summary>
     public bool IsPaused => _run.Now <= _pausedUntil + Waking + Tick;
@@ -69,23 +62,12 @@ internal sealed class Process
     /// <summary>The sum of its pauses, with the whole of a current one.</summary>
     public TimeSpan Paused { get; private set; }
 
-    public bool IsSweeping => _sweeper.Count > 0;
+    public TimeSpan RunningTime => _run.Now - Paused;
 
-    /// <summary>What the provider still has, apart from ids that it sweeps. Null if there is nothing.</summary>
-    public string? Leftover =>
-        !_table.EmptiedAsync().IsCompleted ? "a coordinator"
-        : _host.Unreleased != 0 ? "a lease"
-        : Wake.HasWaiters ? "an id in its wake channel"
-        : _host.Wheel.Entries().FirstOrDefault(entry => entry.GetType().DeclaringType != typeof(Sweeper)) is { } entry ? $"a timer of {entry.GetType().Name}"
-        : null;
-
-    public ValueTask<ILockLease?> AcquireAsync(bool reads, LeaseTerms terms, TimeSpan wait, CancellationToken cancellationToken) =>
-        _table.AcquireAsync(reads ? _reader : _kind, _keys, terms, wait, OnConflict.ReturnNull, cancellationToken);
-
-    /// <summary>Runs the action in this process: later if it is paused, and never if it has crashed.</summary>
+    /// <summary>Runs the action in this process: later if it is paused, and never if it has ended.</summary>
     public void After(TimeSpan delay, Action action) => _run.Timeline.After(delay, () =>
     {
-        if (HasCrashed)
+        if (HasEnded)
             return;
         if (_run.Now < _pausedUntil)
             After(_pausedUntil - _run.Now + _run.Dice.UpTo(Waking), action);
@@ -93,17 +75,33 @@ internal sealed class Process
             action();
     });
 
-    /// <summary>The id that the model knows, such as <c>A3</c>, or <c>A3r</c> for a reader. A real id has a random part, which must not decide anything.</summary>
-    public string ShortId(string leaseId)
+    public Task DelayAsync(TimeSpan delay)
     {
-        if (_shortIds.TryGetValue(leaseId, out var id))
-            return id;
-        id = _shortIds[leaseId] = $"{Name}{_shortIds.Count + 1}{(leaseId.EndsWith('r') ? "r" : "")}";
-        _leaseIds[id] = leaseId;
-        return id;
+        var end = new TaskCompletionSource();
+        After(delay, end.SetResult);
+        return end.Task;
     }
 
-    public string LeaseId(string shortId) => _leaseIds[shortId];
+    /// <summary>The session that its workers share. A new one is opened if there is none, or if it has ended.</summary>
+    public Task<ILockSession> SessionAsync()
+    {
+        if (_session is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result: Sessions.RedisSession { Hold.IsOver: true } })
+        {
+            CloseSession();
+            _session = Locks.OpenSessionAsync(_run.Scenario.Ttl).AsTask();
+        }
+
+        return _session;
+    }
+
+    public void CloseSession()
+    {
+        if (_session is not { IsCompletedSuccessfully: true, Result: var session })
+            return;
+        _run.Trace?.Invoke($"{Name} closes its session");
+        _session = null;
+        _ = session.DisposeAsync().AsTask();
+    }
 
     public void Pause(TimeSpan duration)
     {
@@ -116,32 +114,48 @@ internal sealed class Process
 
     public void Crash()
     {
+        if (HasEnded)
+            return;
         _run.Trace?.Invoke($"{Name} crashes");
-        HasCrashed = true;
-        Wake.IsSubscribed = false;
+        HasCrashed = HasEnded = true;
     }
 
-    public void Close()
+    /// <summary>Shuts down in order: closes the session and the provider, tells the workers to stop, and exits.</summary>
+    public async Task CloseAsync()
     {
+        if (ClosingSince is not null)
+            return;
         _run.Trace?.Invoke($"{Name} closes its provider");
-        IsClosed = true;
-        _table.Close();
-        _ = _host.CloseAsync();
+        ClosingSince = _run.Now;
+        CloseSession();
+        var closing = ((IAsyncDisposable)Locks).DisposeAsync();
+        foreach (var worker in _run.Workers.Where(worker => worker.Process == this))
+            worker.Stop();
+        await closing;
+        _run.Trace?.Invoke($"{Name} exits");
+        HasEnded = true;
     }
 
-    private sealed class Kind(Scenario scenario, string name, ILockStore store, ContentionServices services) : LockKind(name, name == "read" ? "r" : "", store, services)
+    private ProviderSetup CreateSetup()
     {
-        public override bool IsSharedInProcess => Name == "mutex";
-
-        public override bool HasPermitQueue => !IsSharedInProcess && LocalPassBudget > TimeSpan.Zero;
-
-        public override bool ExcludesItself => Name != "semaphore";
-
-        public override bool HasSeveralHolders => Name is "semaphore" or "read";
-
-        // Also for readers, so that a few of them are enough to need followers.
-        public override int Permits => scenario.Permits ?? 1;
-
-        public override Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl) => throw new NotSupportedException("No worker detaches its lease.");
+        var (scenario, time) = (_run.Scenario, new ProcessTime(_run, this));
+        var options = new RedisLockOptions
+        {
+            Quorum = scenario.IsQuorum ? QuorumAddresses : [],
+            Ttl = scenario.Ttl,
+            MaxHold = scenario.MaxHold,
+            RestartHoldOff = scenario.HoldOff,
+            ReleaseInBackground = scenario.ReleasesInBackground,
+            OperationDeadline = scenario.OperationDeadline,
+            LocalPassBudget = scenario.LocalPassBudget,
+            MaxOutage = scenario.MaxOutage,
+            Deadlocks = { Detect = false },
+        };
+        return new ProviderSetup(options, time, loggerFactory: null, meterFactory: null)
+        {
+            Ids = new LeaseIds(time, $"{Name}", processId: 1, random: $"{(IsOlder ? 'x' : 'o')}{Name}") { NextSession = () => $"{Name - 'A' + 1}{++_sessions:000}" },
+            Random = _run.Dice,
+            Stripes = 1,
+        };
     }
 }

@@ -7,7 +7,7 @@ internal sealed class ProcessTime(Run run, Process process) : TimeProvider
 
     public override long GetTimestamp() => run.Now.Ticks;
 
-    public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch + run.Now;
+    public override DateTimeOffset GetUtcNow() => Timeline.Beginning + run.Now;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

@@ -1,34 +1,33 @@
 using RedisLocking.Scripting;
+using RedisLocking.Simulation.Tests.Promises;
+using StackExchange.Redis;
 
 namespace RedisLocking.Simulation.Tests.World;
 
 /// <summary>
-/// One seed: two or three processes compete for one lock until their workers are done, and then come to rest. Everything runs on
-/// the calling thread, which must have no synchronization context, because continuations would otherwise move to the thread pool.
+/// One seed: two or three processes compete until their workers are done, and then come to rest. The thread pool must have one thread,
+/// and no other work. Continuations then run in the same order each time, and all of them run before the next event.
 /// </summary>
 internal sealed class Run
 {
     // Faults end here at the latest, so that a wait without end must be served.
-    private static readonly TimeSpan FaultsEnd = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan FaultsEnd = TimeSpan.FromSeconds(30);
 
     // Longer than all turns of all workers, one after the other.
     private static readonly TimeSpan WorkEnds = TimeSpan.FromMinutes(10);
 
     // A late packet arrives, the next sweep is up to 5 s away, and one more may have been lost.
-    private static readonly TimeSpan Settling = Network.Latest + TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan Settling = Connection.Latest + TimeSpan.FromSeconds(8);
 
     // Longer than an id is swept.
     private static readonly TimeSpan Sweeping = TimeSpan.FromMinutes(3);
 
-    [ThreadStatic]
     private static Exception? _unexpected;
 
-    private readonly IdleWatch _idleWatch;
-
-    // The engine starts calls without awaiting them, so their exceptions would be lost.
+    // The engine starts calls without awaiting them, so their exceptions would be lost. So would those of the workers.
     static Run() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
     {
-        if (thrown.Exception is not (StoreFailure or IOException or LockUnavailableException or OperationCanceledException))
+        if (thrown.Exception is not (StoreFailure or LockException or RedisException or IOException or TimeoutException or OperationCanceledException or ObjectDisposedException))
             _unexpected ??= thrown.Exception;
     };
 
@@ -37,11 +36,11 @@ internal sealed class Run
         Dice = new Dice(seed);
         Timeline = new Timeline(traces);
         Scenario = new Scenario(Dice);
-        Server = new Server(this);
-        Referee = new Referee(this);
-        _idleWatch = new IdleWatch(this);
+        History = new History(this);
+        Servers = [.. Enumerable.Range(1, Scenario.IsQuorum ? 3 : 1).Select(number => new Server(this, number))];
         Processes = [.. "ABC".Take(Dice.Between(2, 3)).Select(name => new Process(this, name))];
-        Workers = [.. Processes.SelectMany(process => "uvwxyz".Take(Dice.Between(1, Scenario.IsCrowded ? 6 : 3)).Select(name => new Worker(this, process, $"{process.Name}.{name}")))];
+        Workers = [.. Processes.SelectMany(process => Enumerable.Range(1, WorkersOf(process)).Select(number => new Worker(this, process, number)))];
+        Referee = new Referee(this);
     }
 
     public Dice Dice { get; }
@@ -50,105 +49,135 @@ internal sealed class Run
 
     public Scenario Scenario { get; }
 
-    public Server Server { get; }
+    public History History { get; }
 
-    public Referee Referee { get; }
+    public Server[] Servers { get; }
 
     public Process[] Processes { get; }
 
     public Worker[] Workers { get; }
+
+    public Referee Referee { get; }
 
     public TimeSpan Now => Timeline.Now;
 
     /// <inheritdoc cref="Timeline.Trace"/>
     public Action<string>? Trace => Timeline.Trace;
 
-    public Process ProcessOf(string shortId) => Processes[shortId[0] - 'A'];
+    public Process ProcessOf(string leaseId) => Processes[leaseId["v1/".Length] - 'A'];
 
     /// <summary>Returns the promise that was broken, or the exception of the engine. Null if all went well.</summary>
-    public string? Play()
+    public async Task<string?> PlayAsync()
     {
         _unexpected = null;
         try
         {
-            Work();
-            Rest();
+            await WorkAsync();
+            await RestAsync();
             return null;
         }
         catch (Exception error)
         {
             return error is BrokenPromiseException ? error.Message : $"the engine throws no other exception: {error}";
         }
+        finally
+        {
+            // The meter of a provider lives until it is disposed.
+            foreach (var process in Processes)
+            {
+                process.Crash();
+                process.Setup.Metrics.Dispose();
+            }
+
+            while (ThreadPool.PendingWorkItemCount > 0)
+                await Task.Yield();
+        }
     }
 
-    private void Work()
+    private int WorkersOf(Process process) => Scenario.Load switch
+    {
+        Load.Herd => process.Name == 'A' ? 40 : 0,
+        Load.Backlog => process.Name == 'A' ? 100 : 1,
+        _ => Dice.Between(1, Scenario.Load == Load.Crowded ? 5 : 3),
+    };
+
+    private async Task WorkAsync()
     {
         foreach (var worker in Workers)
-            worker.NextTurn();
-        Disturb();
-        while (Array.Find(Workers, worker => !worker.IsDone) is { } busy)
+            _ = worker.RunAsync();
+        Timeline.After(Scenario.Latency, Disturb);
+        while (Array.Find(Workers, static worker => !worker.IsDone) is { } busy)
         {
-            if (Now > WorkEnds || !Step())
+            if (Now > WorkEnds || !await StepAsync())
                 throw new BrokenPromiseException($"every wait ends: {busy.Name} still waits, long after the last fault");
         }
     }
 
-    private void Rest()
+    private async Task RestAsync()
     {
         Scenario.IsHealed = true;
-        Pass(Settling);
-        Referee.CheckNothingIsLeft();
+        foreach (var process in Processes)
+            process.After(TimeSpan.Zero, process.CloseSession);
+        await PassAsync(Settling);
+        Leftovers.CheckRedis(this);
 
         // The sweeps would take more steps than the rest of the run.
         if (Dice.Chance(0.05))
         {
-            Pass(Sweeping);
-            Referee.CheckSweepsHaveEnded();
+            await PassAsync(Sweeping);
+            Leftovers.CheckMemory(this);
         }
     }
 
-    private void Pass(TimeSpan duration)
+    private async Task PassAsync(TimeSpan duration)
     {
         var hasPassed = false;
         Timeline.After(duration, () => hasPassed = true);
         while (!hasPassed)
-            Step();
+            await StepAsync();
     }
 
-    private bool Step()
+    private async ValueTask<bool> StepAsync()
     {
         if (!Timeline.Step())
             return false;
+        while (ThreadPool.PendingWorkItemCount > 0)
+            await Task.Yield();
         if (_unexpected is { } error)
-            throw new BrokenPromiseException($"the engine throws no other exception: {error}");
-        foreach (var worker in Workers)
-            worker.Look();
-        Referee.CheckHolders();
-        _idleWatch.Check();
+            throw error as BrokenPromiseException ?? new BrokenPromiseException($"the engine throws no other exception: {error}");
+        Referee.Check();
         return true;
     }
 
-    /// <summary>Plays the faults that do not belong to a call.</summary>
+    /// <summary>Plays what does not belong to a call or a worker.</summary>
     private void Disturb()
     {
         Scenario.IsHealed |= Now > FaultsEnd;
         if (Scenario.IsHealed)
             return;
 
-        var process = Dice.OneOf<Process>(Processes);
+        var (process, server) = (Dice.OneOf<Process>(Processes), Dice.OneOf<Server>(Servers));
         var duration = Dice.Scale(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(5));
         if (Scenario.Happens(Fault.Outage))
-            process.Network.BeginOutage(duration);
+            Array.ForEach(Dice.Chance(0.5) ? process.Connections : process.Connections[..1], connection => connection.BeginOutage(duration));
         if (Scenario.Happens(Fault.Pause))
             process.Pause(duration);
         if (Scenario.Happens(Fault.Unsubscribed))
-            process.Wake.IsSubscribed = false;
-        if (Scenario.Happens(Fault.Eviction))
-            Server.Evict();
+            Dice.OneOf<Connection>(process.Connections).LoseSubscriptions();
         if (Scenario.Happens(Fault.Close) && process.Name == 'A')
-            process.After(TimeSpan.Zero, process.Close);
+            process.After(TimeSpan.Zero, () => _ = process.CloseAsync());
         if (Scenario.Happens(Fault.Crash) && process.Name == 'B')
             process.Crash();
-        Timeline.After(Dice.Scale(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(3)), Disturb);
+        if (Scenario.HasSessions && Dice.Chance(0.03))
+            process.After(TimeSpan.Zero, process.CloseSession);
+        if (Scenario.Happens(Fault.Eviction))
+            server.Evict(Request.KeyOf(Request.Main) + Dice.OneOf("", LockKeys.QueueSuffix));
+        if (Scenario.Happens(Fault.Failover))
+            server.FailOverAfter(Dice.Scale(Scenario.Latency, TimeSpan.FromSeconds(5)));
+        if (Scenario.Happens(Fault.Flush))
+            server.Flush();
+        if (Scenario.Happens(Fault.FullMemory))
+            server.FillMemory(duration);
+        Timeline.After(Dice.Scale(Scenario.Latency, TimeSpan.FromSeconds(3)), Disturb);
     }
 }

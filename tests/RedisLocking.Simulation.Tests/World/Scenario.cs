@@ -1,48 +1,81 @@
-using RedisLocking.Leases;
-
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>The settings of one run. Each kind of fault is absent in many runs, because frequent faults hide the rare orders of the others.</summary>
+/// <summary>The settings of one run. Each feature and each fault is absent in many runs, because frequent ones hide the rare orders of the others.</summary>
 internal sealed class Scenario
 {
+    private static readonly Fault[] Faults = Enum.GetValues<Fault>();
+    private static readonly Fault[] OfProcesses = [Fault.Pause, Fault.Crash, Fault.Close];
+    private static readonly Fault[] OfServers = [Fault.Eviction, Fault.Failover, Fault.Flush, Fault.FullMemory];
+
     private readonly Dice _dice;
     private readonly double[] _rates;
 
     public Scenario(Dice dice)
     {
         _dice = dice;
-        Permits = dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
+        IsQuorum = dice.Chance(0.12);
+        Permits = IsQuorum ? null : dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
         HasReaders = Permits == 1 && dice.Chance(0.7);
-        var hasWorkingNetwork = dice.Chance(0.2);
-        IsPatient = hasWorkingNetwork && dice.Chance(0.3);
-        IsCrowded = Permits is not null && !IsPatient && dice.Chance(0.5);
-        var ttl = TimeSpan.FromMilliseconds(IsPatient ? 30_000 : dice.OneOf(300, 3000, 30_000));
-        Terms = LeaseTerms.Of(ttl, maxHold: dice.Chance(0.4) ? ttl + dice.UpTo(ttl) : null);
-        MinHold = dice.Chance(0.2) ? dice.Scale(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(IsPatient ? 10 : 2)) : null;
+        Load = dice.Chance(0.004) ? Load.Herd : dice.Chance(0.01) ? Load.Backlog : dice.Chance(0.04) ? Load.Patient : dice.Chance(0.3) ? Load.Crowded : Load.Few;
+        HasExchanges = HasReaders && dice.Chance(0.5);
+        HasAllOf = Load is Load.Few or Load.Crowded && dice.Chance(0.2);
+        HasSessions = Permits is null && !IsQuorum && Load != Load.Herd && dice.Chance(0.3);
+        HasMixedTtls = dice.Chance(0.2);
+        Ttl = TimeSpan.FromMilliseconds(Load switch { Load.Patient => 30_000, Load.Herd => 300, _ => dice.OneOf(300, 3000, 30_000) });
+        MaxHold = Load != Load.Herd && dice.Chance(0.3) ? Ttl + dice.UpTo(Ttl) : null;
+        MinHold = Load != Load.Backlog && dice.Chance(0.2) ? dice.Scale(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2)) : null;
+        HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
+        ReleasesInBackground = dice.Chance(0.25);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
-        LocalPassBudget = TimeSpan.FromMilliseconds(dice.OneOf(0, 2, 2, 500));
+        LocalPassBudget = TimeSpan.FromMilliseconds(Load == Load.Backlog ? 0.005 : dice.OneOf(0, 2, 2, 500));
         MaxOutage = TimeSpan.FromSeconds(dice.OneOf(0, 3, 30));
-        Latency = TimeSpan.FromMilliseconds(dice.OneOf(0.2, 2, 20));
+        Latency = TimeSpan.FromMilliseconds(Load switch { Load.Herd => 20, Load.Backlog => 0.002, _ => dice.OneOf(0.2, 2, 20) });
         ServerSpeed = dice.OneOf(0.99, 1, 1.01);
-        HasFaults = dice.Chance(0.85);
-        _rates = [.. Enum.GetValues<Fault>().Select(fault => !HasFaults ? 0 : !hasWorkingNetwork ? dice.OneOf(0, 0, 0.03, 0.25) : IsOfProcess(fault) ? 0.25 : 0)];
+        KeepsOrder = dice.Chance(0.6);
+        KnowsScripts = dice.Chance(0.9);
+        HasNativeDelete = dice.Chance(0.2);
+        var possible = Load switch
+        {
+            Load.Herd => [],
+            Load.Backlog => [Fault.Flush],
+            Load.Patient => OfProcesses,
+            _ => dice.OneOf([], OfProcesses, [Fault.Close], OfServers, [.. Faults.Except(OfServers)], Faults),
+        };
+        _rates = [.. Faults.Select(fault => !possible.Contains(fault) ? 0 : possible.Length < 4 ? 0.25 : dice.OneOf(0, 0, 0.03, 0.25))];
+        HasFaults = Faults.Any(Has);
+        HasWorkingNetwork = Faults.Except(OfProcesses).All(fault => !Has(fault));
     }
+
+    public bool IsQuorum { get; }
 
     /// <summary>The size of the semaphore. 1 for readers and writers, and null for a mutex.</summary>
     public int? Permits { get; }
 
     public bool HasReaders { get; }
 
-    /// <summary>Whether there are more workers, with short holds, so that waiters lack a place in Redis and permits pass.</summary>
-    public bool IsCrowded { get; }
+    public Load Load { get; }
 
-    /// <summary>Whether holds are long and waits have no end, so that waiters become quiet.</summary>
-    public bool IsPatient { get; }
+    /// <summary>Whether readers upgrade and writers downgrade.</summary>
+    public bool HasExchanges { get; }
 
-    public LeaseTerms Terms { get; }
+    /// <summary>Whether there is a second lock, a mutex, which is requested alone or together with the first.</summary>
+    public bool HasAllOf { get; }
+
+    public bool HasSessions { get; }
+
+    public bool HasMixedTtls { get; }
+
+    /// <summary>The longest TTL, which is also that of sessions.</summary>
+    public TimeSpan Ttl { get; }
+
+    public TimeSpan? MaxHold { get; }
 
     /// <summary>The MinHold that half of the requests have. Null if none has one.</summary>
     public TimeSpan? MinHold { get; }
+
+    public TimeSpan? HoldOff { get; }
+
+    public bool ReleasesInBackground { get; }
 
     public TimeSpan OperationDeadline { get; }
 
@@ -53,57 +86,51 @@ internal sealed class Scenario
     /// <summary>The longest way of a packet that is not late.</summary>
     public TimeSpan Latency { get; }
 
-    /// <summary>The speed of the server's clock, relative to the processes.</summary>
+    /// <summary>The speed of the servers' clocks, relative to the processes.</summary>
     public double ServerSpeed { get; }
 
+    /// <summary>Whether packets that are not late keep their order, as on one connection. With the spare client there are two.</summary>
+    public bool KeepsOrder { get; }
+
+    /// <summary>Whether the servers have all scripts already. Otherwise the first call of each is sent twice.</summary>
+    public bool KnowsScripts { get; }
+
+    public bool HasNativeDelete { get; }
+
     public bool HasFaults { get; }
+
+    /// <summary>Whether only processes have faults, and Redis and the network have none.</summary>
+    public bool HasWorkingNetwork { get; }
 
     /// <summary>Whether faults have ceased for the rest of the run.</summary>
     public bool IsHealed { get; set; }
 
-    /// <summary>Whether only processes have faults, and Redis and the network have none.</summary>
-    public bool HasWorkingNetwork => Enum.GetValues<Fault>().All(fault => IsOfProcess(fault) || _rates[(int)fault] == 0);
+    public bool LosesData => Has(Fault.Eviction) || Has(Fault.Failover) || Has(Fault.Flush);
 
-    public bool Happens(Fault fault) => !IsHealed && _dice.Chance(_rates[(int)fault]);
+    public bool Has(Fault fault) => _rates[(int)fault] > 0;
 
-    public override string ToString() =>
-        $"{(Permits is null ? "mutex" : HasReaders ? "readers and writers" : $"semaphore of {Permits}")}, TTL {Terms.Ttl:g}, MaxHold {Terms.MaxHold?.ToString("g") ?? "none"}, "
-        + $"MinHold {MinHold?.ToString("g") ?? "none"}, OperationDeadline {OperationDeadline:g}, LocalPassBudget {LocalPassBudget:g}, MaxOutage {MaxOutage:g}";
+    public bool HasNoFaultBut(Fault allowed) => Array.TrueForAll(Faults, fault => fault == allowed || !Has(fault));
 
-    private static bool IsOfProcess(Fault fault) => fault is Fault.Pause or Fault.Crash or Fault.Close;
+    public bool Happens(Fault fault) => !IsHealed && Has(fault) && _dice.Chance(_rates[(int)fault]);
+
+    public override string ToString() => string.Join(", ", [
+        .. GetType().GetProperties().Select(property => $"{property.Name} {property.GetValue(this) ?? "none"}"),
+        .. Faults.Where(Has).Select(fault => $"{fault} {_rates[(int)fault]}")]);
 }
 
-internal enum Fault
+internal enum Load
 {
-    /// <summary>A call fails at once, and is not sent.</summary>
-    Refused,
+    Few,
 
-    /// <summary>A call, an answer or a message never arrives.</summary>
-    Lost,
+    /// <summary>More workers, with short holds, so that waiters lack a place in Redis and locks pass inside a process.</summary>
+    Crowded,
 
-    /// <summary>It arrives late, possibly after its deadline.</summary>
-    Late,
+    /// <summary>Holds are long and waits have no end, so that waiters become quiet.</summary>
+    Patient,
 
-    /// <summary>A call that may be repeated arrives twice.</summary>
-    Repeated,
+    /// <summary>Many workers of one process wait on a very fast network, and each hold outlasts the budget. They reserve many tokens.</summary>
+    Backlog,
 
-    /// <summary>A call fails early because its connection breaks, whether it runs or not.</summary>
-    Cut,
-
-    /// <summary>For a while, no packet reaches or leaves a process.</summary>
-    Outage,
-
-    /// <summary>For a while, a process does nothing.</summary>
-    Pause,
-
-    Crash,
-
-    /// <summary>A provider is disposed while it is in use.</summary>
-    Close,
-
-    /// <summary>A process loses its subscription.</summary>
-    Unsubscribed,
-
-    /// <summary>Redis deletes the key of the lock or of its queue.</summary>
-    Eviction,
+    /// <summary>Many workers of one process hold a lock each, with TTLs of their own.</summary>
+    Herd,
 }

@@ -1,67 +1,140 @@
-using RedisLocking.Simulation.Tests.Model;
-using RedisLocking.Waiting;
+using System.Runtime.CompilerServices;
+using RedisLocking.Scripting;
+using RedisLocking.Simulation.Tests.Store;
 
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>Redis: the model of the lock, with a clock and the wake channels.</summary>
-internal sealed class Server : IServer
+/// <summary>One Redis: the keys, with a clock, subscribers, an identity, and the faults of a server.</summary>
+internal sealed class Server : IHost
 {
+    public const string Counter = "locks:token";
+
+    private static readonly Interpreter Lua = new();
+    private static readonly ConditionalWeakTable<string, string> OlderTexts = [];
+
+    // Also the way of the clock during which tokens may repeat.
+    private static readonly TimeSpan ShortestFailover = TimeSpan.FromMilliseconds(5);
+
     private readonly Run _run;
-    private readonly Dictionary<string, TimeSpan> _evicted = [];
+    private readonly HashSet<RedisScript> _known = [];
+    private long _busyUntil;
+    private bool _isCallerOlder;
+    private int _runId = 1;
+    private TimeSpan _downUntil;
 
-    public Server(Run run)
+    public Server(Run run, int number)
     {
-        _run = run;
-        Lock = run.Scenario.Permits is { } permits ? new PermitModel(this, permits) : new MutexModel(this);
+        (_run, Name, Keys, Info) = (run, $"Redis{(run.Scenario.IsQuorum ? number : null)}", new Keyspace(this), "run_id:1");
 
-        // In half of the runs, the counter is far ahead of the clock. Its tokens then have no gaps, so an unreserved token collides.
-        Lock.LastToken = run.Dice.OneOf(0, 1L << 50);
+        // A counter that is far ahead of the clock gives tokens without gaps, so an unreserved token collides.
+        var last = !run.Scenario.LosesData && run.Dice.Chance(0.2) ? 1L << 50 : 1;
+        Keys[Counter] = new Entry($"{last}", [], Entry.Never);
+        Keys[Counter + ":member"] = new Entry("1", [], Entry.Never);
+        Keys[Counter + ":promotion"] = new Entry("1/", [], Entry.Never);
     }
 
-    public LockModel Lock { get; }
+    public string Name { get; }
 
-    public long Microseconds => (long)(_run.Now.TotalMicroseconds * _run.Scenario.ServerSpeed);
+    public Keyspace Keys { get; }
 
-    public long Claim => (long)WaitTimes.Claim.TotalMilliseconds;
+    public List<Connection> Connections { get; } = [];
 
-    public long QueueTtl => (long)WaitTimes.QueueTtl.TotalMilliseconds;
+    public string Info { get; private set; }
 
-    public string ProcessOf(string id) => id[..1];
+    public long Microseconds => Math.Max(_busyUntil, (long)(_run.Now.TotalMicroseconds * _run.Scenario.ServerSpeed) + (Timeline.Beginning.ToUnixTimeMilliseconds() * 1000));
 
-    public bool IsHeard(string id) => _run.ProcessOf(id).Wake.IsSubscribed;
+    /// <summary>How long a packet that arrives now waits for the server.</summary>
+    public TimeSpan Downtime => _downUntil - _run.Now;
 
-    public void Tell(string id, long token) => _run.ProcessOf(id).Wake.PublishGrant(id, token);
+    /// <summary>When this millisecond of the server begins, in the time of the processes.</summary>
+    public TimeSpan TimeOf(long millisecond) =>
+        millisecond == Entry.Never ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds((millisecond - Timeline.Beginning.ToUnixTimeMilliseconds()) / _run.Scenario.ServerSpeed);
 
-    public bool SendsAlerts(string id) => !IsReleased(id) && !_run.ProcessOf(id).Wake.IsOlder;
+    public bool IsSubscribed(string channel) => Connections.Exists(connection => connection.IsSubscribed(channel));
 
-    public void Alert(string id) => _run.ProcessOf(id).Wake.PublishAlert(id);
-
-    public void AnnounceEnd(string id, long left) => _run.ProcessOf(id).Wake.PublishEnd(id, TimeSpan.FromMilliseconds(left));
-
-    public string Released(string id) => id.Insert(1, "~");
-
-    public static bool IsReleased(string id) => id[1] == '~';
-
-    public void Echo(string id) => _run.ProcessOf(id).Wake.PublishEcho();
-
-    /// <summary>When the lease of this id ends, in the time of the processes. Null if it does not have the lock.</summary>
-    public TimeSpan? EndOf(string id) => Lock.EndOf(id) is { } ends ? TimeSpan.FromMilliseconds(ends / _run.Scenario.ServerSpeed) : null;
-
-    /// <summary>When the lock was evicted under this id. Null if it was not.</summary>
-    public TimeSpan? EvictedAt(string id) => _evicted.TryGetValue(id, out var at) ? at : null;
-
-    public void Evict()
+    public void Publish(string channel, string message)
     {
-        if (_run.Dice.Chance(0.5))
-        {
-            _run.Trace?.Invoke("Redis evicts the queue");
-            Lock.EvictQueue();
+        if (_isCallerOlder && message.Split(' ')[0] is "alert" or "ends" or "echo")
             return;
+        foreach (var connection in Connections)
+            connection.Publish(channel, message);
+    }
+
+    public void OnChanged(string key, Entry? entry) => _run.History.OnChanged(this, key, entry);
+
+    /// <param name="call">The call.</param>
+    /// <param name="isOlder">Whether the caller is of a release whose scripts know no alerts.</param>
+    public object? Run(Call call, bool isOlder)
+    {
+        if (call.Script is not { } script)
+        {
+            Keys.BeginCall();
+            return Keys.Run("DELIFEQ", [.. call.Keys, .. call.Arguments]);
         }
 
-        _run.Trace?.Invoke("Redis evicts the lock");
-        foreach (var (id, _) in Lock.Holders)
-            _evicted[id] = _run.Now;
-        Lock.Evict();
+        if (call.HasText)
+            _known.Add(script);
+        if (!_run.Scenario.KnowsScripts && !_known.Contains(script))
+            return new Refusal("NOSCRIPT No matching script.");
+
+        _isCallerOlder = isOlder;
+        var text = isOlder ? OlderTexts.GetValue(script.Text, static text => text.Replace("WANTS_ALERT = 0.25", "WANTS_ALERT = 0", StringComparison.Ordinal)) : script.Text;
+        var reply = Lua.Run(Keys, text, call.Keys, call.Arguments);
+
+        // No server grants more than one lock in a microsecond.
+        _busyUntil = Microseconds + call.Keys.Length;
+        return reply;
+    }
+
+    public void Evict(string key)
+    {
+        _run.Trace?.Invoke($"{Name} evicts {key}");
+        _run.History.OnForgetting(this, key);
+        Keys[key] = null;
+    }
+
+    public void Flush()
+    {
+        _run.Trace?.Invoke($"{Name} is flushed");
+        _run.History.OnForgetting(this, key: null);
+        Keys.Restore([]);
+    }
+
+    public void FillMemory(TimeSpan duration)
+    {
+        _run.Trace?.Invoke($"{Name} is full for {duration.TotalMilliseconds:0} ms");
+        Keys.IsFull = true;
+        _run.Timeline.After(duration, () => Keys.IsFull = false);
+    }
+
+    /// <summary>A replica stops following now, and takes over after this time.</summary>
+    public void FailOverAfter(TimeSpan lag)
+    {
+        var (snapshot, losses) = (Keys.Snapshot(), _run.History.Losses);
+        _run.Timeline.After(lag, () =>
+        {
+            if (!_run.Scenario.IsHealed && losses == _run.History.Losses)
+                FailOver(snapshot, lag);
+        });
+    }
+
+    private void FailOver(Dictionary<string, Entry> snapshot, TimeSpan lag)
+    {
+        _run.Trace?.Invoke($"{Name} fails over, and loses the writes of {lag.TotalMilliseconds:0.###} ms");
+        _run.History.OnForgetting(this, key: null);
+        Keys.Restore(snapshot);
+        _run.History.OnRestored(this);
+        _known.Clear();
+        Info = $"run_id:{++_runId} master_replid:{_runId} master_replid2:1";
+        _downUntil = _run.Now + _run.Dice.Scale(ShortestFailover, TimeSpan.FromMilliseconds(200));
+        if (_run.Dice.Chance(0.2))
+        {
+            Keys.LacksReplicas = true;
+            _run.Timeline.After(_run.Dice.UpTo(TimeSpan.FromMilliseconds(300)), () => Keys.LacksReplicas = false);
+        }
+
+        // Behind a proxy, the connections stay open.
+        if (_run.Dice.Chance(0.5))
+            Connections.ForEach(connection => connection.Reconnect());
     }
 }

@@ -6,6 +6,9 @@ namespace RedisLocking.Simulation.Tests.World;
 /// <param name="traces">Whether to keep a trace. It takes most of the time, and changes no choice.</param>
 internal sealed class Timeline(bool traces)
 {
+    /// <summary>The wall clock at the beginning of a run.</summary>
+    public static readonly DateTimeOffset Beginning = DateTimeOffset.UnixEpoch.AddSeconds(1000);
+
     private readonly PriorityQueue<Action, (TimeSpan At, long Number)> _events = new();
     private readonly List<string> _lines = [];
     private long _added;

@@ -1,0 +1,9 @@
+using RedisLocking.Simulation.Tests;
+
+// The tests; or, as they and tests/simulate.sh start it, seeds: play FIRST COUNT LINES, or trace FIRST COUNT.
+return args switch
+{
+    ["play", var first, var count, var lines] => Seeds.Play(int.Parse(first), int.Parse(count), int.Parse(lines)),
+    ["trace", var first, var count] => Seeds.Trace(int.Parse(first), int.Parse(count)),
+    _ => await Xunit.Runner.InProc.SystemConsole.ConsoleRunner.Run(args),
+};

@@ -1,0 +1,63 @@
+using RedisLocking.Leases;
+using RedisLocking.Scripting;
+using RedisLocking.Simulation.Tests.World;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Simulation.Tests.Promises;
+
+/// <summary>
+/// Checks that waiters do not oversleep: the main lock has no room for long while a running process is in its queue. Other processes
+/// may pause, crash or be older, but the network and Redis must work. Without any fault, waiting workers must also get that room.
+/// </summary>
+internal sealed class IdleWatch(Run run)
+{
+    private static readonly string Lock = Request.KeyOf(Request.Main);
+    private static readonly string Queue = Lock + LockKeys.QueueSuffix;
+
+    private readonly TimeSpan?[] _idleSince = new TimeSpan?[run.Processes.Length];
+    private TimeSpan? _unusedSince;
+    private int _tenures;
+
+    private Scenario Scenario => run.Scenario;
+
+    public void Check()
+    {
+        if (Scenario.HasWorkingNetwork && !Scenario.IsQuorum)
+            CheckQueue();
+        if (Scenario is { HasFaults: false, HasAllOf: false, Load: not Load.Herd })
+            CheckRoomIsUsed();
+    }
+
+    private static List<string> HoldersInRedis(Server server) => [.. server.Keys[Lock]?.Holders.Where(holder => holder.Ends > server.Keys.Now).Select(holder => holder.Id) ?? []];
+
+    private void CheckQueue()
+    {
+        var places = run.Servers[0].Keys[Queue]?.Members ?? [];
+        var hasRoom = places is [var head, ..] && HoldersInRedis(run.Servers[0]) is var holders
+            && (holders.Count < (Scenario.Permits ?? 1) || (head.Name[^1] == 'r' && holders.TrueForAll(id => id[^1] == 'r')));
+
+        // After a pause, a call may time out and be repeated an interval later. A stay and an ask follow.
+        var longest = (2 * WaitTimes.AskEvery) + (6 * Scenario.Latency) + TimeSpan.FromMilliseconds(30);
+        foreach (var (index, process) in run.Processes.Index())
+        {
+            var isIdle = hasRoom && process is { HasEnded: false, IsPaused: false } && Array.Exists(places, place => run.ProcessOf(place.Name) == process)
+                && run.Referee.OpenAttempts.Exists(attempt => attempt.Process == process && attempt.Request.Names is [Request.Main]);
+            _idleSince[index] = isIdle ? _idleSince[index] ?? run.Now : null;
+            if (run.Now - _idleSince[index] > longest)
+                throw new BrokenPromiseException($"a dead waiter costs a claim: {process.Name} still waits, although the lock has had room since {_idleSince[index]?.TotalMilliseconds:0} ms");
+        }
+    }
+
+    private void CheckRoomIsUsed()
+    {
+        // A release, its message, an ask and two calls for tokens, and again for a waiter that has left in between.
+        var (holders, waiters) = (run.Referee.OpenTenures, run.Referee.OpenAttempts);
+        if (run.Now - _unusedSince > (24 * Scenario.Latency) + (2 * WaitTimes.AskEvery))
+            throw new BrokenPromiseException($"room is used: {waiters.Count} workers have waited beside {holders.Count} holders since {_unusedSince?.TotalMilliseconds:0} ms");
+
+        var hasRoom = holders.Count < (Scenario.Permits ?? 1) || (holders.TrueForAll(tenure => tenure.Reads) && waiters.TrueForAll(attempt => attempt.Request.Reads));
+        var isUnused = waiters.Count > 0 && hasRoom && (Scenario.MinHold is null || !run.Servers.SelectMany(HoldersInRedis).Any(LeaseIdText.IsReleased));
+        _unusedSince = !isUnused ? null : _tenures == run.Referee.Tenures.Count ? _unusedSince ?? run.Now : run.Now;
+        _tenures = run.Referee.Tenures.Count;
+    }
+}

@@ -1,0 +1,43 @@
+using RedisLocking.Leases;
+using RedisLocking.Simulation.Tests.World;
+
+namespace RedisLocking.Simulation.Tests.Promises;
+
+/// <summary>Checks that no call frees the lock of a released lease before its MinHold. Only a loss of data may, or its TTL if the release never arrives.</summary>
+internal sealed class MinHoldWatch(Run run)
+{
+    private readonly List<Promise> _promises = [];
+
+    public void OnReleasing(Tenure tenure)
+    {
+        // The server's clock may be a hundredth faster, and counts whole milliseconds.
+        foreach (var part in tenure.Parts.Where(part => part.KeepsMinHold))
+            _promises.Add(new Promise(part.Hold, part.GrantedAt + (0.99 * part.MinHold!.Value) - TimeSpan.FromMilliseconds(2), part.Hold.Until));
+    }
+
+    public void Check()
+    {
+        if (_promises.Count > 0)
+            _promises.RemoveAll(IsOver);
+    }
+
+    private bool IsOver(Promise promise)
+    {
+        var (id, released) = (promise.Hold.Id, LeaseIdText.Released(promise.Hold.Id));
+        if (run.Now >= promise.Ends || run.History.ForgottenAt(forgotten => forgotten == id || forgotten == released) is not null)
+            return true;
+
+        var servers = run.Servers.Count(server => server.Keys[promise.Hold.Keys.Lock]?.Holders.Any(holder => holder.Id == id || holder.Id == released) == true);
+        promise.HasArrived |= Holders.EndOf(run, promise.Hold.Keys.Lock, released) is not null;
+        if (servers > run.Servers.Length / 2)
+            return false;
+        if (!promise.HasArrived && run.Now >= promise.TtlEnds)
+            return true;
+        throw new BrokenPromiseException($"a released lock stays taken: {id} is gone, and its MinHold lasts until {promise.Ends.TotalMilliseconds:0} ms");
+    }
+
+    private sealed record Promise(Hold Hold, TimeSpan Ends, TimeSpan TtlEnds)
+    {
+        public bool HasArrived { get; set; }
+    }
+}

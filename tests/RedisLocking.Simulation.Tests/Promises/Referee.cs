@@ -1,0 +1,111 @@
+using RedisLocking.Leases;
+using RedisLocking.Simulation.Tests.World;
+
+namespace RedisLocking.Simulation.Tests.Promises;
+
+/// <summary>Hears of each call of a worker and its result, and has the promises checked: those about a result then, and the others after each step.</summary>
+internal sealed class Referee(Run run)
+{
+    private readonly Holders _holders = new(run);
+    private readonly Tokens _tokens = new(run);
+    private readonly Waits _waits = new(run);
+    private readonly Conflicts _conflicts = new(run);
+    private readonly IdleWatch _idle = new(run);
+    private readonly MinHoldWatch _minHolds = new(run);
+
+    /// <summary>All calls so far, in their order.</summary>
+    public List<Attempt> Attempts { get; } = [];
+
+    public List<Attempt> OpenAttempts { get; } = [];
+
+    public List<Tenure> Tenures { get; } = [];
+
+    /// <summary>Those whose worker has not begun its release.</summary>
+    public List<Tenure> OpenTenures { get; } = [];
+
+    public void Check()
+    {
+        _holders.Check();
+        _tokens.Check();
+        _waits.Check();
+        _idle.Check();
+        _minHolds.Check();
+    }
+
+    public Attempt OnRequested(Worker worker, Request request, CancellationToken cancellation)
+    {
+        run.Trace?.Invoke($"{worker.Name} requests {request}");
+        var attempt = new Attempt(worker, request, run.Now, cancellation) { TokensBefore = Array.ConvertAll(request.Names, _tokens.LastOf) };
+        Attempts.Add(attempt);
+        OpenAttempts.Add(attempt);
+        return attempt;
+    }
+
+    public Tenure? OnAnswered(Attempt attempt, ILockLease? lease)
+    {
+        if (lease is null)
+        {
+            run.Trace?.Invoke($"{attempt.Worker.Name} gets a conflict");
+            _conflicts.Check(attempt);
+            return null;
+        }
+
+        _waits.OnGranted(attempt);
+        return Begin(new Tenure(attempt, lease, attempt.Request.Reads, run.Now));
+    }
+
+    public Tenure OnDowngraded(Tenure writer, ILockLease reader) => Begin(new Tenure(writer.Attempt, reader, reads: true, run.Now));
+
+    public void OnEnded(Attempt attempt)
+    {
+        attempt.EndedAt = run.Now;
+        OpenAttempts.Remove(attempt);
+    }
+
+    public void OnFailed(Worker worker, Exception error)
+    {
+        run.Trace?.Invoke($"{worker.Name} gets {error.GetType().Name}: {error.Message}");
+        var isExpected = run.Scenario.HasSessions || (error is LockLostException && run.Scenario.MaxHold is not null);
+        if (!run.Scenario.HasFaults && !isExpected)
+            throw new BrokenPromiseException($"without a fault, no call fails: {worker.Name} got '{error.Message}'");
+    }
+
+    public void OnReleasing(Tenure tenure)
+    {
+        run.Trace?.Invoke($"{tenure.Attempt.Worker.Name} releases its {(tenure.Parts.All(part => part.IsHeld) ? "" : "lost ")}lease");
+        _holders.CheckWasKept(tenure);
+        _minHolds.OnReleasing(tenure);
+        _waits.OnReleasing(tenure);
+        End(tenure);
+    }
+
+    public void OnReleased(Tenure tenure, bool wasHeld)
+    {
+        run.Trace?.Invoke($"the release of {tenure.Attempt.Worker.Name} answers {wasHeld}");
+        _holders.CheckRelease(tenure, wasHeld);
+    }
+
+    private Tenure Begin(Tenure tenure)
+    {
+        run.Trace?.Invoke($"{tenure.Attempt.Worker.Name} has the lock as {string.Join(" and ", tenure.Parts.Select(Describe))}");
+        if (OpenTenures.Find(open => open.Attempt.Worker == tenure.Attempt.Worker) is { } replaced)
+        {
+            End(replaced);
+            replaced.EndedAt = run.Now;
+        }
+
+        Tenures.Add(tenure);
+        OpenTenures.Add(tenure);
+        _tokens.OnGranted(tenure);
+        _holders.OnGranted(tenure);
+        return tenure;
+
+        static string Describe(RedisLease part) => $"{part.Hold.Id}, with token {part.FencingToken}";
+    }
+
+    private void End(Tenure tenure)
+    {
+        (tenure.ReleasedAt, tenure.ReleasedAfter) = (run.Now, tenure.Process.RunningTime);
+        OpenTenures.Remove(tenure);
+    }
+}

@@ -1,0 +1,47 @@
+using System.Globalization;
+using RedisLocking.Simulation.Tests.World;
+
+namespace RedisLocking.Simulation.Tests.Promises;
+
+/// <summary>Tokens only rise, and the counter stays near the clock, which has to replace it after a loss.</summary>
+internal sealed class Tokens(Run run)
+{
+    // In microseconds: that of Scripting/token.lua, and one for each lock of a call.
+    private const long LongestLead = 2500 + 64;
+
+    private readonly HashSet<(string Name, long Token)> _given = [];
+    private readonly Dictionary<string, (long OfAll, long OfWriters)> _last = [];
+    private readonly bool _isNearClock = !run.Scenario.IsQuorum && Lead(run.Servers[0]) < 0;
+    private int _version;
+
+    /// <summary>The greatest token that a worker has got.</summary>
+    public long LastOf(string name) => _last.GetValueOrDefault(name).OfAll;
+
+    public void Check()
+    {
+        if (!_isNearClock || _version == run.History.Version)
+            return;
+        _version = run.History.Version;
+        if (Lead(run.Servers[0]) is var lead and > LongestLead)
+            throw new BrokenPromiseException($"tokens follow the clock: the counter is {lead} microseconds ahead");
+    }
+
+    public void OnGranted(Tenure tenure)
+    {
+        foreach (var (part, before) in tenure.Parts.Zip(tenure.Attempt.TokensBefore))
+        {
+            var (name, token, shares) = (part.Name.Value, part.FencingToken.Value, tenure.Shares(part));
+            var (ofAll, ofWriters) = _last.GetValueOrDefault(name);
+            if (!_given.Add((name, token)))
+                throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token}, which another lease has had");
+
+            // Grants to readers or of a semaphore that overlap have no order.
+            var least = name == Request.Main && run.Scenario.Permits > 1 ? before : shares ? Math.Max(before, ofWriters) : ofAll;
+            if (token < least && run.History.ForgottenAt(part.Hold) is null && !part.Hold.IsOver)
+                throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token} after {least}");
+            _last[name] = (Math.Max(ofAll, token), shares ? ofWriters : Math.Max(ofWriters, token));
+        }
+    }
+
+    private static long Lead(Server server) => long.Parse(server.Keys[Server.Counter]?.Text ?? "0", CultureInfo.InvariantCulture) - server.Microseconds;
+}

@@ -1,0 +1,81 @@
+using RedisLocking.Simulation.Tests.World;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Simulation.Tests.Promises;
+
+/// <summary>Every wait ends in time, also that for a release and for a closing provider. Neighbors in a process are served in their order.</summary>
+internal sealed class Waits(Run run)
+{
+    // The timing wheel is up to 6 ms late, and a call has 20 ms of grace, for each call of a chain.
+    private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(30);
+
+    private readonly List<Tenure> _releasing = [];
+    private readonly List<(Attempt Earlier, Attempt Later)> _overtaken = [];
+    private readonly TimeSpan _call = run.Scenario.OperationDeadline + Slack;
+
+    public void OnReleasing(Tenure tenure) => _releasing.Add(tenure);
+
+    public void Check()
+    {
+        foreach (var attempt in run.Referee.OpenAttempts)
+        {
+            if (!attempt.Process.HasEnded)
+                Check(attempt);
+        }
+
+        // Callers that are served in one step go on in any order.
+        foreach (var (earlier, later) in _overtaken)
+        {
+            if (earlier.EndedAt is null)
+                throw new BrokenPromiseException($"waiters are served in their order: {later.Worker.Name} has overtaken {earlier.Worker.Name}");
+        }
+
+        _overtaken.Clear();
+
+        // A release that passes the lock on may need an extension first.
+        _releasing.RemoveAll(static tenure => tenure.EndedAt is not null || tenure.Process.HasEnded);
+        foreach (var tenure in _releasing)
+        {
+            if (tenure.Process.RunningTime > tenure.ReleasedAfter + (2 * _call))
+                throw new BrokenPromiseException($"every wait ends: the release of {tenure.Attempt.Worker.Name} has no result");
+        }
+
+        // The releases, a second for the sweeps, and the subscriptions.
+        if (run.Processes[0] is { HasEnded: false } closing && closing.RunningTime > closing.ClosingSince + (2 * _call) + TimeSpan.FromSeconds(1))
+            throw new BrokenPromiseException($"every wait ends: {closing.Name} still closes its provider");
+    }
+
+    // Only neighbors that ask for the same are compared, because the calls of others may overtake each other.
+    public void OnGranted(Attempt granted)
+    {
+        if (run.Scenario.LocalPassBudget == TimeSpan.Zero || granted.Request.Wait == TimeSpan.Zero || run.Scenario.ReleasesInBackground)
+            return;
+        var attempts = run.Referee.Attempts;
+        for (var index = attempts.LastIndexOf(granted) - 1; index >= 0; index--)
+        {
+            var earlier = attempts[index];
+            if (earlier.Process != granted.Process || earlier.Request.Wait == TimeSpan.Zero)
+                continue;
+            if (!earlier.Request.IsLike(granted.Request))
+                return;
+            if (earlier.EndedAt is null)
+                _overtaken.Add((earlier, granted));
+        }
+    }
+
+    private void Check(Attempt attempt)
+    {
+        var (request, name) = (attempt.Request, attempt.Worker.Name);
+
+        // AllOf and upgrades first wait for a call, or give back what they have got.
+        var isSimple = request is { Names.Length: 1, Upgraded: null };
+        if (isSimple && (attempt.Cancellation.IsCancellationRequested || (attempt.Process.ClosingSince is not null && !run.Scenario.ReleasesInBackground)))
+            throw new BrokenPromiseException($"every wait ends: {name} was cancelled or closed, and still waits");
+
+        // A wait that ends during a call gets its result. The longest chain is an extension, a release and an attempt. During an outage, a caller
+        // without a wait gets the result of the next ask. A refused caller may wait for a release in the background, and then ask once more.
+        var grace = ((isSimple && !run.Scenario.ReleasesInBackground ? 3 : 7) * _call) + WaitTimes.AskEvery;
+        if (request.Wait >= TimeSpan.Zero && attempt.RunningTime > request.Wait + grace)
+            throw new BrokenPromiseException($"every wait ends: {name} still waits, long after its timeout");
+    }
+}

@@ -1,0 +1,52 @@
+using RedisLocking.Simulation.Tests.World;
+
+namespace RedisLocking.Simulation.Tests;
+
+/// <summary>Plays seeds. It takes over the thread pool, so it needs a process of its own.</summary>
+internal static class Seeds
+{
+    /// <summary>Prints the first seed that breaks each promise, with the last lines of its trace. Returns the exit code.</summary>
+    public static int Play(int first, int count, int lines) => OnOneThread(async () =>
+    {
+        var failures = new Dictionary<string, int>();
+        foreach (var seed in Enumerable.Range(first, count))
+        {
+            if (await new Run(seed, traces: false).PlayAsync() is not { } broken)
+                continue;
+            var promise = broken.Split(':')[0];
+            if ((failures[promise] = failures.GetValueOrDefault(promise) + 1) == 1)
+                await ReportAsync(seed, lines);
+        }
+
+        foreach (var (promise, seeds) in failures)
+            Console.WriteLine($"{seeds} seeds break: {promise}");
+        Console.WriteLine($"{count - failures.Values.Sum()} passed, {failures.Values.Sum()} failed");
+        return Math.Sign(failures.Count);
+    });
+
+    /// <summary>Prints the whole traces.</summary>
+    public static int Trace(int first, int count) => OnOneThread(async () =>
+    {
+        foreach (var seed in Enumerable.Range(first, count))
+        {
+            var run = new Run(seed, traces: true);
+            await run.PlayAsync();
+            Console.WriteLine(string.Join('\n', run.Timeline.Lines.Prepend($"Seed {seed}: {run.Scenario}")));
+        }
+
+        return 0;
+    });
+
+    private static async Task ReportAsync(int seed, int lines)
+    {
+        var run = new Run(seed, traces: true);
+        Console.WriteLine($"Seed {seed} breaks a promise: {await run.PlayAsync() ?? "the seed does not repeat its failure"}");
+        if (lines > 0)
+            Console.WriteLine(string.Join('\n', [$"Repeat it with: tests/simulate.sh --first {seed} --seeds 1", $"{run.Scenario}", .. run.Timeline.Lines.TakeLast(lines), ""]));
+    }
+
+    private static int OnOneThread(Func<Task<int>> play) =>
+        ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1)
+            ? Task.Run(play).GetAwaiter().GetResult()
+            : throw new InvalidOperationException("The thread pool cannot be limited to one thread.");
+}

@@ -1,0 +1,26 @@
+namespace RedisLocking.Simulation.Tests.Store;
+
+/// <summary>The value of a key: a string or a sorted set. It never changes, so a copy of the keys is a snapshot.</summary>
+/// <param name="Text">Null for a sorted set.</param>
+/// <param name="Members">In the order of their scores.</param>
+/// <param name="Ends">The last millisecond in which the key exists.</param>
+internal sealed record Entry(string? Text, Member[] Members, long Ends)
+{
+    public const long Never = long.MaxValue;
+
+    /// <summary>The lease ids in the value of a lock or of its queue, each with the first millisecond in which it no longer counts.</summary>
+    public IEnumerable<(string Id, long Ends)> Holders => Text is not null
+        ? [(Text.TrimEnd('+'), Ends)]
+        : Members.Where(member => double.IsFinite(member.Score)).Select(member => (member.Name, Math.Min((long)member.Score, Ends)));
+}
+
+internal readonly record struct Member(string Name, double Score) : IComparable<Member>
+{
+    public int CompareTo(Member other) => Score != other.Score ? Score.CompareTo(other.Score) : string.CompareOrdinal(Name, other.Name);
+}
+
+/// <summary>A reply such as <c>OK</c>.</summary>
+internal sealed record Status(string Text);
+
+/// <summary>An error as a reply.</summary>
+internal sealed record Refusal(string Text);

@@ -1,0 +1,138 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
+using KeraLua;
+
+namespace RedisLocking.Simulation.Tests.Store;
+
+/// <summary>Runs the real scripts on a <see cref="Keyspace"/>. It compiles each text once, so one instance serves many runs.</summary>
+internal sealed class Interpreter : IDisposable
+{
+    // Redis has Lua 5.1 with some libraries, and this is 5.4. The digest only has to tell the holders of a run apart.
+    private const string Prelude = """
+        local command, gsub = command, string.gsub
+        unpack, struct, bit = table.unpack, { pack = string.pack }, { bxor = function(one, other) return one ~ other end }
+        redis = { pcall = command }
+        function redis.call(...)
+          local reply = command(...)
+          return type(reply) == 'table' and reply.err and error(reply) or reply
+        end
+        function redis.sha1hex(text)
+          local hash = 0
+          gsub(text, '.', function(letter) hash = (hash * 31 + string.byte(letter)) % 8388593 end)
+          return string.format('%06x', hash)
+        end
+        """;
+
+    private readonly Lua _lua = new() { Encoding = Encoding.Latin1 };
+    private readonly ConditionalWeakTable<string, StrongBox<int>> _compiled = [];
+
+    // A field, so that the delegate lives as long as Lua may call it.
+    private readonly LuaFunction _command;
+    private Keyspace _keys = null!;
+
+    public Interpreter()
+    {
+        _command = _ => RunCommand();
+        _lua.Register("command", _command);
+        _lua.DoString(Prelude);
+    }
+
+    /// <summary>Returns a reply as <see cref="Keyspace"/> does.</summary>
+    public object? Run(Keyspace keyspace, string script, string[] keys, string[] arguments)
+    {
+        _keys = keyspace;
+        keyspace.BeginCall();
+        Push(keys);
+        _lua.SetGlobal("KEYS");
+        Push(arguments);
+        _lua.SetGlobal("ARGV");
+        _lua.RawGetInteger(LuaRegistry.Index, _compiled.GetValue(script, Compile).Value);
+        var hasFailed = _lua.PCall(0, 1, 0) != LuaStatus.OK;
+        var reply = Pop();
+        return hasFailed && reply is string mistake ? throw new InvalidOperationException($"A script has a mistake: {mistake}") : reply;
+    }
+
+    public void Dispose() => _lua.Dispose();
+
+    private StrongBox<int> Compile(string script) =>
+        _lua.LoadString(script, "script") == LuaStatus.OK ? new(_lua.Ref(LuaRegistry.Index)) : throw new InvalidOperationException((string?)Pop());
+
+    private int RunCommand()
+    {
+        var words = new string[_lua.GetTop() - 1];
+        for (var index = 0; index < words.Length; index++)
+            words[index] = WordAt(index + 2);
+        Push(_keys.Run(WordAt(1), words));
+        return 1;
+    }
+
+    private string WordAt(int index) =>
+        _lua.Type(index) == LuaType.Number ? _lua.ToNumber(index).ToString(CultureInfo.InvariantCulture) : _lua.ToString(index, callMetamethod: false);
+
+    private void Push(object? reply)
+    {
+        switch (reply)
+        {
+            case string text:
+                _lua.PushString(text);
+                break;
+            case long number:
+                _lua.PushInteger(number);
+                break;
+            case object?[] replies:
+                _lua.CreateTable(replies.Length, 0);
+                for (var index = 0; index < replies.Length; index++)
+                {
+                    Push(replies[index]);
+                    _lua.RawSetInteger(-2, index + 1);
+                }
+
+                break;
+            case Status status:
+                PushField("ok", status.Text);
+                break;
+            case Refusal refusal:
+                PushField("err", refusal.Text);
+                break;
+            default:
+                _lua.PushBoolean(false);
+                break;
+        }
+    }
+
+    private void PushField(string name, string text)
+    {
+        _lua.CreateTable(0, 1);
+        _lua.PushString(text);
+        _lua.SetField(-2, name);
+    }
+
+    private object? Pop()
+    {
+        var reply = _lua.Type(-1) switch
+        {
+            LuaType.String => _lua.ToString(-1, callMetamethod: false),
+            LuaType.Number => (long)_lua.ToNumber(-1),
+            LuaType.Table => TableOnTop(),
+            _ => null,
+        };
+        _lua.Pop(1);
+        return reply;
+    }
+
+    private object TableOnTop()
+    {
+        _lua.GetField(-1, "err");
+        if (Pop() is string error)
+            return new Refusal(error);
+        var replies = new object?[_lua.RawLen(-1)];
+        for (var index = 0; index < replies.Length; index++)
+        {
+            _lua.RawGetInteger(-1, index + 1);
+            replies[index] = Pop();
+        }
+
+        return replies;
+    }
+}

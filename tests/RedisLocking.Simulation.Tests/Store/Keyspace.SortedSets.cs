@@ -1,0 +1,78 @@
+using System.Globalization;
+
+namespace RedisLocking.Simulation.Tests.Store;
+
+/// <summary>The commands for sorted sets.</summary>
+internal sealed partial class Keyspace
+{
+    private static double Score(string word) => word switch
+    {
+        "inf" => double.PositiveInfinity,
+        "-inf" => double.NegativeInfinity,
+        _ => double.Parse(word, CultureInfo.InvariantCulture),
+    };
+
+    private static string Text(double score) => double.IsFinite(score) ? score.ToString(CultureInfo.InvariantCulture) : "inf";
+
+    private static object[] Listed(IEnumerable<Member> members, bool withScores) =>
+        withScores ? [.. members.SelectMany(member => (string[])[member.Name, Text(member.Score)])] : [.. members.Select(member => member.Name)];
+
+    private static object[] Range(Member[] members, string[] words)
+    {
+        var (first, last) = (Rank(words[1]), Rank(words[2]));
+        first = Math.Max(first, 0);
+        return Listed(members.Skip(first).Take(last - first + 1), withScores: words.Length > 3);
+
+        int Rank(string word) => (int)Whole(word) is var rank && rank < 0 ? members.Length + rank : rank;
+    }
+
+    private object? OnSet(string command, string[] words)
+    {
+        var entry = this[words[0]];
+        if (entry?.Text is not null)
+            return WrongType;
+        var members = entry?.Members ?? [];
+        return command switch
+        {
+            "ZCARD" => (long)members.Length,
+            "ZRANK" => Array.FindIndex(members, member => member.Name == words[1]) is var rank and >= 0 ? (long)rank : null,
+            "ZSCORE" => Array.Find(members, member => member.Name == words[1]) is { Name: not null } found ? Text(found.Score) : null,
+            "ZRANGE" => Range(members, words),
+            "ZREVRANGE" => Range([.. Enumerable.Reverse(members)], words),
+            "ZADD" => Add(),
+            "ZREM" => Keep(Array.FindAll(members, member => member.Name != words[1])),
+            "ZREMRANGEBYSCORE" => Keep(Array.FindAll(members, member => member.Score < Score(words[1]) || member.Score > Score(words[2]))),
+            "ZPOPMIN" => Pop(),
+            _ => throw new NotSupportedException($"The simulated Redis does not know {command}."),
+        };
+
+        long Add()
+        {
+            var (onlyKnown, all) = (words[1] == "XX", members.ToList());
+            foreach (var pair in words[(onlyKnown ? 2 : 1)..].Chunk(2))
+            {
+                if (all.RemoveAll(member => member.Name == pair[1]) > 0 || !onlyKnown)
+                    all.Add(new Member(pair[1], Score(pair[0])));
+            }
+
+            all.Sort();
+            Replace([.. all]);
+            return all.Count - members.Length;
+        }
+
+        object[] Pop()
+        {
+            Keep([.. members.Skip(1)]);
+            return Listed(members.Take(1), withScores: true);
+        }
+
+        long Keep(Member[] kept)
+        {
+            if (kept.Length < members.Length)
+                Replace(kept);
+            return members.Length - kept.Length;
+        }
+
+        void Replace(Member[] next) => this[words[0]] = next.Length == 0 ? null : new Entry(Text: null, next, entry?.Ends ?? Entry.Never);
+    }
+}

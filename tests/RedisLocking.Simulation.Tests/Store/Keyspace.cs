@@ -1,0 +1,113 @@
+using System.Globalization;
+
+namespace RedisLocking.Simulation.Tests.Store;
+
+/// <summary>
+/// The keys of a server, and the commands that the scripts of locks call. A reply is null, a <see cref="long"/>, a string, an array of
+/// replies, a <see cref="Status"/> or a <see cref="Refusal"/>. <c>StoreTests</c> holds it against Redis.
+/// </summary>
+internal sealed partial class Keyspace(IHost host)
+{
+    private static readonly Status Ok = new("OK");
+    private static readonly Refusal WrongType = new("WRONGTYPE Operation against a key holding the wrong kind of value");
+    private static readonly Refusal OutOfMemory = new("OOM command not allowed when used memory > 'maxmemory'.");
+    private static readonly Refusal NoReplicas = new("NOREPLICAS Not enough good replicas to write.");
+
+    private Dictionary<string, Entry> _keys = [];
+    private bool _hasWritten;
+
+    /// <summary>Whether <c>maxmemory</c> is reached. A script may then add data only after it has written.</summary>
+    public bool IsFull { get; set; }
+
+    /// <summary>Whether all writes are refused, as with too few replicas for <c>min-replicas-to-write</c>.</summary>
+    public bool LacksReplicas { get; set; }
+
+    public long Now => host.Microseconds / 1000;
+
+    public Entry? this[string key]
+    {
+        get => _keys.TryGetValue(key, out var entry) && entry.Ends >= Now ? entry : null;
+        set
+        {
+            if (value is null)
+                _keys.Remove(key);
+            else
+                _keys[key] = value;
+            host.OnChanged(key, value);
+        }
+    }
+
+    public Dictionary<string, Entry> Snapshot() => new(_keys);
+
+    public void Restore(Dictionary<string, Entry> snapshot)
+    {
+        var keys = _keys.Keys.Union(snapshot.Keys).ToList();
+        _keys = new(snapshot);
+        foreach (var key in keys)
+            host.OnChanged(key, snapshot.GetValueOrDefault(key));
+    }
+
+    /// <summary>Call it before each script, and before each command outside of one.</summary>
+    public void BeginCall() => _hasWritten = false;
+
+    public object? Run(string command, string[] words)
+    {
+        var addsData = command is "SET" or "APPEND" or "ZADD";
+        if (!addsData && command is not ("DEL" or "DELIFEQ" or "PEXPIRE" or "ZREM" or "ZPOPMIN" or "ZREMRANGEBYSCORE"))
+            return command[0] == 'Z' ? OnSet(command, words) : Read(command, words);
+        if (LacksReplicas)
+            return NoReplicas;
+        if (IsFull && addsData && !_hasWritten)
+            return OutOfMemory;
+        _hasWritten = true;
+        return command[0] == 'Z' ? OnSet(command, words) : Write(command, words);
+    }
+
+    private static long Whole(string word) => long.Parse(word, CultureInfo.InvariantCulture);
+
+    private object? Read(string command, string[] words) => command switch
+    {
+        "GET" => this[words[0]] is { } entry ? entry.Text ?? (object)WrongType : null,
+        "MGET" => Array.ConvertAll(words, key => (object?)this[key]?.Text),
+        "EXISTS" => (long)words.Count(key => this[key] is not null),
+        "PTTL" => this[words[0]] is not { } entry ? -2 : entry.Ends == Entry.Never ? -1 : entry.Ends - Now,
+        "TYPE" => new Status(this[words[0]] is not { } entry ? "none" : entry.Text is null ? "zset" : "string"),
+        "TIME" => new object[] { host.Microseconds / 1_000_000, host.Microseconds % 1_000_000 },
+        "INFO" => host.Info,
+        "PUBSUB" => new object[] { words[1], host.IsSubscribed(words[1]) ? 1L : 0L },
+        "PUBLISH" => Publish(words[0], words[1]),
+        _ => throw new NotSupportedException($"The simulated Redis does not know {command}."),
+    };
+
+    private object? Write(string command, string[] words) => (command, this[words[0]]) switch
+    {
+        ("DEL", _) => (long)words.Count(Delete),
+        ("DELIFEQ", var entry) => entry?.Text == words[1] && Delete(words[0]) ? 1L : 0L,
+        ("SET", not null) when words.AsSpan(2).Contains("NX") => null,
+        ("SET", _) => Put(words[0], new Entry(words[1], [], words is [_, _, .., "PX", var ttl] ? Now + Whole(ttl) : Entry.Never), Ok),
+        ("APPEND", { Text: { } text } entry) => Put(words[0], entry with { Text = text + words[1] }, (long)text.Length + words[1].Length),
+        ("PEXPIRE", null) => 0L,
+        ("PEXPIRE", var entry) => Put(words[0], Whole(words[1]) > 0 ? entry with { Ends = Now + Whole(words[1]) } : null, 1L),
+        _ => throw new NotSupportedException($"The simulated Redis does not know {command} {string.Join(' ', words)}."),
+    };
+
+    private object Put(string key, Entry? entry, object reply)
+    {
+        this[key] = entry;
+        return reply;
+    }
+
+    private bool Delete(string key)
+    {
+        if (this[key] is null)
+            return false;
+        this[key] = null;
+        return true;
+    }
+
+    private long Publish(string channel, string message)
+    {
+        host.Publish(channel, message);
+        return host.IsSubscribed(channel) ? 1 : 0;
+    }
+}

@@ -1,0 +1,95 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using System.Reflection;
+using System.Security.Cryptography;
+using System.Text;
+using RedisLocking.Scripting;
+using StackExchange.Redis;
+
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>The few members of StackExchange.Redis that a provider calls, on a simulated <see cref="Connection"/>.</summary>
+internal sealed class Client
+{
+    private static readonly EndPoint Address = new IPEndPoint(IPAddress.Loopback, 0);
+
+    private readonly Connection _connection;
+    private readonly bool _hasNativeDelete;
+    private readonly IDatabase _database;
+    private readonly ISubscriber _subscriber;
+    private EventHandler<ConnectionFailedEventArgs>? _onRestored;
+
+    public Client(Connection connection, bool hasNativeDelete)
+    {
+        (_connection, _hasNativeDelete) = (connection, hasNativeDelete);
+        (Multiplexer, _database, _subscriber) = (Create<IConnectionMultiplexer>(), Create<IDatabase>(), Create<ISubscriber>());
+        connection.OnReconnected = () => _onRestored?.Invoke(this, new(this, Address, ConnectionType.Interactive, ConnectionFailureType.None, null!, ""));
+    }
+
+    public IConnectionMultiplexer Multiplexer { get; }
+
+    public static RedisResult ToResult(object? reply) => reply switch
+    {
+        long number => RedisResult.Create(number, ResultType.Integer),
+        string text => RedisResult.Create((RedisValue)Encoding.Latin1.GetBytes(text)),
+        object?[] replies => RedisResult.Create(Array.ConvertAll(replies, ToResult)),
+        _ => RedisResult.Create(RedisValue.Null),
+    };
+
+    private static string[] Words<T>(T[] values) => Array.ConvertAll(values, value => value!.ToString()!);
+
+    private static RedisScript? ScriptOf(byte[] hash) => RedisScript.Find(Convert.ToHexStringLower(hash));
+
+    private T Create<T>()
+    {
+        var proxy = DispatchProxy.Create<T, Proxy>();
+        ((Proxy)(object)proxy!).Client = this;
+        return proxy;
+    }
+
+    private object? Invoke(string member, object?[] arguments) => (member, arguments) switch
+    {
+        ("GetDatabase", _) => _database,
+        ("ScriptEvaluateAsync", [byte[] hash, RedisKey[] keys, RedisValue[] values, _]) => _connection.SendAsync(new Call(ScriptOf(hash), Words(keys), Words(values), HasText: false)),
+        ("ExecuteAsync", [string command, ICollection<object> words, _]) => ExecuteAsync(command, Words(words.ToArray())),
+        ("GetSubscriber", _) => _subscriber,
+        ("SubscribeAsync", [RedisChannel channel, Action<RedisChannel, RedisValue> onMessage, _]) => Done(() => _connection.Subscribe(channel!, text => onMessage(channel, text))),
+        ("UnsubscribeAsync", [RedisChannel channel, ..]) => Done(() => _connection.Unsubscribe(channel!)),
+        ("add_ConnectionRestored", [EventHandler<ConnectionFailedEventArgs> handler]) => _onRestored = handler,
+        ("remove_ConnectionRestored", _) => _onRestored = null,
+        ("GetServers", _) => Array.Empty<IServer>(),
+        ("ConfigureAsync", _) => Task.FromResult(true),
+        ("get_IsConnected", _) => true,
+        ("get_Database", _) => 0,
+        ("get_Configuration" or "add_ConnectionFailed" or "remove_ConnectionFailed" or "add_ConfigurationChanged" or "remove_ConfigurationChanged", _) => null,
+        _ => throw new NotSupportedException($"The simulated client does not know {member}."),
+    };
+
+    private static Task Done(Action action)
+    {
+        action();
+        return Task.CompletedTask;
+    }
+
+    // Questions about the server are answered at once, because they have no part in the protocol.
+    [SuppressMessage("Security", "CA5350", Justification = "Redis names cached scripts by their SHA-1.")]
+    private Task<RedisResult> ExecuteAsync(string command, string[] words)
+    {
+        if (command == "COMMAND")
+            return Task.FromResult(ToResult(new object?[] { null, _hasNativeDelete ? "DELIFEQ" : null }));
+        if (command == "DELIFEQ" && words[1].Length > 0)
+            return _connection.SendAsync(new Call(Script: null, words[..1], words[1..], HasText: false));
+        if (command != "EVAL" || ScriptOf(SHA1.HashData(Encoding.UTF8.GetBytes(words[0]))) is not { Operation: not "denied" } script)
+            return Task.FromResult(ToResult(0L));
+        var firstArgument = 2 + int.Parse(words[1]);
+        return _connection.SendAsync(new Call(script, words[2..firstArgument], words[firstArgument..], HasText: true));
+    }
+
+    [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
+    internal class Proxy : DispatchProxy
+    {
+        public Client Client { get; set; } = null!;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => Client.Invoke(targetMethod!.Name, args!);
+    }
+}

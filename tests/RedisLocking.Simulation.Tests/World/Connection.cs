@@ -1,0 +1,163 @@
+using System.Buffers.Binary;
+using System.Text;
+using RedisLocking.Simulation.Tests.Store;
+using StackExchange.Redis;
+
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>The way between one process and one server, with its faults.</summary>
+internal sealed class Connection(Run run, Process process, Server server)
+{
+    /// <summary>The longest way of a late packet.</summary>
+    public static readonly TimeSpan Latest = TimeSpan.FromSeconds(8);
+
+    private readonly Dictionary<string, Action<string>> _subscribers = [];
+    private readonly HashSet<string> _subscribed = [];
+    private TimeSpan _outageUntil;
+    private TimeSpan _lastToServer;
+    private TimeSpan _lastToProcess;
+
+    /// <summary>Called in the process when the connection broke and is back.</summary>
+    public Action? OnReconnected { get; set; }
+
+    private Scenario Scenario => run.Scenario;
+
+    public bool IsSubscribed(string channel) => !process.HasEnded && _subscribed.Contains(channel);
+
+    public void Subscribe(string channel, Action<string> onMessage)
+    {
+        _subscribers[channel] = onMessage;
+        ToServer(() => _subscribed.Add(channel));
+    }
+
+    public void Unsubscribe(string channel) => _subscribers.Remove(channel);
+
+    public void LoseSubscriptions() => _subscribed.Clear();
+
+    public void Publish(string channel, string message)
+    {
+        if (!IsSubscribed(channel))
+            return;
+
+        // Messages have their own connection.
+        if (Way(keepsOrder: false, ref _lastToProcess) is { } way)
+            process.After(way, Deliver);
+
+        void Deliver()
+        {
+            run.Trace?.Invoke($"{process.Name} hears '{message}'");
+            _subscribers.GetValueOrDefault(channel)?.Invoke(message);
+        }
+    }
+
+    public void BeginOutage(TimeSpan duration)
+    {
+        run.Trace?.Invoke($"{process.Name} has no network to {server.Name} for {duration.TotalMilliseconds:0} ms");
+        _outageUntil = run.Now + duration;
+    }
+
+    public void Reconnect() => process.After(server.Downtime + run.Dice.UpTo(Scenario.Latency), () => OnReconnected?.Invoke());
+
+    /// <summary>Sends a call. Its task never completes if the call or its answer is lost.</summary>
+    public Task<RedisResult> SendAsync(Call call)
+    {
+        var answer = new TaskCompletionSource<RedisResult>();
+        if (process.HasEnded)
+            return answer.Task;
+        run.Trace?.Invoke($"{process.Name} sends {call}");
+        if (Scenario.Happens(Fault.Refused))
+        {
+            Fail(ConnectionError(ConnectionFailureType.UnableToResolvePhysicalConnection, "it was not sent"));
+            return answer.Task;
+        }
+
+        ToServer(RunCall);
+        if (call.MayRepeat && Scenario.Happens(Fault.Repeated))
+            run.Timeline.After(LateWay(), () => WhenUp(RunCall));
+        if (Scenario.Happens(Fault.Cut))
+            process.After(Scenario.Latency + run.Dice.UpTo(Scenario.Latency), Cut);
+        if (Scenario.Happens(Fault.Pause) && run.Dice.Chance(0.2))
+            process.After(TimeSpan.Zero, () => process.Pause(LateWay()));
+        return answer.Task;
+
+        void RunCall()
+        {
+            var (reply, ranAt) = (server.Run(call, process.IsOlder), run.Now);
+            run.Trace?.Invoke($"    {server.Name} runs {call}: {Describe(reply)}");
+            run.History.OnCall(server, call);
+            if (Way(Scenario.KeepsOrder, ref _lastToProcess) is { } way)
+                process.After(way, () => Answer(reply, ranAt));
+        }
+
+        void Answer(object? reply, TimeSpan ranAt)
+        {
+            if (reply is Refusal refusal)
+            {
+                Fail(new RedisServerException(default, CommandFlags.None, refusal.Text));
+            }
+            else if (!answer.Task.IsCompleted)
+            {
+                run.Trace?.Invoke($"{process.Name} gets the answer of {server.Name} to {call}");
+                process.Answers.Add((ranAt, run.Now));
+                answer.SetResult(Client.ToResult(reply));
+            }
+        }
+
+        // When the client is closed, it fails its calls with the exceptions of its sockets.
+        void Cut()
+        {
+            const string Why = "the connection broke";
+            if (!answer.Task.IsCompleted)
+                Reconnect();
+            Fail(run.Dice.Chance(0.2) ? new IOException(Why) : ConnectionError(ConnectionFailureType.SocketFailure, Why));
+        }
+
+        void Fail(Exception error)
+        {
+            if (answer.Task.IsCompleted)
+                return;
+            run.Trace?.Invoke($"{process.Name} gives up {call}: {error.Message}");
+            answer.SetException(error);
+        }
+    }
+
+    private static RedisConnectionException ConnectionError(ConnectionFailureType type, string why) => new(type, CommandFlags.None, why);
+
+    private static string Describe(object? reply) => reply switch
+    {
+        object?[] replies => string.Join(' ', replies.Select(Describe)),
+        string bytes when bytes.Length % sizeof(long) == 0 && bytes.Any(char.IsControl) =>
+            string.Join(' ', Encoding.Latin1.GetBytes(bytes).Chunk(sizeof(long)).Select(number => BinaryPrimitives.ReadInt64BigEndian(number))),
+        _ => $"{reply}",
+    };
+
+    private void ToServer(Action onArrival)
+    {
+        if (Way(Scenario.KeepsOrder, ref _lastToServer) is { } way)
+            run.Timeline.After(way, () => WhenUp(onArrival));
+    }
+
+    private void WhenUp(Action action)
+    {
+        if (server.Downtime > TimeSpan.Zero)
+            run.Timeline.After(server.Downtime, () => WhenUp(action));
+        else
+            action();
+    }
+
+    /// <summary>How long a packet takes. Null if it is lost.</summary>
+    private TimeSpan? Way(bool keepsOrder, ref TimeSpan lastArrival)
+    {
+        if ((run.Now < _outageUntil && !Scenario.IsHealed) || Scenario.Happens(Fault.Lost))
+            return null;
+        if (Scenario.Happens(Fault.Late))
+            return LateWay();
+        var way = run.Dice.UpTo(Scenario.Latency);
+        if (!keepsOrder)
+            return way;
+        lastArrival = run.Now + way > lastArrival ? run.Now + way : lastArrival;
+        return lastArrival - run.Now;
+    }
+
+    private TimeSpan LateWay() => run.Dice.Scale(Scenario.Latency, Latest);
+}

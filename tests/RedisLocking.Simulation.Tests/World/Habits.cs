@@ -1,0 +1,65 @@
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>The choices of a worker: what it requests, and how long everything takes.</summary>
+/// <param name="run">The run.</param>
+/// <param name="process">The worker's process.</param>
+/// <param name="number">The worker's number in its process.</param>
+internal sealed class Habits(Run run, Process process, int number)
+{
+    private static readonly TimeSpan Moment = TimeSpan.FromMicroseconds(10);
+
+    private Scenario Scenario => run.Scenario;
+
+    private Dice Dice => run.Dice;
+
+    private bool IsCrowded => Scenario.Load == Load.Crowded;
+
+    public int Turns() => Scenario.Load switch { Load.Herd => 1, Load.Backlog => 2, Load.Crowded => Dice.Between(1, 5), _ => Dice.Between(1, 3) };
+
+    public TimeSpan Rest() => Scenario.Load is Load.Herd or Load.Backlog || Dice.Chance(IsCrowded ? 0.8 : 0.5) ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2));
+
+    public bool UsesSession() => Scenario.HasSessions && Dice.Chance(0.6);
+
+    public Request Request()
+    {
+        if (Scenario.Load == Load.Herd)
+            return new Request([$"order:{100 + number}"], Reads: false, new LeaseOptions { Ttl = Scenario.Ttl - TimeSpan.FromMilliseconds(number) }, TimeSpan.Zero);
+        var names = Scenario.HasAllOf ? Dice.OneOf<string[]>([World.Request.Main], [World.Request.Second], [World.Request.Second, World.Request.Main]) : [World.Request.Main];
+        var isPlain = Scenario.Load == Load.Backlog;
+        var options = new LeaseOptions
+        {
+            Ttl = Scenario.HasMixedTtls && !isPlain ? Scenario.Ttl - TimeSpan.FromMilliseconds(Dice.Between(0, 2)) : null,
+            Owner = Dice.Chance(0.1) && !isPlain ? $"owner{number}" : null,
+            MinHold = !process.IsOlder && Dice.Chance(0.5) ? Scenario.MinHold : null,
+        };
+        return new Request(names, Scenario.HasReaders && Dice.Chance(0.6), options, Wait());
+    }
+
+    public TimeSpan Wait() => Scenario.Load is Load.Patient or Load.Backlog
+        ? Timeout.InfiniteTimeSpan
+        : Dice.OneOf(TimeSpan.Zero, GivingUpTime(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan);
+
+    /// <summary>When it cancels its request. Null if it does not.</summary>
+    public TimeSpan? Cancellation() => Dice.Chance(IsCrowded ? 0.3 : 0.2) ? GivingUpTime(TimeSpan.FromSeconds(3)) : null;
+
+    public bool Exchanges() => Scenario.HasExchanges && Dice.Chance(0.5);
+
+    public bool ReleasesInBackground() => Scenario.ReleasesInBackground && Dice.Chance(0.8);
+
+    // Often near the longest hold, where renewals get shorter. A long TTL is there to show leftovers, and would only cost steps here.
+    public TimeSpan HoldingTime()
+    {
+        var longest = Scenario.Ttl.TotalSeconds > 10 ? TimeSpan.FromSeconds(1) : 1.1 * (Scenario.MaxHold ?? (1.5 * Scenario.Ttl));
+        return Scenario.Load switch
+        {
+            Load.Patient => Dice.UpTo(TimeSpan.FromSeconds(8)),
+            Load.Herd => 2 * Scenario.Ttl,
+            Load.Backlog => Scenario.LocalPassBudget,
+            Load.Crowded when Dice.Chance(0.85) => Dice.UpTo(Scenario.Latency),
+            _ => Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, longest), longest - Dice.UpTo(longest / 2)),
+        };
+    }
+
+    // In a crowd, waiters leave while permits pass, and leave their tokens and places to later ones.
+    private TimeSpan GivingUpTime(TimeSpan longest) => IsCrowded ? Moment + Dice.UpTo(6 * Scenario.Latency) : Dice.Scale(Moment, longest);
+}

@@ -1,0 +1,43 @@
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>What a worker asks for.</summary>
+/// <param name="Names">One lock, or both for <c>AllOf</c>.</param>
+/// <param name="Reads">Whether it is a reader of <see cref="Main"/>.</param>
+/// <param name="Options">Its lease settings.</param>
+/// <param name="Wait">How long it waits.</param>
+internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options, TimeSpan Wait)
+{
+    /// <summary>The lock whose kind the scenario chooses. All others are mutexes.</summary>
+    public const string Main = "order:1";
+
+    public const string Second = "order:2";
+
+    public ILockSession? Session { get; init; }
+
+    /// <summary>The reader's lease that it upgrades.</summary>
+    public ILockLease? Upgraded { get; init; }
+
+    public static string KeyOf(string name) => $"locks:{{{name}}}";
+
+    public ValueTask<ILockLease?> SendAsync(ILockProvider locks, Scenario scenario, CancellationToken cancellationToken)
+    {
+        if (Upgraded is not null)
+            return Upgraded.TryUpgradeAsync(Wait, cancellationToken);
+        var parts = Array.ConvertAll(Names, name =>
+            Session is not null ? Session.Mutex(name)
+            : name != Main || scenario.Permits is not { } permits ? locks.Mutex(name, Options)
+            : !scenario.HasReaders ? locks.Semaphore(name, permits, Options)
+            : Reads ? locks.ReadLock(name, Options)
+            : locks.WriteLock(name, Options));
+        return (parts is [var only] ? only : Session?.AllOf(parts) ?? locks.AllOf(parts)).TryAcquireAsync(Wait, cancellationToken);
+    }
+
+    /// <summary>Whether a process keeps the order of the two.</summary>
+    public bool IsLike(Request other) =>
+        Names is [var name] && other.Names is [var otherName] && name == otherName && Upgraded is null && other.Upgraded is null
+        && (Reads, Session, Options.Ttl, Options.Owner, Options.MinHold) == (other.Reads, other.Session, other.Options.Ttl, other.Options.Owner, other.Options.MinHold);
+
+    public override string ToString() =>
+        $"{string.Join(" and ", Names)}{(Upgraded is not null ? " as an upgrade" : Reads ? " to read" : "")}{(Session is null ? "" : " in a session")}"
+        + $"{(Options.MinHold is null ? "" : " with MinHold")}, and waits {(Wait < TimeSpan.Zero ? "without end" : $"{Wait.TotalMilliseconds:0.###} ms")}";
+}
