@@ -22,7 +22,8 @@ dotnet build Libraries.slnx --configuration Release --nologo --verbosity quiet -
 
 for project in "${projects[@]}"; do
   name=$(basename "$project" .csproj)
-  mkdir -p "packages/$name/lib/net10.0" "$baselines/$name"
+  [ -d "$baselines/$name" ] || continue # It has no public types.
+  mkdir -p "packages/$name/lib/net10.0"
   cp "src/$name/obj/Release/net10.0/ref/$name.dll" "packages/$name/lib/net10.0/"
   cat >"packages/$name/$name.nuspec" <<NUSPEC
 <package>
