@@ -103,8 +103,11 @@ keeps_replicas() {
 
 check_upgrades() {
   local commit
-  for commit in "${releases[@]}"; do
+  # Later charts cannot be installed with an empty list.
+  for commit in "${releases[@]:0:2}"; do
     check "An empty list of prefixes widens no key of $commit" refuses_emptied_prefixes "$commit"
+  done
+  for commit in "${releases[@]}"; do
     check "Generated Secrets of $commit stay when they are named as existing ones" keeps_secrets_in_use install_released "$commit"
     check "A move of the locks of $commit needs a confirmation" confirms_a_move "$commit"
   done
