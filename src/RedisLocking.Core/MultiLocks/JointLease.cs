@@ -8,7 +8,8 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
 {
     private readonly ILockLease[] _parts;
     private readonly int[]? _order;
-    private CancellationTokenSource? _lost;
+    private JointLoss? _lost;
+    private bool _isReleased;
 
     /// <param name="parts">The leases in the order in which the caller named their locks. The first gives this lease its name and its token.</param>
     /// <param name="order">
@@ -33,15 +34,7 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
 
     public bool ReleasesInBackground => Array.TrueForAll(_parts, static part => part is IBackgroundReleasable { ReleasesInBackground: true });
 
-    public CancellationToken Lost
-    {
-        get
-        {
-            // Each part reads its clock. The link to its token is a callback, which may not have run yet.
-            var lost = Volatile.Read(ref _lost) ?? MakeLost();
-            return !lost.IsCancellationRequested && Array.Find(_parts, static part => part.Lost.IsCancellationRequested) is { } ended ? ended.Lost : lost.Token;
-        }
-    }
+    public CancellationToken Lost => Link(ref _lost, static part => part.Lost).Token;
 
     public void ThrowIfLost()
     {
@@ -52,6 +45,8 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
     // A part that is released again returns the result of its first release, so this class does not need to remember it.
     public ValueTask<bool> ReleaseAsync()
     {
+        UnlinkShared();
+
         // All releases are sent before the first answer is awaited. They share a round trip, and a failure of one does
         // not stop the others.
         var allOurs = true;
@@ -70,6 +65,7 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
 
     public ValueTask DisposeAsync()
     {
+        UnlinkShared();
         List<Task>? unanswered = null;
         for (var index = 0; index < _parts.Length; index++)
         {
@@ -141,13 +137,23 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
         }
     }
 
-    private CancellationTokenSource MakeLost()
+    // This method checks for a release after it has written the link, and a release checks for a link after it has written the flag, each
+    // with a memory barrier. So one of them sees the other.
+    private JointLoss Link(ref JointLoss? link, Func<ILockLease, CancellationToken> tokenOf)
     {
-        var made = CancellationTokenSource.CreateLinkedTokenSource([.. _parts.Select(part => part.Lost)]);
-        if (Interlocked.CompareExchange(ref _lost, made, null) is not { } earlier)
-            return made;
+        if (Volatile.Read(ref link) is { } known)
+            return known;
 
-        made.Dispose();
-        return earlier;
+        var made = new JointLoss(_parts, tokenOf);
+        var earlier = Interlocked.CompareExchange(ref link, made, null);
+        if (earlier is not null || Volatile.Read(ref _isReleased))
+            made.UnlinkShared();
+        return earlier ?? made;
+    }
+
+    private void UnlinkShared()
+    {
+        Interlocked.Exchange(ref _isReleased, true);
+        Volatile.Read(ref _lost)?.UnlinkShared();
     }
 }

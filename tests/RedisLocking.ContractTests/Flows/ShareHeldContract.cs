@@ -38,6 +38,29 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_finished_AllOf_leaves_no_callback_on_the_lease_that_it_has_shared(bool readsLostBeforeRelease)
+    {
+        var partition = Locks.Mutex("partition", Shared);
+        CancellationToken finished = default, unfinished = default;
+
+        await partition.RunAsync(async (_, stop) =>
+        {
+            unfinished = (await Locks.AllOf(partition, Locks.Mutex("message:1")).AcquireAsync(TimeSpan.Zero, stop)).Lost;
+            var both = await Locks.AllOf(partition, Locks.Mutex("message:2")).AcquireAsync(TimeSpan.Zero, stop);
+            if (!readsLostBeforeRelease)
+                await both.DisposeAsync();
+            finished = both.Lost;
+            await both.DisposeAsync();
+        }).WithPatience();
+
+        // The later callback runs first.
+        await unfinished.CancelledAsync();
+        finished.IsCancellationRequested.ShouldBeFalse();
+    }
+
     [Fact]
     public async Task The_holder_of_another_flow_is_not_shared()
     {
