@@ -12,7 +12,7 @@ namespace RedisLocking.Leases;
 /// is released, lost, detached, closed with its session, or replaced by an upgrade or a downgrade. The provider adds its clock and the release in its
 /// store.
 /// </summary>
-internal abstract class LockLease : ILockLease, IDetachable
+internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 {
     private const int Held = 0, IsLost = 1, IsReleased = 2, IsUpgraded = 3, IsDowngraded = 4, IsDetached = 5, IsClosed = 6;
 
@@ -20,6 +20,7 @@ internal abstract class LockLease : ILockLease, IDetachable
     private CancellationTokenSource? _lost;
     private CancellationTokenSource? _ended;
     private TaskCompletionSource<bool>? _release;
+    private LeaseSuccession? _succession;
 
     protected LockLease(FencingToken fencingToken) => FencingToken = fencingToken;
 
@@ -49,6 +50,17 @@ internal abstract class LockLease : ILockLease, IDetachable
     /// <summary>Like <see cref="Lost"/>, but also cancelled by a release, a detach or an exchange. For calls that share the lease.</summary>
     public CancellationToken Ended => Lost is { IsCancellationRequested: true } lost ? lost : (Volatile.Read(ref _ended) ?? MakeEnded()).Token;
 
+    public bool IsReplaced => Volatile.Read(ref _state) is IsUpgraded or IsDowngraded or IsDetached;
+
+    public ILockLease Latest => Volatile.Read(ref _succession)?.Latest ?? this;
+
+    public CancellationToken LostWithReplacements => this switch
+    {
+        not IReadWriteLease => Lost,
+        { IsReplaced: true, Succession.Latest.WasReleasedTooLate: true } => new CancellationToken(canceled: true),
+        _ => Succession.Lost,
+    };
+
     /// <summary>Whether the lease still has the lock, by the clock now.</summary>
     public bool IsLive
     {
@@ -75,6 +87,10 @@ internal abstract class LockLease : ILockLease, IDetachable
     protected abstract string WhyLost { get; }
 
     private bool IsLostOrClosed => Volatile.Read(ref _state) is IsLost or IsClosed;
+
+    private bool WasReleasedTooLate => Volatile.Read(ref _release)?.Task is { IsCompletedSuccessfully: true, Result: false };
+
+    private LeaseSuccession Succession => Volatile.Read(ref _succession) ?? Interlocked.CompareExchange(ref _succession, new(this), null) ?? _succession;
 
     public void ThrowIfLost()
     {
@@ -175,6 +191,13 @@ internal abstract class LockLease : ILockLease, IDetachable
 
     /// <summary>Call it once, after <see cref="TryExchange"/> has returned true.</summary>
     public void EndExchanged() => EndByHolder();
+
+    /// <summary>Records the lease that has replaced this one in an exchange. Call it before the holder gets that lease.</summary>
+    public void ContinueAs(LockLease next)
+    {
+        Volatile.Write(ref next._succession, Succession);
+        Succession.Add(next);
+    }
 
     /// <summary>
     /// Ends the lease because its session is closed. This is like a release, but <see cref="Lost"/> notifies the holder. A later release frees the lock, as

@@ -18,7 +18,13 @@ public static class DistributedLockExtensions
     /// held from the start of the body to its end. Use <see cref="TryRunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/> if a held lock is not an error.
     /// <see cref="ILockLeaseAccessor"/> gives the lease while the body runs.
     /// </summary>
-    /// <remarks>With <see cref="LeaseOptions.ReleaseInBackground"/>, the store does not confirm that. A loss that only the store knows is then logged.</remarks>
+    /// <remarks>
+    /// <para>With <see cref="LeaseOptions.ReleaseInBackground"/>, the store does not confirm that. A loss that only the store knows is then logged.</para>
+    /// <para>
+    /// If the body upgrades or downgrades the lease, this method watches and releases the new lease in its place. The body may release that
+    /// lease sooner, or detach the lease. The promise then ends at that moment.
+    /// </para>
+    /// </remarks>
     /// <param name="distributedLock">The lock.</param>
     /// <param name="body">The work. Its token is cancelled if the lease is lost or <paramref name="cancellationToken"/> is cancelled.</param>
     /// <param name="cancellationToken">Stops waiting for the lock, and cancels the body's token.</param>
@@ -87,28 +93,50 @@ public static class DistributedLockExtensions
 
     private static async Task<TResult> RunUnderAsync<TResult>(ILockLease lease, Func<ILockLease, CancellationToken, Task<TResult>> body, CancellationToken cancellationToken)
     {
-        await using (lease.ConfigureAwait(false))
+        try
         {
-            using var linked = cancellationToken.CanBeCanceled ? CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, cancellationToken) : null;
+            var lost = LostOf(lease);
+            using var linked = cancellationToken.CanBeCanceled ? CancellationTokenSource.CreateLinkedTokenSource(lost, cancellationToken) : null;
             TResult result;
             try
             {
                 using (Flow.Enter(lease, lease.Parts))
-                    result = await body(lease, linked?.Token ?? lease.Lost).ConfigureAwait(false);
+                    result = await body(lease, linked?.Token ?? lost).ConfigureAwait(false);
             }
-            catch (OperationCanceledException stopped) when (lease.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            catch (OperationCanceledException stopped) when (LostOf(lease).IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
                 throw new LockLostException(lease.Name, $"The lease of lock '{lease.Name}' was lost while the work under it ran; the work was cancelled.", stopped);
             }
 
-            await EnsureHeldToTheEndAsync(lease).ConfigureAwait(false);
+            await EnsureReleaseFindsItHeldAsync(LatestUnlessLost(lease)).ConfigureAwait(false);
             return result;
+        }
+        finally
+        {
+            await lease.DisposeAsync().ConfigureAwait(false);
+            if (lease is IReplaceableLease { IsReplaced: true } replaced)
+                await replaced.Latest.DisposeAsync().ConfigureAwait(false);
         }
     }
 
-    private static async Task EnsureHeldToTheEndAsync(ILockLease lease)
+    private static CancellationToken LostOf(ILockLease lease) => lease is IReplaceableLease replaceable ? replaceable.LostWithReplacements : lease.Lost;
+
+    /// <exception cref="LockLostException">The lease was lost, or the one that has replaced it.</exception>
+    private static ILockLease LatestUnlessLost(ILockLease lease)
     {
-        lease.ThrowIfLost();
+        if (lease is not IReplaceableLease { IsReplaced: true } replaced)
+        {
+            lease.ThrowIfLost();
+            return lease;
+        }
+
+        return replaced.LostWithReplacements.IsCancellationRequested
+            ? throw new LockLostException(lease.Name, $"The lease that replaced the one of lock '{lease.Name}' was lost while the work under it ran.")
+            : replaced.Latest;
+    }
+
+    private static async Task EnsureReleaseFindsItHeldAsync(ILockLease lease)
+    {
         if (lease is IBackgroundReleasable { ReleasesInBackground: true })
             return;
         try

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.AspNetCore.Requests;
 
@@ -23,8 +24,9 @@ internal sealed class AbortOnLoss : IAsyncDisposable
         _ofServer = context.RequestAborted;
 
         // The later of two callbacks runs first, and the token must not wait for the server.
-        _abort = lease.Lost.UnsafeRegister(static abort => ((AbortOnLoss)abort!).BeginAbort(), this);
-        _aborted = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, _ofServer);
+        var lost = lease.LostWithReplacements();
+        _abort = lost.UnsafeRegister(static abort => ((AbortOnLoss)abort!).BeginAbort(), this);
+        _aborted = CancellationTokenSource.CreateLinkedTokenSource(lost, _ofServer);
         context.RequestAborted = _aborted.Token;
     }
 
@@ -37,7 +39,7 @@ internal sealed class AbortOnLoss : IAsyncDisposable
         _aborted.Dispose();
 
         // The endpoint may have noticed the loss and ended before the request was aborted.
-        if (_lease.Lost.IsCancellationRequested)
+        if (_lease.LostWithReplacements().IsCancellationRequested)
             _context.Abort();
     }
 

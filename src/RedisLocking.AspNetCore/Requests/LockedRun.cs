@@ -53,7 +53,8 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
     {
         try
         {
-            if (!await lease.ReleaseAsync().ConfigureAwait(false))
+            var wasHeld = await lease.ReleaseAsync().ConfigureAwait(false);
+            if (!wasHeld || lease is IReplaceableLease { IsReplaced: true, LostWithReplacements.IsCancellationRequested: true })
                 logger.Lost(tags.Route);
         }
         catch (Exception failure)

@@ -1,3 +1,5 @@
+using RedisLocking.Transactions;
+
 namespace RedisLocking.Messages;
 
 /// <summary>Watches the lease of a running handler, and applies the policy if it is lost.</summary>
@@ -16,14 +18,14 @@ internal sealed class LeaseWatch : IDisposable
         _lease = lease;
         _whenLost = whenLost;
         _caller = caller;
-        _stop = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, caller);
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(lease.LostWithReplacements(), caller);
     }
 
     /// <summary>The token for the handler. It is cancelled with the sender's token, and when the lease is lost.</summary>
     public CancellationToken Token => _stop.Token;
 
     /// <summary>Whether a handler stopped because the lease was lost, and not because its caller cancelled it.</summary>
-    public bool StoppedByLoss => _lease.Lost.IsCancellationRequested && !_caller.IsCancellationRequested;
+    public bool StoppedByLoss => _lease.LostWithReplacements().IsCancellationRequested && !_caller.IsCancellationRequested;
 
     public LockLostException ToException(OperationCanceledException stopped) =>
         new(_lease.Name, $"The lease of lock '{_lease.Name}' was lost while its request was handled, and the handler stopped.", stopped);
@@ -31,7 +33,7 @@ internal sealed class LeaseWatch : IDisposable
     /// <summary>Throws if the lease was lost and the policy is to abort, even if the handler did not notice the loss.</summary>
     public void ThrowIfToAbort()
     {
-        if (_whenLost == WhenLost.Abort && _lease.Lost.IsCancellationRequested)
+        if (_whenLost == WhenLost.Abort && _lease.LostWithReplacements().IsCancellationRequested)
             throw Lost();
     }
 

@@ -1,14 +1,16 @@
 using RedisLocking.DetachedLeases;
 using RedisLocking.Leases;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.MultiLocks;
 
 /// <summary>Several leases that were taken together, as one. It is lost as soon as one of them is lost, and releases all of them.</summary>
-internal sealed class JointLease : ILockLease, IBackgroundReleasable
+internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceableLease
 {
     private readonly ILockLease[] _parts;
     private readonly int[]? _order;
     private JointLoss? _lost;
+    private JointLoss? _lostWithReplacements;
     private bool _isReleased;
 
     /// <param name="parts">The leases in the order in which the caller named their locks. The first gives this lease its name and its token.</param>
@@ -35,6 +37,14 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
     public bool ReleasesInBackground => Array.TrueForAll(_parts, static part => part is IBackgroundReleasable { ReleasesInBackground: true });
 
     public CancellationToken Lost => Link(ref _lost, static part => part.Lost).Token;
+
+    public bool IsReplaced => Array.Exists(_parts, static part => part is IReplaceableLease { IsReplaced: true });
+
+    public ILockLease Latest => IsReplaced ? new JointLease(Array.ConvertAll(_parts, HeldLeaseExtensions.Latest), _order) : this;
+
+    public CancellationToken LostWithReplacements => Array.Exists(_parts, static part => part is IReadWriteLease)
+        ? Link(ref _lostWithReplacements, HeldLeaseExtensions.LostWithReplacements).Token
+        : Lost;
 
     public void ThrowIfLost()
     {
@@ -155,5 +165,6 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable
     {
         Interlocked.Exchange(ref _isReleased, true);
         Volatile.Read(ref _lost)?.UnlinkShared();
+        Volatile.Read(ref _lostWithReplacements)?.UnlinkShared();
     }
 }

@@ -5,4 +5,11 @@ internal static class HeldLeaseExtensions
 {
     /// <summary>The leases of the single locks, as their provider has granted them.</summary>
     public static IReadOnlyList<ILockLease> Singles(this ILockLease lease) => lease.Parts is { Count: > 0 } parts ? [.. parts.SelectMany(Singles)] : [lease];
+
+    /// <inheritdoc cref="IReplaceableLease.Latest"/>
+    public static ILockLease Latest(this ILockLease lease) => lease is IReplaceableLease replaceable ? replaceable.Latest : lease;
+
+    /// <inheritdoc cref="IReplaceableLease.LostWithReplacements"/>
+    public static CancellationToken LostWithReplacements(this ILockLease lease) =>
+        lease is IReplaceableLease replaceable ? replaceable.LostWithReplacements : lease.Lost;
 }

@@ -25,14 +25,15 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = 
 
     public IReadOnlyList<ILockLease> Parts { get; } = [owned];
 
-    /// <summary>Shares a lease that the flow runs under.</summary>
+    /// <summary>Shares a lease that the flow runs under, or the one that has replaced it.</summary>
     /// <inheritdoc cref="ThrowIfLess"/>
     /// <exception cref="LockLostException">The lease has ended.</exception>
     public static SharedLease Of(ILockLease held, LockAccess wanted, string caller)
     {
-        ThrowIfLess(held, wanted, caller);
-        held.ThrowIfLost();
-        return new SharedLease(held);
+        var latest = held.Latest();
+        ThrowIfLess(latest, wanted, caller);
+        latest.ThrowIfLost();
+        return new SharedLease(latest);
     }
 
     /// <param name="held">The lease of a single lock.</param>

@@ -71,6 +71,7 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
     /// <summary>Ends the lease after an upgrade or a downgrade.</summary>
     public void EndReplaced(InMemoryLease next)
     {
+        ContinueAs(next);
         EndExchanged();
         if (!WasUpgraded)
             return;

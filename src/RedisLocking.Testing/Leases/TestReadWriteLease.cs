@@ -59,6 +59,8 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
 
         EndExchanged();
         _store.History.Add(LockEventKind.Released, Name, FencingToken);
-        return _store.Grant(next, MaxHold);
+        var lease = _store.Grant(next, MaxHold);
+        ContinueAs(lease);
+        return lease;
     }
 }

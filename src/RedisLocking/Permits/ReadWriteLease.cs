@@ -59,6 +59,7 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, Hold h
             ThrowIfLost();
         }
 
+        ContinueAs((LockLease)next);
         EndExchanged();
         Hold.Supersede();
         return next;

@@ -35,6 +35,21 @@ public sealed class LossTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_handler_is_stopped_when_the_lease_of_its_upgrade_is_lost()
+    {
+        _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { MaxHold = MaxHold, Mode = LockMode.Read });
+        _app.Handle<Pay, string>(async (_, stop) =>
+        {
+            await using var writer = await _app.Accessor.Lease!.UpgradeAsync(TimeSpan.Zero, stop);
+            _app.Time.Advance(MaxHold);
+            writer.Lost.IsCancellationRequested.ShouldBeTrue();
+            throw new OperationCanceledException(writer.Lost);
+        });
+
+        await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new Pay(1)));
+    }
+
+    [Fact]
     public async Task A_handler_that_its_caller_stops_is_cancelled_and_not_lost()
     {
         using var caller = new CancellationTokenSource();
