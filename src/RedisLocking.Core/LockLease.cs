@@ -151,6 +151,11 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         }
     }
 
+    /// <summary>Lets <see cref="LeaseOptions.MinHold"/> count from now. Call it before a caller gets a lease that has waited for other locks.</summary>
+    public virtual void RestartMinHold()
+    {
+    }
+
     /// <summary>Disposes a lease that no caller has used. Its lock is free at once, whatever its <see cref="LeaseOptions.MinHold"/>.</summary>
     public static ValueTask GiveBackAsync(ILockLease unused)
     {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using RedisLocking.Leases;
 using RedisLocking.Locks;
 
 namespace RedisLocking.MultiLocks;
@@ -24,8 +25,12 @@ internal readonly record struct JointAttempt(ILockLease[]? Leases, LockName? Ref
     /// <exception cref="LockConflictException">The attempt ended with a conflict, and the caller asked for an exception.</exception>
     public ILockLease? ToLease(int[] order, TimeSpan wait, OnConflict onConflict)
     {
-        if (Leases is { } leases)
-            return new JointLease(leases, order);
-        return onConflict == OnConflict.ReturnNull ? null : throw Deadlock ?? new LockConflictException(Refused!, wait, RetryAfter);
+        if (Leases is not { } leases)
+            return onConflict == OnConflict.ReturnNull ? null : throw Deadlock ?? new LockConflictException(Refused!, wait, RetryAfter);
+
+        // A shared part is no LockLease, and keeps the time of its outer call.
+        foreach (var lease in leases)
+            (lease as LockLease)?.RestartMinHold();
+        return new JointLease(leases, order);
     }
 }

@@ -13,6 +13,7 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
     private readonly long _grantedAt;
     private readonly TimeProvider _time;
     private readonly ILeaseTable _table;
+    private long _minHoldFrom;
     private Alarm? _maxHold;
     private Action? _whenEnded;
     private string? _whyLost;
@@ -26,7 +27,7 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
         LeaseId = grant.LeaseId;
         Terms = grant.Terms;
         Place = new LinkedListNode<IHolder>(this);
-        _grantedAt = grant.GrantedAt;
+        _grantedAt = _minHoldFrom = grant.GrantedAt;
         _time = grant.Time;
         _table = table;
     }
@@ -66,7 +67,9 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
     public override FlowRules Rules => _table.Rules;
 
     /// <summary>The rest of its MinHold. Null if there is none.</summary>
-    public TimeSpan? MinHoldLeftAt(GrantMoment now) => Terms.MinHoldLeftAfter(_time.GetElapsedTime(_grantedAt, now.Timestamp));
+    public TimeSpan? MinHoldLeftAt(GrantMoment now) => Terms.MinHoldLeftAfter(_time.GetElapsedTime(_minHoldFrom, now.Timestamp));
+
+    public override void RestartMinHold() => _minHoldFrom = _time.GetTimestamp();
 
     /// <summary>Ends the lease after an upgrade or a downgrade.</summary>
     public void EndReplaced(InMemoryLease next)

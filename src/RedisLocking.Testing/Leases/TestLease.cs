@@ -42,6 +42,8 @@ internal class TestLease : LockLease, ITestHold
     /// <summary>The lease of the in-memory provider.</summary>
     public ILockLease Inside => _granted;
 
+    public override void RestartMinHold() => (_granted as LockLease)?.RestartMinHold();
+
     /// <summary>Called once, before the code under test gets the lease.</summary>
     public void StartMaxHold()
     {

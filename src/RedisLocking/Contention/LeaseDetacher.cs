@@ -27,7 +27,7 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     {
         LongestTtl.ThrowIfExceeded(longestTtl, ttl, "a handle of lock", hold.Keys.Name, nameof(ttl));
         var secret = DetachedGrant.NewSecret();
-        var minHold = hold.For.MinHoldLeftAfter(host.Clock.Now - hold.Lease!.GrantedAt);
+        var minHold = hold.For.MinHoldLeftAfter(host.Clock.Now - hold.Lease!.MinHoldFrom);
         var before = DetachedGrant.IdBeforeToken(hold.Keys.Name, hold.For.Owner, ttl, minHold, secret);
         var token = await LeaseReplacement.RunAsync(
             hold,

@@ -14,6 +14,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
     private readonly Hold _hold;
     private readonly int _pass;
     private volatile bool _guardsData;
+    private TimeSpan _minHoldDelay;
 
     /// <summary>Creates a lease. <paramref name="pass"/> is its number among the leases of the hold, starting at 0.</summary>
     public RedisLease(Hold hold, FencingToken token, int pass)
@@ -41,6 +42,9 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
     /// <summary>The coordinator sets it before any other code gets the lease.</summary>
     public TimeSpan GrantedAt { get; set; }
+
+    /// <summary>When <see cref="MinHold"/> began.</summary>
+    public TimeSpan MinHoldFrom => GrantedAt + _minHoldDelay;
 
     public override string LeaseId => _pass == 0 ? _hold.Id : string.Create(CultureInfo.InvariantCulture, $"{_hold.Id}.{_pass}");
 
@@ -106,6 +110,8 @@ internal class RedisLease : LockLease, IBackgroundReleasable
     public int? Database => Host.Connection?.Database;
 
     public override FlowRules Rules => Host.Rules;
+
+    public override void RestartMinHold() => _minHoldDelay = MinHold is null ? TimeSpan.Zero : Host.Clock.Now - GrantedAt;
 
     /// <summary>Called when the hold has ended.</summary>
     public void LoseWithHold() => Lose();

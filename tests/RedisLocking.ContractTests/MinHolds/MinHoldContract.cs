@@ -109,6 +109,29 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
     }
 
     [Fact]
+    public async Task The_time_of_several_locks_counts_from_the_grant_of_the_last()
+    {
+        var both = await TakeBothLateAsync(Briefly, locks => locks.AcquireAsync(LongWait));
+
+        await both.DisposeAsync();
+
+        var waiting = OtherLocks.Mutex("a").AcquireAsync(LongWait).AsTask();
+        await PassBriefAsync();
+        await using var next = await waiting.WithPatience();
+        ShouldBeBriefAfter(next, both.Parts[1].FencingToken);
+    }
+
+    [Fact]
+    public async Task The_MaxHold_of_each_of_several_locks_counts_from_its_own_grant()
+    {
+        await using var both = await TakeBothLateAsync(Briefly with { MaxHold = 4 * Brief }, locks => locks.AcquireAsync(LongWait));
+
+        await Provider.PassAsync(3 * Brief);
+
+        Should.Throw<LockLostException>(both.ThrowIfLost).Name.Value.ShouldBe("a");
+    }
+
+    [Fact]
     public async Task Each_of_several_locks_has_its_own()
     {
         await Locks.AllOf(Locks.Mutex("a", AnHour), Locks.Mutex("b")).RunAsync((_, _) => Task.CompletedTask).WithPatience();

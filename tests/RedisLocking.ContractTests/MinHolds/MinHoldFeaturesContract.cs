@@ -88,6 +88,21 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
     }
 
     [Fact]
+    public async Task The_time_of_a_handle_of_several_locks_counts_from_the_grant_of_the_last()
+    {
+        var detached = OtherLocks.Attach((await TakeBothLateAsync(Briefly, locks => locks.TryAcquireDetachedAsync(LongWait)))!);
+
+        await detached.ReleaseAsync().WithPatience();
+
+        var waiting = OtherLocks.Mutex("a").AcquireAsync(LongWait).AsTask();
+        await PassBriefAsync();
+        await using var next = await waiting.WithPatience();
+
+        // The handle has the rest of the time that was left when it was made.
+        TimeSpan.FromMicroseconds(next.FencingToken.Value - detached.FencingToken.Value).ShouldBeGreaterThan(Brief / 2);
+    }
+
+    [Fact]
     public async Task A_handle_that_is_never_released_ends_by_its_TTL()
     {
         var lease = await Locks.Mutex("report", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();

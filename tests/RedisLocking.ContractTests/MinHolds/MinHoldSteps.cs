@@ -26,6 +26,16 @@ public abstract class MinHoldSteps(ProviderFixture fixture) : ProviderContract(f
         await Provider.PassAsync(0.1 * Brief);
     }
 
+    /// <summary>Takes the mutexes "a" and "b" together. The caller has "a" for longer than <see cref="Brief"/> before it gets "b".</summary>
+    protected async Task<T> TakeBothLateAsync<T>(LeaseOptions ofFirst, Func<IDistributedLock, ValueTask<T>> take)
+    {
+        var second = await OutsideOfTheFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience());
+        var both = take(Locks.AllOf(Locks.Mutex("a", ofFirst), Locks.Mutex("b"))).AsTask();
+        await Provider.PassAsync(2 * Brief);
+        await second.DisposeAsync();
+        return await both.WithPatience();
+    }
+
     protected async Task ShouldBeTakenAsync(HeldAs kind, LockName name)
     {
         (await Locks.Rival(kind, name).TryAcquireAsync().WithPatience()).ShouldBeNull();
