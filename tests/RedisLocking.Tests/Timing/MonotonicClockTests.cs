@@ -1,0 +1,61 @@
+using RedisLocking.TestSupport;
+using RedisLocking.Timing;
+
+namespace RedisLocking.Tests.Timing;
+
+public sealed class MonotonicClockTests(RedisServerFixture redis)
+{
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(10), Day = TimeSpan.FromDays(1);
+
+    private readonly ManualTime _machine = new();
+
+    [Fact]
+    public void A_clock_that_moves_only_its_date_lets_no_time_pass()
+    {
+        var time = new Calendar(_machine);
+        var clock = new MonotonicClock(time, _machine);
+
+        time.Today += Day;
+        _machine.Advance(Moment);
+
+        clock.Now.ShouldBe(Moment);
+    }
+
+    [Fact]
+    public void A_suspended_machine_is_noticed_under_such_a_clock()
+    {
+        var clock = new MonotonicClock(new Calendar(_machine), _machine);
+
+        _machine.StepWallClock(Day);
+        _machine.Advance(Moment);
+
+        clock.Now.ShouldBe(Day + Moment);
+    }
+
+    [Fact]
+    public async Task A_test_that_moves_only_its_date_loses_no_lease()
+    {
+        var time = new Calendar(TimeProvider.System);
+        var options = new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = Providers.NewPrefix() };
+        options.OperationDeadline = TimeSpan.FromSeconds(20);
+        await using var locks = new RedisLockProvider(options, time);
+        var lease = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
+
+        time.Today += Day;
+        await Task.Delay(Moment); // The clocks are compared once in a millisecond.
+
+        lease.ThrowIfLost();
+        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+    }
+
+    private sealed class Calendar(TimeProvider machine) : TimeProvider
+    {
+        public DateTimeOffset Today { get; set; } = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+        public override long TimestampFrequency => machine.TimestampFrequency;
+
+        public override DateTimeOffset GetUtcNow() => Today;
+
+        public override long GetTimestamp() => machine.GetTimestamp();
+    }
+}
