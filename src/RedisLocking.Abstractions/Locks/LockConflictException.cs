@@ -11,10 +11,9 @@ public class LockConflictException : LockException
         : base(name, waited > TimeSpan.Zero ? $"Lock '{name}' is held by somebody else; waited {waited.TotalSeconds:0.###} s for it." : $"Lock '{name}' is held by somebody else.", null)
         => RetryAfter = retryAfter;
 
-    private protected LockConflictException(string message, LockName name)
+    private protected LockConflictException(string message, LockName name, TimeSpan? retryAfter = null)
         : base(name, message, null)
-    {
-    }
+        => RetryAfter = retryAfter;
 
     /// <summary>When to try again: after 1 second, or sooner if the holder's lease must end sooner. Null if there is no hint.</summary>
     public TimeSpan? RetryAfter { get; }

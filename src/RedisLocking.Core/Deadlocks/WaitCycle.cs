@@ -15,6 +15,14 @@ internal sealed class WaitCycle(WaitRecord[] waits)
 
     public WaitRecord Victim => waits[0];
 
+    public IReadOnlyList<WaitRecord> Waits => waits;
+
+    /// <summary>Whether the cycle gets as much time as possible to end by itself.</summary>
+    public bool IsLate => Array.TrueForAll(waits, wait => wait.Rule == VictimRule.Late);
+
+    /// <summary>The victim's lock that another wait of the cycle wants.</summary>
+    public LockName FreedByVictim => waits[^1].Name;
+
     /// <summary>When the victim's wait is ended. The second release does not report its limits, so its waits get a quick victim too.</summary>
     public TimeSpan Due { get; } = Array.TrueForAll(waits, wait => wait.Rule == VictimRule.Late)
         ? waits.Min(wait => wait.Due) ?? waits.Max(wait => wait.Since) + WithoutLimit
@@ -23,7 +31,10 @@ internal sealed class WaitCycle(WaitRecord[] waits)
     public bool IsDue(TimeSpan now) => now >= Due && Array.TrueForAll(waits, wait => wait.Confirmed >= Due - MaxReportAge);
 
     /// <summary>The exception for the victim.</summary>
-    public LockDeadlockException ToException(TimeSpan now) => new([.. waits.Select(wait => wait.ToWait(now))]);
+    public LockDeadlockException ToException(TimeSpan now) => new(ToWaits(now));
+
+    /// <summary>The waits as users see them.</summary>
+    public LockWait[] ToWaits(TimeSpan now) => Array.ConvertAll(waits, wait => wait.ToWait(now));
 
     /// <summary>Logs a cycle that is not due yet.</summary>
     public void Log(ILogger logger, TimeSpan now)

@@ -33,6 +33,29 @@ internal sealed class WaitGraph
         return graph.AddInOrder(inOrder, isEnded: cycle => cycle.IsDue(now));
     }
 
+    /// <summary>Returns the locks that are held by the waits of the cycles, or by waits behind them, with the number of such holders.</summary>
+    public static Dictionary<LockName, (WaitCycle Cycle, int Holders)> FindBlockedLocks(IEnumerable<WaitRecord> waits, List<WaitCycle> cycles)
+    {
+        var waitsFor = waits.ToLookup(wait => wait.Name);
+        var blocked = new Queue<(WaitRecord Wait, WaitCycle Cycle)>(cycles.SelectMany(cycle => cycle.Waits, (cycle, wait) => (wait, cycle)));
+        Dictionary<LockName, (WaitCycle Cycle, int Holders)> locks = [];
+        HashSet<(LockName Name, long Token)> counted = [];
+        while (blocked.TryDequeue(out var next))
+        {
+            foreach (var hold in next.Wait.Holds)
+            {
+                if (!counted.Add(hold))
+                    continue;
+                var holders = locks.GetValueOrDefault(hold.Name).Holders + 1;
+                locks[hold.Name] = (next.Cycle, holders);
+                foreach (var behind in waitsFor[hold.Name].Where(wait => wait.Permits == holders))
+                    blocked.Enqueue((behind, next.Cycle));
+            }
+        }
+
+        return locks;
+    }
+
     /// <summary>Removes the waits that can end, and those that block no other wait, until only deadlocks are left.</summary>
     private static WaitGraph Reduce(IEnumerable<WaitRecord> waits)
     {

@@ -29,7 +29,7 @@ internal sealed class WaitRecord
 
     public required VictimRule Rule { get; init; }
 
-    /// <summary>Whether the caller gets null as a victim, and no exception.</summary>
+    /// <summary>Whether the wait is preferred as the victim: its caller gets null and no exception, or it must give way to an earlier cycle.</summary>
     public bool IsTry { get; init; }
 
     /// <summary>When a cycle with this wait needs its victim, so that the wait does not time out. Null if it has no limit.</summary>

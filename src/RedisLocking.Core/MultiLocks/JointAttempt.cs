@@ -11,7 +11,7 @@ namespace RedisLocking.MultiLocks;
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct JointAttempt(ILockLease[]? Leases, LockName? Refused, TimeSpan? RetryAfter)
 {
-    /// <summary>Set if the conflict is a deadlock whose victim is this caller.</summary>
+    /// <summary>Set if a deadlock has caused the conflict.</summary>
     public LockDeadlockException? Deadlock { get; init; }
 
     public static JointAttempt Granted(ILockLease[] leases) => new(leases, null, null);

@@ -60,7 +60,7 @@ internal static class Acquisition
         {
             return new LockHandle(await one.AcquireAsync(timeout, cancellationToken).ConfigureAwait(false));
         }
-        catch (Exception deadlock) when (deadlock is LockHeldByFlowException or LockDeadlockException)
+        catch (Exception deadlock) when (deadlock is LockHeldByFlowException or LockDeadlockException { IsVictim: true })
         {
             throw new DeadlockException(deadlock.Message, deadlock);
         }

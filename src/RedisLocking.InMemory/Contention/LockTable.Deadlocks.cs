@@ -9,7 +9,9 @@ namespace RedisLocking.Contention;
 internal sealed partial class LockTable
 {
     private readonly Dictionary<LockWaiter, LongWait> _longWaits = [];
+    private readonly RecentDeadlocks _recent = new();
     private long _lastWaitNumber;
+    private volatile bool _hasCycles;
 
     /// <summary>The clock of <see cref="GetLongWaits"/>.</summary>
     public TimeSpan Now => Time.GetElapsedTime(0);
@@ -32,7 +34,8 @@ internal sealed partial class LockTable
 
     private Alarm StartSearchTimer(LongWait wait)
     {
-        var alarm = new Alarm(Time, Time.GetTimestamp(), Rules.SearchAfter!.Value, () => AddLongWait(wait));
+        wait.GivesWay = _recent.MustGiveWay(Rules, wait.Since);
+        var alarm = new Alarm(Time, Time.GetTimestamp(), wait.GivesWay ? TimeSpan.Zero : Rules.SearchAfter!.Value, () => AddLongWait(wait));
         alarm.Start();
         return alarm;
     }
@@ -60,7 +63,10 @@ internal sealed partial class LockTable
         lock (_gate)
             waits = DescribeLongWaits_NeedsGate();
 
-        foreach (var cycle in WaitGraph.FindCycles(waits.Keys, now))
+        var cycles = WaitGraph.FindCycles(waits.Keys, now);
+        _hasCycles = cycles.Count > 0;
+        _recent.Add(waits.Keys, cycles, now, now);
+        foreach (var cycle in cycles)
         {
             var victim = waits[cycle.Victim];
             if (!cycle.IsDue(now))
@@ -115,13 +121,16 @@ internal sealed partial class LockTable
         Since = wait.Since,
         Confirmed = TimeSpan.MaxValue, // All waits are read under the gate, so none is outdated.
         Rule = Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,
-        IsTry = wait.OnConflict == OnConflict.ReturnNull,
+        IsTry = wait.OnConflict == OnConflict.ReturnNull || wait.GivesWay,
         Due = wait.Since + WaitRecord.DueAfter(wait.Limit),
         Owner = wait.Waiter.Terms.Owner,
     };
 
     private sealed record LongWait(LockWaiter Waiter, LockLease[] Held, TimeSpan Since, TimeSpan Limit, OnConflict OnConflict, long Number)
     {
+        /// <inheritdoc cref="RecentDeadlocks.MustGiveWay"/>
+        public bool GivesWay { get; set; }
+
         /// <summary>Set once the wait is the chosen victim of a cycle. Guarded by the gate.</summary>
         public (TimeSpan Due, Alarm Alarm)? NextSearch { get; set; }
     }

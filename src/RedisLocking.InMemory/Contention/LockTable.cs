@@ -45,7 +45,7 @@ internal sealed partial class LockTable : ILeaseTable
     /// <summary>Waits until a queued waiter gets the lock, or its wait ends.</summary>
     public async ValueTask<ILockLease?> WaitAsync(LockWaiter waiter, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        using var timeout = wait == Timeout.InfiniteTimeSpan ? null : new Alarm(Time, Time.GetTimestamp(), wait, () => TimeOut(waiter));
+        using var timeout = wait == Timeout.InfiniteTimeSpan ? null : new Alarm(Time, Time.GetTimestamp(), wait, () => TimeOut(waiter, wait, onConflict));
         timeout?.Start();
         using var search = StartSearchTimer(waiter, wait, onConflict);
         using var cancellation = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), null);
@@ -53,7 +53,7 @@ internal sealed partial class LockTable : ILeaseTable
         {
             return (await BlockedThread.Relay(waiter.Outcome).ConfigureAwait(false)).ToLease(waiter.Name, wait, onConflict);
         }
-        catch (LockDeadlockException deadlock)
+        catch (LockDeadlockException deadlock) when (deadlock.IsVictim)
         {
             // Logged here, because the timer that found the deadlock must not run the application's code.
             Rules.Logger.Deadlocked(deadlock.Name, deadlock.Message);
@@ -230,10 +230,19 @@ internal sealed partial class LockTable : ILeaseTable
         return upgrader;
     }
 
-    private void TimeOut(LockWaiter waiter)
+    private void TimeOut(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
     {
-        if (Leave(waiter) is { } holder)
-            waiter.End(LockAttempt.Conflict(holder.ExpiresIn));
+        // No search runs while a cycle waits for its victim, so the last result may be old.
+        if (_hasCycles && onConflict == OnConflict.Throw)
+            Search();
+        if (Leave(waiter) is not { } holder)
+            return;
+
+        var conflict = LockAttempt.Conflict(holder.ExpiresIn);
+        if (onConflict == OnConflict.Throw && _recent.ExplainTimeout(waiter.Name, waiter.Request.Permits, wait, conflict.RetryAfter, Now) is { } deadlock)
+            waiter.Refuse(deadlock);
+        else
+            waiter.End(conflict);
     }
 
     private void Cancel(LockWaiter waiter, CancellationToken cancellationToken)

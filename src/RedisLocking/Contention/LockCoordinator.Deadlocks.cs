@@ -8,6 +8,10 @@ internal partial class LockCoordinator
 {
     public FlowRules Rules => Host.Rules;
 
+    IDeadlockSearch? ILocalQueue.Deadlocks => _kind.Deadlocks;
+
+    int ILocalQueue.Permits => _kind.Permits;
+
     public void OnLongWait(Waiter waiter, ExecutionContext flow) => _kind.OnLongWait(waiter, flow);
 
     public BlockedWait? Describe(Waiter waiter)

@@ -26,6 +26,10 @@ internal sealed class WaiterGroup : ILocalQueue
 
     public LeaseTerms Terms { get; }
 
+    public IDeadlockSearch? Deadlocks => Kind.Deadlocks;
+
+    public int Permits => Kind.Permits;
+
     public LinkedListNode<WaiterGroup> Node { get; }
 
     public ref WaiterList Waiters => ref _waiters;

@@ -49,7 +49,7 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
             Since = _since,
             Confirmed = clock.Earliest(now),
             Rule = queue.Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,
-            IsTry = waiter.OnConflict == OnConflict.ReturnNull,
+            IsTry = waiter.OnConflict == OnConflict.ReturnNull || waiter.GivesWay,
             Due = _due,
             Owner = waiter.Terms.Owner,
         };

@@ -47,7 +47,8 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
     {
         if (attempt.Lease is not { } lease)
         {
-            GiveBack(() => _end.SetResult(JointAttempt.Conflict(NextLock.Name, attempt.RetryAfter)));
+            var conflict = JointAttempt.Conflict(NextLock.Name, attempt.RetryAfter) with { Deadlock = FindDeadlock(NextLock.Name, attempt) };
+            GiveBack(() => _end.SetResult(conflict));
             return;
         }
 

@@ -14,7 +14,10 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
     public override void End(LockAttempt attempt)
     {
         Disarm();
-        _end.SetResult(attempt);
+        if (attempt.Lease is null && FindDeadlock(name: null, attempt) is { } deadlock)
+            _end.SetException(deadlock);
+        else
+            _end.SetResult(attempt);
     }
 
     public override void Fail(Exception failure)

@@ -13,6 +13,12 @@ internal interface ILocalQueue
 
     FlowRules Rules { get; }
 
+    /// <summary>Null if its waits take no part in the search.</summary>
+    IDeadlockSearch? Deadlocks { get; }
+
+    /// <inheritdoc cref="BlockedWait.Permits"/>
+    int Permits { get; }
+
     /// <summary>Ends the wait after its timeout. Does nothing if the waiter has moved to another queue.</summary>
     void TimeOut(Waiter waiter);
 

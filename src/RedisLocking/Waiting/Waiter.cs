@@ -14,7 +14,7 @@ namespace RedisLocking.Waiting;
 /// then looks for the queue. The waiter checks the flags after it has joined a queue, so neither misses the other. Each
 /// queue has its own gate, so the waiter may have moved on in the meantime: see <see cref="IsIn_NeedsGate"/>.
 /// </remarks>
-internal abstract class Waiter : IScheduled
+internal abstract partial class Waiter : IScheduled
 {
     // A TimeSpan cannot hold much more, and a wait of 100 years never ends in practice.
     private static readonly TimeSpan LongestWait = TimeSpan.FromDays(36_500);
@@ -26,9 +26,6 @@ internal abstract class Waiter : IScheduled
     private volatile bool _due;
     private volatile bool _ended;
     private WheelLinks _links;
-
-    // Set while the wheel has this waiter for the search for deadlocks, and not yet for its timeout.
-    private ExecutionContext? _flow;
 
     protected Waiter(TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
     {
@@ -81,16 +78,6 @@ internal abstract class Waiter : IScheduled
 
     public OnConflict OnConflict { get; }
 
-    /// <summary>Set while the waiter is the chosen victim of a cycle. Ends it as that victim if the search is too late to do so.</summary>
-    public Action? BeforeTimeout
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    }
-
-    /// <summary>Whether the waiter can hold locks during its wait. Otherwise no other caller can wait for it.</summary>
-    protected virtual bool MayHoldLocks => FlowLeases.Any;
-
     /// <inheritdoc cref="BlockedWait.Taken"/>
     public virtual RedisLease[] Taken_NeedsGate() => [];
 
@@ -114,9 +101,9 @@ internal abstract class Waiter : IScheduled
         if (_ended) // Possibly before it joined a queue.
             return;
         Began = began;
-        if (Queue.Rules.Searches(Wait) && MayHoldLocks)
-            _flow = ExecutionContext.Capture();
-        Schedule(_flow is null ? Wait : Queue.Rules.SearchAfter!.Value);
+        if (Queue.Rules.Searches(Wait))
+            PrepareSearch();
+        Schedule(NextCall);
 
         if (!_cancellation.CanBeCanceled)
             return;
@@ -141,26 +128,12 @@ internal abstract class Waiter : IScheduled
     /// <inheritdoc cref="End"/>
     public abstract void Fail(Exception failure);
 
-    /// <summary>Ends the wait as the victim of a deadlock.</summary>
-    public void EndAsVictim(LockDeadlockException deadlock)
-    {
-        if (OnConflict == OnConflict.Throw)
-            Fail(deadlock);
-        else
-            End(LockAttempt.Conflict(holderExpiresIn: null));
-    }
-
     public void OnDue()
     {
-        if (_flow is { } flow)
+        if (TakeSearchStep() && (Wait == Timeout.InfiniteTimeSpan || Queue.Wheel.Now - Began < Wait))
         {
-            _flow = null;
-            Queue.OnLongWait(this, flow);
-            if (Wait == Timeout.InfiniteTimeSpan || Queue.Wheel.Now - Began < Wait)
-            {
-                Schedule(Wait);
-                return;
-            }
+            Schedule(NextCall);
+            return;
         }
 
         BeforeTimeout?.Invoke();

@@ -34,13 +34,14 @@ public abstract class DeadlockSteps(ProviderFixture fixture, DeadlockOptions? op
         return await task;
     }
 
-    protected Task PassUntilAsync(Func<Task<bool>> condition, string what) => Eventually.BecomesTrueAsync(
+    protected Task PassUntilAsync(Func<Task<bool>> condition, string what, TimeSpan? within = null) => Eventually.BecomesTrueAsync(
         async () =>
         {
             await Provider.PassAsync(SearchAfter);
             return await condition();
         },
-        what);
+        what,
+        within);
 
     protected async Task<LockDeadlockException[]> VictimsAsync(params Task<LockDeadlockException?>[] flows) =>
         [.. (await PassUntilAsync(Task.WhenAll(flows))).OfType<LockDeadlockException>()];

@@ -64,6 +64,92 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
     [Fact]
     public Task The_documented_retry_loop_finishes_ten_opposing_transfers() => TenOpposingTransfersShouldFinishAsync();
 
+    [Theory]
+    [InlineData("a")]
+    [InlineData("c")]
+    [InlineData("a", "free")]
+    public async Task A_wait_that_times_out_behind_a_cycle_is_told_that_cycle(params string[] names)
+    {
+        var (first, second) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(Locks.Mutex("b")));
+        var behind = await HoldAsync(Locks.Mutex("c"));
+        Task<LockDeadlockException?>[] waits =
+            [FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, Locks.Mutex("a")), FinishAsync(behind, Locks.Mutex("b"))];
+        await ListedAsync(3);
+
+        var waiting = OtherLocks.AllOf([.. names.Select(name => OtherLocks.Mutex(name))]).AcquireAsync(TimeSpan.FromSeconds(3)).AsTask();
+
+        var deadlock = await Should.ThrowAsync<LockDeadlockException>(PassUntilAsync(waiting));
+        (deadlock.Name.Value, deadlock.IsVictim).ShouldBe((names[0], false));
+        deadlock.Cycle.Select(wait => wait.Name.Value).ShouldBe(["a", "b"], ignoreOrder: true);
+        await first.Lease.DisposeAsync();
+        (await VictimsAsync(waits)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_wait_that_times_out_beside_a_cycle_gets_a_plain_conflict()
+    {
+        await using var busy = await HoldAsync(Locks.Semaphore("permits", 2));
+        var (first, second) = (await HoldAsync(Locks.AllOf(Locks.Mutex("a"), Locks.Semaphore("permits", 2))), await HoldAsync(Locks.Mutex("b")));
+        Task<LockDeadlockException?>[] waits = [FinishAsync(first, Locks.Mutex("b")), FinishAsync(second, Locks.Mutex("a"))];
+        await ListedAsync(2);
+
+        var waiting = OtherLocks.Semaphore("permits", 2).AcquireAsync(TimeSpan.FromSeconds(2)).AsTask();
+
+        (await Should.ThrowAsync<LockConflictException>(PassUntilAsync(waiting))).ShouldBeOfType<LockConflictException>();
+        await first.Lease.DisposeAsync();
+        (await VictimsAsync(waits)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_wait_that_times_out_before_the_victim_has_released_its_lock_is_told_the_cycle()
+    {
+        await using var first = await HoldAsync(Locks.Mutex("a"));
+        await using var second = await HoldAsync(OtherLocks.Mutex("b"));
+        var wait = TimeSpan.FromSeconds(4);
+        Task<ILockLease>[] waits = [first.Start(() => Locks.Mutex("b").AcquireAsync(wait)), second.Start(() => OtherLocks.Mutex("a").AcquireAsync(wait))];
+
+        var deadlocks = await PassUntilAsync(Task.WhenAll(waits.Select(one => Should.ThrowAsync<LockDeadlockException>(one))));
+
+        deadlocks.Count(deadlock => deadlock.IsVictim).ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_retry_loop_of_the_second_release_finishes_two_transfers_each_way(bool isInOneProcess)
+    {
+        var start = await HoldAsync(Locks.AllOf("a", "b"));
+        var back = isInOneProcess ? Locks : OtherLocks;
+        var (holders, bothHold) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        var transfers = Task.WhenAll(TransferAsync(Locks, "a", "b"), TransferAsync(Locks, "a", "b"), TransferAsync(back, "b", "a"), TransferAsync(back, "b", "a"));
+        await start.DisposeAsync();
+
+        await PassUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have ended", within: TimeSpan.FromMinutes(2));
+        await transfers;
+
+        async Task TransferAsync(ILockProvider locks, string from, string to)
+        {
+            // The shortest wait whose victim is ended a whole second before its timeout.
+            var wait = TimeSpan.FromSeconds(10);
+            for (var attempt = 1; ; attempt++)
+            {
+                try
+                {
+                    await using var first = await locks.Mutex(from).AcquireAsync(wait);
+                    if (Interlocked.Increment(ref holders) == 2)
+                        bothHold.SetResult();
+                    await bothHold.Task;
+                    await using var second = await locks.Mutex(to).AcquireAsync(wait);
+                    return;
+                }
+                catch (LockDeadlockException) when (attempt < 3)
+                {
+                    // The first lock is released here.
+                }
+            }
+        }
+    }
+
     private async Task PassUntilFoundAsync()
     {
         await ListedAsync(2);
