@@ -24,7 +24,7 @@ namespace RedisLocking.Optimistic;
 /// <c>AddRedisOptimisticStore</c> creates it. Each request is executed once or not at all, even if the connection fails:
 /// if an answer is lost, the request is sent again, and Redis recognizes it by its number.
 /// </summary>
-public sealed class RedisVersionedStore : IVersionedStore, IAsyncDisposable, IDisposable
+public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsyncDisposable, IDisposable
 {
     private const string LogCategory = "RedisLocking.Optimistic";
 
@@ -35,6 +35,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IAsyncDisposable, IDi
     private readonly EntryListing _listing;
     private readonly RedisStoreHistory _history;
     private readonly EndedLeases _endedLeases;
+    private readonly ScriptRunner _runner;
     private volatile bool _disposed;
 
     /// <summary>Creates a store with its own connection, which the first call opens.</summary>
@@ -80,9 +81,9 @@ public sealed class RedisVersionedStore : IVersionedStore, IAsyncDisposable, IDi
         _connection.WarnOfEviction("versioned values, or the records that keep a repeated request from running twice");
         _keys = new StoreKeys(options.KeyPrefix, options.Partition, _connection.Cluster);
         _metrics = new StoreMetrics(meterFactory);
-        var runner = new ScriptRunner(_connection, new KeySpace(options.KeyPrefix), clock);
-        _calls = new StoreCalls(runner, _keys, _metrics, options.OperationDeadline);
-        _listing = new EntryListing(_calls, new KeyScan(runner, options.OperationDeadline), _keys, _connection.Cluster);
+        _runner = new ScriptRunner(_connection, new KeySpace(options.KeyPrefix), clock);
+        _calls = new StoreCalls(_runner, _keys, _metrics, options.OperationDeadline);
+        _listing = new EntryListing(_calls, new KeyScan(_runner, options.OperationDeadline), _keys, _connection.Cluster);
         _history = new RedisStoreHistory(_calls, _keys, _connection, clock, _metrics);
         _endedLeases = new EndedLeases(_history.RemoveEndedAsync);
     }
@@ -95,6 +96,8 @@ public sealed class RedisVersionedStore : IVersionedStore, IAsyncDisposable, IDi
 
     /// <inheritdoc/>
     public IStoreHistory History => _history;
+
+    IEnumerable<ScriptRunner> IHasConnections.Runners => [_runner];
 
     /// <inheritdoc/>
     public async ValueTask<TransactionReply> ExecuteAsync(TransactionRequest request, CancellationToken cancellationToken = default)

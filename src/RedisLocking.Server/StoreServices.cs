@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Options;
 using RedisLocking.Configuration;
+using RedisLocking.DependencyInjection;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.Events;
 using RedisLocking.Server.Idempotency;
@@ -35,7 +36,8 @@ internal static class StoreServices
         {
             services.AddRedisLocking(redis);
             services.PostConfigure<RedisLockOptions>(locks => (locks.ConnectionString, locks.PasswordFile) = (connection, passwordFile));
-            services.AddSingleton<StoreConnection>();
+            services.AddSingleton(provider => StartConnector.Track(provider, ActivatorUtilities.CreateInstance<StoreConnection>(provider)));
+            StartConnector.Add<StoreConnection>(services, key: null);
             services.AddSingleton<RedisMemory>();
             services.AddSingleton<RedisMonitor>();
             services.AddHostedService(provider => provider.GetRequiredService<RedisMonitor>());

@@ -33,7 +33,7 @@ namespace RedisLocking;
 /// them. Locks that are not released end by their TTL, so no lock passes to another caller while the holder's code may
 /// still be running.
 /// </remarks>
-public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsafeStore, IRedisProvider, IAsyncDisposable, IDisposable
+public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsafeStore, IRedisProvider, IHasConnections, IAsyncDisposable, IDisposable
 {
     private readonly RedisLockOptions _options;
     private readonly LeaseTerms _defaults;
@@ -156,6 +156,8 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
     IJobRecords IKeepsJobs.JobRecords => _jobs;
 
     TimeSpan? IRedisProvider.LongestTtl => _options.RestartHoldOff;
+
+    IEnumerable<ScriptRunner> IHasConnections.Runners => _acks is null ? [Scripts.Runner] : [Scripts.Runner, _acks.Runner];
 
     /// <summary>The number of lease ids that are being swept. Tests use it to check that nothing is left behind.</summary>
     internal int Sweeping => _sweeper.Count;

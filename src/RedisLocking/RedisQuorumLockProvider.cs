@@ -30,7 +30,7 @@ namespace RedisLocking;
 /// passed. Before the first use no lock can be held, and <see cref="InitializeAsync"/> skips this time.
 /// </para>
 /// </remarks>
-public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore, IRedisProvider, IAsyncDisposable, IDisposable
+public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore, IRedisProvider, IHasConnections, IAsyncDisposable, IDisposable
 {
     private readonly RedisLockOptions _options;
     private readonly LeaseTerms _defaults;
@@ -92,6 +92,8 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
     }
 
     TimeSpan? IRedisProvider.LongestTtl => _options.HoldOff;
+
+    IEnumerable<ScriptRunner> IHasConnections.Runners => _servers.Select(server => server.Runner);
 
     /// <summary>
     /// Lets unused servers vote at once. Call it only before the first use: if a server has lost its data, its earlier

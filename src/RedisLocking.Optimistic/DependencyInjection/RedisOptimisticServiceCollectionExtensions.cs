@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.Configuration;
+using RedisLocking.DependencyInjection;
 using RedisLocking.Optimistic;
 using RedisLocking.Optimistic.Configuration;
 using StackExchange.Redis;
@@ -12,7 +13,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Registers a versioned store in Redis as <see cref="IVersionedStore"/>. It lives as long as the application.</summary>
 /// <remarks>
-/// The options are checked when the application starts. Redis is not: the first call connects, and throws
+/// When the host starts, it checks the options and connects. It waits at most 3 s for Redis, and starts without it too. A call then throws
 /// <see cref="StoreUnavailableException"/> if Redis does not answer.
 /// </remarks>
 public static class RedisOptimisticServiceCollectionExtensions
@@ -33,7 +34,7 @@ public static class RedisOptimisticServiceCollectionExtensions
 
     /// <summary>Adds a store that uses a connection of the application.</summary>
     /// <param name="services">The services to add to.</param>
-    /// <param name="connection">Returns the connection. Called once, when the store is first created.</param>
+    /// <param name="connection">Returns the connection. Called when the host starts, or when the store is needed sooner. If it throws, the next use calls it again.</param>
     /// <param name="configure">Sets other options.</param>
     public static IServiceCollection AddRedisOptimisticStore(this IServiceCollection services, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisStoreOptions>? configure = null)
     {
@@ -89,9 +90,10 @@ public static class RedisOptimisticServiceCollectionExtensions
         var name = key is null ? Options.Options.DefaultName : OptionsName.Of(key);
         configure(services.AddOptions<RedisStoreOptions>(name).ValidateOnStart());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<RedisStoreOptions>, RedisStoreOptionsValidator>());
+        StartConnector.Add<IVersionedStore>(services, key);
         return key is null
-            ? services.AddSingleton<IVersionedStore>(provider => Make(provider, name, connection))
-            : services.AddKeyedSingleton<IVersionedStore>(key, (provider, _) => Make(provider, name, connection));
+            ? services.AddSingleton<IVersionedStore>(provider => StartConnector.Track(provider, Make(provider, name, connection)))
+            : services.AddKeyedSingleton<IVersionedStore>(key, (provider, _) => StartConnector.Track(provider, Make(provider, name, connection)));
     }
 
     private static RedisVersionedStore Make(IServiceProvider services, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection)

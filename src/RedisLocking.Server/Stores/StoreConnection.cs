@@ -8,7 +8,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Server.Stores;
 
 /// <summary>The service's own connection to the Redis of the locks. It is used for the messages between replicas, for recorded answers, and to read its memory.</summary>
-internal sealed class StoreConnection : IAsyncDisposable
+internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
 {
     private readonly RedisConnection _connection;
     private readonly TimeSpan _deadline;
@@ -31,6 +31,8 @@ internal sealed class StoreConnection : IAsyncDisposable
 
     /// <summary>Runs scripts that may be sent again.</summary>
     public ScriptResender Scripts { get; }
+
+    public IEnumerable<ScriptRunner> Runners => [Scripts.Runner];
 
     /// <summary>The beginning of the service's keys and channels, which is that of the locks.</summary>
     public string KeyPrefix { get; }

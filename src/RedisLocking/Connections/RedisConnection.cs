@@ -5,8 +5,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// The connection to Redis: the application's own client, or ours. Our client is opened by the first call, so that a missing Redis does not delay the
-/// start of the application. After a failed attempt, the next call tries again. Our client is also replaced if a new one does better
+/// The connection to Redis: the application's own client, or ours. Our client is opened when the host starts, or by the first
+/// call. After a failed attempt, the next call tries again. Our client is also replaced if a new one does better
 /// (<see cref="ClientWatch"/>), so callers must not keep the result of <see cref="OpenAsync"/>.
 /// </summary>
 internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable

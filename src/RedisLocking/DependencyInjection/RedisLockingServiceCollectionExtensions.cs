@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking;
 using RedisLocking.Configuration;
+using RedisLocking.DependencyInjection;
 using RedisLocking.Development;
 using RedisLocking.Providers;
 using StackExchange.Redis;
@@ -15,7 +16,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <see cref="ILockAdministration"/>.
 /// </summary>
 /// <remarks>
-/// The options are checked when the application starts. Redis is not: the first lock connects, and throws
+/// When the host starts, it checks the options and connects. It waits at most 3 s for Redis, and starts without it too. A call then throws
 /// <see cref="LockUnavailableException"/> if Redis does not answer.
 /// </remarks>
 public static class RedisLockingServiceCollectionExtensions
@@ -36,7 +37,7 @@ public static class RedisLockingServiceCollectionExtensions
 
     /// <summary>Adds locks that use a connection of the application.</summary>
     /// <param name="services">The services to add to.</param>
-    /// <param name="connection">Returns the connection. Called once, when the provider is first created.</param>
+    /// <param name="connection">Returns the connection. Called when the host starts, or when the provider is needed sooner. If it throws, the next use calls it again.</param>
     /// <param name="configure">Sets other options.</param>
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisLockOptions>? configure = null)
     {
@@ -91,15 +92,16 @@ public static class RedisLockingServiceCollectionExtensions
             .ValidateOnStart());
         services.AddSingleton<IValidateOptions<RedisLockOptions>>(new RedisLockOptionsValidator(name));
         AttributeGuards.Add(services);
+        StartConnector.Add<ILockProvider>(services, key);
         if (key is null)
         {
-            services.AddSingleton<ILockProvider>(provider => Make(provider, name, connection));
+            services.AddSingleton<ILockProvider>(provider => StartConnector.Track(provider, Make(provider, name, connection)));
             services.AddSingleton(provider => AdministrationOf(provider.GetRequiredService<ILockProvider>()));
             ProviderServices.Add(services, provider => AnswersOf(provider.GetRequiredService<ILockProvider>()));
         }
         else
         {
-            services.AddKeyedSingleton<ILockProvider>(key, (provider, _) => Make(provider, name, connection));
+            services.AddKeyedSingleton<ILockProvider>(key, (provider, _) => StartConnector.Track(provider, Make(provider, name, connection)));
             services.AddKeyedSingleton(key, (provider, _) => AdministrationOf(provider.GetRequiredKeyedService<ILockProvider>(key)));
         }
 

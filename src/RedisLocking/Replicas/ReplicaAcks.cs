@@ -34,6 +34,8 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         _timeout = patience + operationDeadline;
     }
 
+    public ScriptRunner Runner => _runner;
+
     /// <summary>Completes when enough replicas have the grant of this lease.</summary>
     /// <exception cref="StoreFailure">Too few replicas have it, or this is unknown. The caller must give the grant back.</exception>
     public async Task WaitAsync(string lockKey, string leaseId)

@@ -1,0 +1,145 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using NSubstitute;
+using RedisLocking.TestSupport;
+using StackExchange.Redis;
+
+namespace RedisLocking.Tests.Configuration;
+
+public sealed class ConnectAtStartTests(RedisServerFixture redis) : IAsyncDisposable
+{
+    private readonly TcpProxy _network = TcpProxy.Start(redis.Server.Port);
+
+    public ValueTask DisposeAsync() => _network.DisposeAsync();
+
+    [Fact]
+    public async Task A_provider_connects_without_a_call()
+    {
+        using var host = await StartAsync(services => services.AddRedisLocking(_network.Endpoint));
+
+        await ShouldConnectAsync(host.Services.GetRequiredService<ILockProvider>(), connections: 1);
+    }
+
+    [Fact]
+    public async Task Each_keyed_provider_connects()
+    {
+        using var host = await StartAsync(services => services.AddKeyedRedisLocking("a", _network.Endpoint).AddKeyedRedisLocking("b", _network.Endpoint));
+
+        await ShouldConnectAsync(host.Services.GetRequiredKeyedService<ILockProvider>("a"), connections: 1);
+        await ShouldConnectAsync(host.Services.GetRequiredKeyedService<ILockProvider>("b"), connections: 1);
+    }
+
+    [Fact]
+    public async Task The_client_that_waits_for_replicas_connects_too()
+    {
+        using var host = await StartAsync(services => services.AddRedisLocking(_network.Endpoint, options => options.ReplicaAcks = 1));
+
+        await ShouldConnectAsync(host.Services.GetRequiredService<ILockProvider>(), connections: 2);
+    }
+
+    [Fact]
+    public async Task A_quorum_connects_to_each_server()
+    {
+        await using var second = TcpProxy.Start(redis.Server.Port);
+        await using var third = TcpProxy.Start(redis.Server.Port);
+
+        using var host = await StartAsync(services => services.AddRedisLocking(options => options.Quorum = [_network.Endpoint, second.Endpoint, third.Endpoint]));
+
+        await ShouldConnectAsync(host.Services.GetRequiredService<ILockProvider>(), connections: 3);
+    }
+
+    [Fact]
+    public async Task A_provider_that_the_application_has_wrapped_connects()
+    {
+        ILockProvider inner = null!;
+
+        using var host = await StartAsync(services =>
+        {
+            var create = services.AddRedisLocking(_network.Endpoint).Last(one => one.ServiceType == typeof(ILockProvider)).ImplementationFactory!;
+            services.AddSingleton(provider =>
+            {
+                inner = (ILockProvider)create(provider);
+                return Substitute.For<ILockProvider>();
+            });
+        });
+
+        host.Services.GetRequiredService<ILockProvider>().ShouldNotBeSameAs(inner);
+        await using var owned = (IAsyncDisposable)inner;
+        await ShouldConnectAsync(inner, connections: 1);
+    }
+
+    [Fact]
+    public async Task A_provider_that_a_test_has_replaced_is_not_created()
+    {
+        var isAsked = false;
+
+        using var host = await StartAsync(services => services
+            .AddRedisLocking(_network.Endpoint).AddSingleton(Substitute.For<ILockProvider>())
+            .AddKeyedRedisLocking("a", _ => Connect()).AddKeyedSingleton("a", Substitute.For<ILockProvider>()));
+
+        (_network.Accepted, isAsked).ShouldBe((0, false));
+
+        IConnectionMultiplexer Connect()
+        {
+            isAsked = true;
+            return Substitute.For<IConnectionMultiplexer>();
+        }
+    }
+
+    [Fact]
+    public async Task A_provider_that_cannot_be_created_fails_only_when_it_is_used()
+    {
+        using var host = await StartAsync(services => services.AddRedisLocking().AddKeyedRedisLocking("a", _ => throw new InvalidDataException()));
+
+        Should.Throw<InvalidOperationException>(() => host.Services.GetRequiredService<ILockProvider>()).Message.ShouldContain("ConnectionString");
+        Should.Throw<InvalidDataException>(() => host.Services.GetRequiredKeyedService<ILockProvider>("a"));
+    }
+
+    [Fact]
+    public async Task A_factory_that_blocks_does_not_stop_the_start()
+    {
+        var started = new TaskCompletionSource<IConnectionMultiplexer>();
+
+        using var host = await StartAsync(services => services.AddRedisLocking(_ => started.Task.GetAwaiter().GetResult()));
+
+        started.SetCanceled();
+    }
+
+    [Fact]
+    public async Task A_silent_Redis_does_not_stop_the_start_while_the_injected_clock_stands_still()
+    {
+        _network.HoldReplies();
+
+        using var host = await StartAsync(services => services.AddSingleton<TimeProvider>(new ManualTime()).AddRedisLocking($"{_network.Endpoint},connectTimeout=600000"));
+
+        _network.PassReplies();
+        await ShouldConnectAsync(host.Services.GetRequiredService<ILockProvider>(), connections: 1);
+    }
+
+    [Fact]
+    public async Task A_Redis_that_was_missing_at_the_start_is_not_waited_out_and_is_used_when_it_comes()
+    {
+        await _network.RefuseConnectionsAsync();
+        using var host = await StartAsync(services => services.AddRedisLocking(_network.Endpoint, options => options.MaxOutage = TimeSpan.FromHours(1)));
+        var locks = host.Services.GetRequiredService<ILockProvider>();
+
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithPatience());
+
+        _network.AcceptConnections();
+        await Eventually.BecomesTrueAsync(() => ((IHasConnections)locks).Runners.Single().Connection.WasConnected, "the client has connected");
+    }
+
+    private static async Task<IHost> StartAsync(Action<IServiceCollection> add)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        add(builder.Services);
+        var host = builder.Build();
+        await host.StartAsync().WithPatience();
+        return host;
+    }
+
+    // On a busy machine, the start may have stopped waiting.
+    private static Task ShouldConnectAsync(ILockProvider locks, int connections) => Eventually.BecomesTrueAsync(
+        () => ((IHasConnections)locks).Runners.Count(runner => runner.Connection is { WasConnected: true, Cluster.IsKnown: true }) == connections,
+        $"{connections} connections are open");
+}
