@@ -49,6 +49,26 @@ public sealed class LeaseEndTests
     }
 
     [Fact]
+    public async Task A_loss_of_the_lease_of_an_upgrade_aborts_the_request_and_is_logged()
+    {
+        await using var locks = new InMemoryLockProvider();
+        await using var app = await TestApp.StartAsync(
+            app => app.MapGet("/", async (HttpContext context, ILockLeaseAccessor held) =>
+            {
+                await using var writer = await held.Lease!.UpgradeAsync(TimeSpan.Zero);
+                await locks.Administration.ForceReleaseAsync("a");
+                await context.RequestAborted.CancelledAsync();
+            }).RequireLock("a", new LockPolicy { Mode = LockMode.Read, WhenLost = WhenLost.Abort }),
+            services: services => services.AddSingleton<ILockProvider>(locks),
+            onKestrel: true);
+
+        await Should.ThrowAsync<HttpRequestException>(() => app.Http.GetAsync("").WithPatience());
+
+        await Eventually.BecomesTrueAsync(() => app.Logs.Ours(LogLevel.Warning).Any(), "the loss is logged");
+        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("was lost before the request ended");
+    }
+
+    [Fact]
     public async Task A_release_that_fails_is_logged_and_the_request_is_answered_all_the_same()
     {
         await using var app = await TestApp.StartAsync(app => app.MapGet("/", () => "done").RequireLock("a"));

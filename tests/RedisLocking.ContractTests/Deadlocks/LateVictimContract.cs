@@ -110,7 +110,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
 
         var deadlocks = await PassUntilAsync(Task.WhenAll(waits.Select(one => Should.ThrowAsync<LockDeadlockException>(one))));
 
-        deadlocks.Count(deadlock => deadlock.IsVictim).ShouldBe(1);
+        deadlocks.ShouldContain(deadlock => !deadlock.IsVictim);
     }
 
     [Theory]

@@ -141,6 +141,21 @@ public sealed class LockTests : IDisposable
         _locks.Mutex("report").RunAsync(async (_, _) =>
             await Should.ThrowAsync<DeadlockException>(async () => await _provider.CreateLock("report").AcquireAsync()));
 
+    [Fact]
+    public async Task A_wait_behind_a_deadlock_of_other_callers_times_out()
+    {
+        var forever = System.Threading.Timeout.InfiniteTimeSpan;
+        await using var first = await HoldingFlow.StartAsync(() => _locks.Mutex("a").AcquireAsync(forever));
+        await using var second = await HoldingFlow.StartAsync(() => _locks.Mutex("b").AcquireAsync(forever));
+        _ = (first.Start(() => _locks.Mutex("b").AcquireAsync(forever)), second.Start(() => _locks.Mutex("a").AcquireAsync(forever)));
+        var (adapted, ours) = (_provider.CreateLock("a").AcquireAsync(Timeout).AsTask(), _locks.Mutex("a").AcquireAsync(Timeout).AsTask());
+
+        _time.Advance(Timeout);
+
+        await Should.ThrowAsync<LockDeadlockException>(ours.WithPatience());
+        await Should.ThrowAsync<TimeoutException>(adapted);
+    }
+
     [Theory]
     [InlineData(-2)]
     [InlineData(int.MaxValue + 1L)]
