@@ -34,7 +34,9 @@ public static class RedisOptimisticServiceCollectionExtensions
 
     /// <summary>Adds a store that uses a connection of the application.</summary>
     /// <param name="services">The services to add to.</param>
-    /// <param name="connection">Returns the connection. Called when the host starts, or when the store is needed sooner. If it throws, the next use calls it again.</param>
+    /// <param name="connection">
+    /// Returns the connection. Called when the host starts, or when the store is needed sooner. If it throws, the next use calls it again.
+    /// </param>
     /// <param name="configure">Sets other options.</param>
     public static IServiceCollection AddRedisOptimisticStore(this IServiceCollection services, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisStoreOptions>? configure = null)
     {

@@ -118,7 +118,8 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     public abstract Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl);
 
     /// <summary>When the MinHold of a lease ends. Null if this process knows that it has passed.</summary>
-    public virtual MinHoldEnd? FindMinHoldEnd(RedisLease lease) => lease.MinHoldFrom + lease.MinHold is { } end && end > Host.Clock.Now ? new MinHoldEnd(end) : null;
+    public virtual MinHoldEnd? FindMinHoldEnd(RedisLease lease) =>
+        lease.MinHoldFrom + lease.MinHold is { } end && end > Host.Clock.Now ? new MinHoldEnd(end) : null;
 
     /// <inheritdoc cref="MinHoldReleases.ReleaseAsync"/>
     public Task<bool> ReleaseAtAsync(LockKeys keys, string leaseId, MinHoldEnd end) => services.MinHolds.ReleaseAsync(store, keys, leaseId, end);

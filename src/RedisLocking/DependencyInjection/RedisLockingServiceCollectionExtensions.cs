@@ -37,7 +37,9 @@ public static class RedisLockingServiceCollectionExtensions
 
     /// <summary>Adds locks that use a connection of the application.</summary>
     /// <param name="services">The services to add to.</param>
-    /// <param name="connection">Returns the connection. Called when the host starts, or when the provider is needed sooner. If it throws, the next use calls it again.</param>
+    /// <param name="connection">
+    /// Returns the connection. Called when the host starts, or when the provider is needed sooner. If it throws, the next use calls it again.
+    /// </param>
     /// <param name="configure">Sets other options.</param>
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisLockOptions>? configure = null)
     {

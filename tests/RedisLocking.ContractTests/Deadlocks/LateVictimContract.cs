@@ -121,7 +121,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         var start = await HoldAsync(Locks.AllOf("a", "b"));
         var back = isInOneProcess ? Locks : OtherLocks;
         var (holders, bothHold) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        var transfers = Task.WhenAll(TransferAsync(Locks, "a", "b"), TransferAsync(Locks, "a", "b"), TransferAsync(back, "b", "a"), TransferAsync(back, "b", "a"));
+        var transfers = Task.WhenAll(
+            TransferAsync(Locks, "a", "b"), TransferAsync(Locks, "a", "b"), TransferAsync(back, "b", "a"), TransferAsync(back, "b", "a"));
         await start.DisposeAsync();
 
         await PassUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have ended", within: TimeSpan.FromMinutes(2));

@@ -3,7 +3,9 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.ReadWrite;
 
-/// <summary>A reader that becomes the writer and a writer that becomes a reader. The parts: the exchange (here), waiting for it, downgrades, refusals, RunAsync.</summary>
+/// <summary>
+/// A reader that becomes the writer and a writer that becomes a reader. The parts: the exchange (here), waiting for it, downgrades, refusals, RunAsync.
+/// </summary>
 public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {

@@ -43,7 +43,8 @@ public sealed class ConnectAtStartTests(RedisServerFixture redis) : IAsyncDispos
         await using var second = TcpProxy.Start(redis.Server.Port);
         await using var third = TcpProxy.Start(redis.Server.Port);
 
-        using var host = await StartAsync(services => services.AddRedisLocking(options => options.Quorum = [_network.Endpoint, second.Endpoint, third.Endpoint]));
+        using var host = await StartAsync(
+            services => services.AddRedisLocking(options => options.Quorum = [_network.Endpoint, second.Endpoint, third.Endpoint]));
 
         await ShouldConnectAsync(host.Services.GetRequiredService<ILockProvider>(), connections: 3);
     }
@@ -110,7 +111,8 @@ public sealed class ConnectAtStartTests(RedisServerFixture redis) : IAsyncDispos
     {
         _network.HoldReplies();
 
-        using var host = await StartAsync(services => services.AddSingleton<TimeProvider>(new ManualTime()).AddRedisLocking($"{_network.Endpoint},connectTimeout=600000"));
+        using var host = await StartAsync(
+            services => services.AddSingleton<TimeProvider>(new ManualTime()).AddRedisLocking($"{_network.Endpoint},connectTimeout=600000"));
 
         _network.PassReplies();
         await ShouldConnectAsync(host.Services.GetRequiredService<ILockProvider>(), connections: 1);
