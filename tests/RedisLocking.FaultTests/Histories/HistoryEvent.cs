@@ -28,7 +28,12 @@ internal sealed record Asked(TimeSpan At, string Process, int Ask, string Lock, 
     /// <summary>Whether no other process ever asks for this lock.</summary>
     public bool IsProbe => Lock.StartsWith(CampaignRules.ProbePrefix, StringComparison.Ordinal);
 
-    protected override string Says => $"asked {Ask} for {Lock} as {As}, ready to wait {Wait.TotalMilliseconds} ms";
+    /// <summary>How long the lock stays taken after its grant, even if it is released. Default: 0.</summary>
+    public TimeSpan MinHold { get; init; }
+
+    protected override string Says => $"asked {Ask} for {Lock} as {As}, ready to wait {Wait.TotalMilliseconds} ms{MinHoldText}";
+
+    private string MinHoldText => MinHold > TimeSpan.Zero ? $", MinHold {MinHold.TotalMilliseconds} ms" : "";
 }
 
 /// <summary>The answer arrived: the lease is the process's.</summary>
@@ -120,6 +125,18 @@ internal sealed record Failed(TimeSpan At, string Process, string Why) : History
 internal sealed record Stuck(TimeSpan At, string Process, string Lock) : HistoryEvent(At, Process)
 {
     protected override string Says => $"has left {Lock} in Redis";
+}
+
+/// <summary>The process has closed a provider with <c>DisposeAsync</c>, from <c>Began</c> until <c>At</c>.</summary>
+internal sealed record Closed(TimeSpan At, string Process, TimeSpan Began) : HistoryEvent(At, Process)
+{
+    protected override string Says => FormattableString.Invariant($"has closed a provider in {(At - Began).TotalMilliseconds:0} ms");
+}
+
+/// <summary>A counter of tokens was read, and then the clock of its server. So the counter was at least that far ahead.</summary>
+internal sealed record CounterRead(TimeSpan At, string Process, string Key, TimeSpan Lead) : HistoryEvent(At, Process)
+{
+    protected override string Says => FormattableString.Invariant($"{Key} is {Lead.TotalMilliseconds:0.0} ms ahead of the clock");
 }
 
 /// <summary>Something was done to a process, a server or the network, from <c>At</c> until <c>Until</c>.</summary>

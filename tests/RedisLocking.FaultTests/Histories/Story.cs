@@ -13,9 +13,9 @@ internal sealed class Story
     /// <summary>A lease that was asked for, held, looked at until its end and given back.</summary>
     public Story Held(
         string process, double from, double until, long token, double? asked = null, string of = "job", HeldAs? @as = null, string? id = null,
-        ReleaseOutcome outcome = ReleaseOutcome.Ours, double? notBefore = null)
+        ReleaseOutcome outcome = ReleaseOutcome.Ours, double? notBefore = null, double minHold = 0)
     {
-        var ask = Ask(process, asked ?? (from - 1), of, @as);
+        var ask = Ask(process, asked ?? (from - 1), of, @as, minHold);
         var granted = new Granted(Ms(from), process, ask, id ?? $"{process}/{ask}", token);
         return Then(notBefore is { } earliest ? granted with { NotBefore = Ms(earliest) } : granted)
             .Then(new Releasing(Ms(until), process, ask))
@@ -30,6 +30,13 @@ internal sealed class Story
         foreach (var make in then)
             Then(make(ask));
         return this;
+    }
+
+    /// <summary>A lease whose holder is told that it is lost.</summary>
+    public Story Loses(string process, double from, double at, string of)
+    {
+        var ask = Ask(process, from - 1, of, null);
+        return Then(new Granted(Ms(from), process, ask, $"{process}/{ask}", ask)).Then(new Lost(Ms(at), process, ask));
     }
 
     /// <summary>An ask, and what became of it.</summary>
@@ -57,10 +64,10 @@ internal sealed class Story
     /// <summary>The one violation that there is.</summary>
     public Violation OnlyViolation(CampaignRules? rules = null) => Check(rules).Violations.ShouldHaveSingleItem();
 
-    private int Ask(string process, double at, string of, HeldAs? @as)
+    private int Ask(string process, double at, string of, HeldAs? @as, double minHold = 0)
     {
         var ask = ++_asks;
-        Then(new Asked(Ms(at), process, ask, of, @as ?? HeldAs.Mutex, Ms(1000)));
+        Then(new Asked(Ms(at), process, ask, of, @as ?? HeldAs.Mutex, Ms(1000)) { MinHold = Ms(minHold) });
         return ask;
     }
 }

@@ -3,13 +3,22 @@ namespace RedisLocking.FaultTests.Histories.Checks;
 /// <summary>A lock without a holder does not stay in Redis, and is not reported as held.</summary>
 internal sealed class NoStuckLockCheck(TimeSpan patience) : IHistoryCheck
 {
+    // DisposeAsync gives up on grants without a holder after this time, and on releases later.
+    private static readonly TimeSpan ClosingMayGiveUp = TimeSpan.FromSeconds(1);
+
     public string Name => "no lock is stuck";
 
     public IEnumerable<Violation> Find(History history)
     {
         var asks = history.Asks.ToLookup(story => ((Asked)story[0]).Lock);
         foreach (var stuck in history.Events.OfType<Stuck>())
-            yield return Violation.Of(this, history, $"{stuck.Lock} stayed in Redis without a holder", [.. asks[stuck.Lock].SelectMany(story => story), stuck]);
+        {
+            HistoryEvent[] excerpt = [.. asks[stuck.Lock].SelectMany(story => story), stuck];
+            var first = excerpt.Min(one => one.At);
+            Closed[] closings = [.. history.Events.OfType<Closed>().Where(one => one.Process == stuck.Process && one.At > first && one.Began < stuck.At)];
+            if (closings.All(closed => closed.At - closed.Began < ClosingMayGiveUp))
+                yield return Violation.Of(this, history, $"{stuck.Lock} stayed in Redis without a holder", [.. excerpt, .. closings]);
+        }
 
         foreach (var stories in asks)
         {

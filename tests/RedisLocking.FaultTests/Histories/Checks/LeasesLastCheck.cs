@@ -1,0 +1,27 @@
+namespace RedisLocking.FaultTests.Histories.Checks;
+
+/// <summary>
+/// A long job keeps its lock. A busy machine can cost any lease, so a loss counts only while its witness is held: a much shorter lease of the same
+/// process, over the same network.
+/// </summary>
+internal sealed class LeasesLastCheck : IHistoryCheck
+{
+    public string Name => "a long job keeps its lock";
+
+    public IEnumerable<Violation> Find(History history)
+    {
+        foreach (var witness in history.Leases.Where(lease => lease.Lock.EndsWith(CampaignRules.WitnessSuffix, StringComparison.Ordinal)))
+        {
+            var prefix = witness.Lock[..^CampaignRules.WitnessSuffix.Length];
+            var lost = history.Leases
+                .Where(lease => lease.Lock.StartsWith(prefix, StringComparison.Ordinal) && lease.Asked.At >= witness.From)
+                .Where(lease => lease.Events.Any(one => one is Lost && one.At < witness.Until))
+                .ToList();
+            if (lost.Count == 0)
+                continue;
+
+            var sentence = $"{witness.Asked.Process} lost {lost.Count} of the leases {prefix}*, although Redis and the network were healthy";
+            yield return Violation.Of(this, history, sentence, [.. witness.Events, .. lost[0].Events]);
+        }
+    }
+}
