@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # A long fault campaign over all topologies:
 #
-#   tests/faults.sh [--minutes N] [--seed S] [--topology NAME] [--faults WORD,WORD] [--client least|newest|VERSION]
+#   tests/faults.sh [--minutes N] [--seed S] [--topology NAME] [--faults WORD,WORD] [--client least|newest|VERSION] [--no-build]
 #
 # Default: 60 minutes, seed 1, all faults, the newest StackExchange.Redis. --faults plays those whose names contain one of the words.
 # Prints the counts of each topology as it ends, and a table of all at the end; the exit code is 0 if there was no violation. A
 # violation is printed with its seed and the shortest excerpt, and drawn as an SVG whose path is printed.
+# With --no-build it uses the last build and its client, so several campaigns can run at the same time.
 #
 # Needs the .NET SDK and redis-server, as tests/run.sh does.
 set -euo pipefail
@@ -16,11 +17,14 @@ client_version() {
 }
 
 client=newest
+builds=true
 arguments=(campaign)
 while (($#)); do
   if [[ $1 == --client ]]; then
     client=${2:?--client needs least, newest or a version}
     shift
+  elif [[ $1 == --no-build ]]; then
+    builds=false
   else
     arguments+=("$1")
   fi
@@ -31,6 +35,8 @@ case $client in
   newest) client=$(client_version StackExchangeRedisVersion) ;;
 esac
 
-echo "StackExchange.Redis $client"
-dotnet build tests/RedisLocking.FaultTests --configuration Release --nologo --verbosity quiet -p:StackExchangeRedisVersion="$client"
+if $builds; then
+  echo "StackExchange.Redis $client"
+  dotnet build tests/RedisLocking.FaultTests --configuration Release --nologo --verbosity quiet -p:StackExchangeRedisVersion="$client"
+fi
 exec dotnet tests/RedisLocking.FaultTests/bin/Release/net10.0/RedisLocking.FaultTests.dll "${arguments[@]}"
