@@ -5,16 +5,14 @@ namespace RedisLocking.TestWorker;
 /// <summary>A lock by the word for its kind: mutex, read, write, or semaphore:N.</summary>
 internal static class Kinds
 {
-    public static IDistributedLock Of(ILockProvider locks, string kind, string name, TimeSpan ttl)
+    public static IDistributedLock Of(ILockProvider locks, string kind, string name, TimeSpan ttl) => Of(locks, kind, name, new LeaseOptions { Ttl = ttl });
+
+    public static IDistributedLock Of(ILockProvider locks, string kind, string name, LeaseOptions options) => kind.Split(':') switch
     {
-        var options = new LeaseOptions { Ttl = ttl };
-        return kind.Split(':') switch
-        {
-            ["mutex"] => locks.Mutex(name, options),
-            ["read"] => locks.ReadLock(name, options),
-            ["write"] => locks.WriteLock(name, options),
-            ["semaphore", var permits] => locks.Semaphore(name, int.Parse(permits, CultureInfo.InvariantCulture), options),
-            _ => throw new InvalidOperationException($"'{kind}' is no kind of lock."),
-        };
-    }
+        ["mutex"] => locks.Mutex(name, options),
+        ["read"] => locks.ReadLock(name, options),
+        ["write"] => locks.WriteLock(name, options),
+        ["semaphore", var permits] => locks.Semaphore(name, int.Parse(permits, CultureInfo.InvariantCulture), options),
+        _ => throw new InvalidOperationException($"'{kind}' is no kind of lock."),
+    };
 }

@@ -25,6 +25,9 @@ internal sealed class Arena : IAsyncDisposable
 
     public CampaignServers Servers { get; }
 
+    /// <summary>The <c>RestartHoldOff</c> of the workers, where they set one.</summary>
+    public TimeSpan HoldOff => _plan.Ttl;
+
     /// <summary>Those that run.</summary>
     public IReadOnlyList<CampaignWorker> Workers => _workers;
 

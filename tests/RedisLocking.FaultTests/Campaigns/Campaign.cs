@@ -18,6 +18,7 @@ internal sealed class Campaign
     private static readonly TimeSpan Claim = TimeSpan.FromSeconds(1);
 
     private const int MostAttempts = 20;
+    private const int LatestClosingMilliseconds = 600;
 
     private readonly CampaignPlan _plan;
     private readonly Arena _arena;
@@ -38,7 +39,7 @@ internal sealed class Campaign
         var began = Clock.Now;
         await PlayAsync(began + _plan.Length);
         var events = await _arena.DrainAsync();
-        var rules = new CampaignRules { Windows = _windows, KeysAtEnd = await KeysAtEndAsync() };
+        var rules = new CampaignRules { Windows = _windows, KeysAtEnd = await KeysAtEndAsync(), MostTokenLead = _arena.Servers.MostTokenLead(_arena.HoldOff) };
         var channels = await _arena.Servers.ChannelsAsync();
         HistoryEvent[] story = [.. events.Where(one => one is not Figures), .. _faults];
         return new CampaignReport(_plan, HistoryChecker.Check(story, rules), story, [.. events.OfType<Figures>()], _figures, channels);
@@ -49,6 +50,12 @@ internal sealed class Campaign
         var random = new Random(_plan.Seed);
         CampaignFault[] faults = [.. (_plan.Faults ?? _arena.Servers.Faults).Where(_plan.Plays)];
         var deck = new Deck(faults, random);
+        if (_plan.First is { } first)
+        {
+            await Task.Delay(_plan.Pause);
+            await HappenAsync(first, new Random(_plan.Seed));
+        }
+
         while (faults.Length > 0 && Clock.Now < end)
         {
             await Task.Delay(_plan.Pause * (1 + (2 * random.NextDouble())));
@@ -67,7 +74,10 @@ internal sealed class Campaign
     private async Task HappenAsync(CampaignFault fault, Random random)
     {
         var began = Clock.Now;
-        var befell = await PlayAsync(fault, random.Next());
+        var seed = random.Next();
+        if (fault.AllowsClosing && random.Next(2) == 0)
+            await _arena.Workers[random.Next(_arena.Workers.Count)].ReplaceProviderAsync(TimeSpan.FromMilliseconds(random.Next(LatestClosingMilliseconds)));
+        var befell = await PlayAsync(fault, seed);
         var ended = Clock.Now;
         _faults.Add(new Fault(began, befell, fault.Name, ended) { Stops = fault.Stops });
         if (fault.Opens is { } why && !(fault.LosesData && _arena.Servers.AreHeldOff))
@@ -94,9 +104,16 @@ internal sealed class Campaign
     {
         for (var began = Clock.Now; ;)
         {
-            var keys = await _arena.Servers.KeysAsync();
-            if (!keys.Any(IsLeft) || Clock.Now - began > UntilNothingIsLeft)
-                return [.. keys.Where(IsLeft)];
+            var left = new List<string>();
+            foreach (var key in (await _arena.Servers.KeysAsync()).Where(IsLeft))
+            {
+                // The lease of a session that is over stays until the next caller takes the lock. A session that is not over has a key itself.
+                if (!await SessionLeases.HoldsAsync(await _arena.Servers.PrimaryOfAsync(key), key))
+                    left.Add(key);
+            }
+
+            if (left.Count == 0 || Clock.Now - began > UntilNothingIsLeft)
+                return left;
             await Task.Delay(100);
         }
     }
@@ -106,5 +123,6 @@ internal sealed class Campaign
         && !key.StartsWith("locks:acks", StringComparison.Ordinal) // It expires after a minute.
         && !key.Contains(CampaignRules.ProbePrefix, StringComparison.Ordinal) // Checked after its fault.
         && !key.EndsWith("}:trace", StringComparison.Ordinal) // The trace of a holder that could not remove it expires after 10 minutes.
+        && key != RedisBehindOneName.ReplicatedKey
         && key != "__Booksleeve_TieBreak"; // The client chooses among several primaries by this key.
 }

@@ -22,13 +22,16 @@ internal sealed record CampaignPlan
     /// <summary>Chooses among the faults. If it leaves none, the campaign ends at once. Default: all.</summary>
     public Func<CampaignFault, bool> Plays { get; init; } = _ => true;
 
+    /// <summary>A fault that is played first, whatever the seed has chosen. It counts towards <see cref="Length"/>. Default: null, none.</summary>
+    public CampaignFault? First { get; init; }
+
     /// <summary>A fault that is played after <see cref="Length"/>, whatever the seed has chosen. Default: null, none.</summary>
     public CampaignFault? Last { get; init; }
 
     /// <summary>Processes. Default: 4.</summary>
     public int Workers { get; init; } = 4;
 
-    /// <summary>Of all leases: short, so that many end in the time there is. Default: 1.5 s.</summary>
+    /// <summary>The longest TTL of the flows, that of sessions, and the hold-off: short, so that many end in the time there is. Default: 1.5 s.</summary>
     public TimeSpan Ttl { get; init; } = TimeSpan.FromSeconds(1.5);
 
     /// <summary>Of a worker; one in twenty is from a third of this to all of it, the others some milliseconds. Default: 2.25 s.</summary>

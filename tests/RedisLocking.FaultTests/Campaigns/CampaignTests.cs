@@ -22,40 +22,54 @@ public sealed class CampaignTests(ITestOutputHelper output)
         ["no right to a channel"] = new LatePacketsAfterCut(),
     };
 
+    // These faults load the provider, so each is played on one topology. They take the place of faults that the seed would choose.
+    private static readonly Dictionary<string, CampaignFault> FirstFaults = new()
+    {
+        ["memory only"] = new BacklogAndFlush(),
+        ["AOF"] = new ClosedProvider(),
+        ["no right to a channel"] = new ManyTtlsOnSlowNetwork(),
+    };
+
     public static TheoryData<string> Topologies => [.. LastFaults.Keys];
 
     [Theory]
     [MemberData(nameof(Topologies))]
-    public async Task Nothing_but_what_is_documented_happens_over(string topology)
+    public Task Nothing_but_what_is_documented_happens_over(string topology) => ShouldBeCleanAsync(new CampaignPlan
     {
-        var report = await Campaign.RunAsync(new CampaignPlan
-        {
-            Topology = topology,
-            Servers = CampaignTopologies.All[topology],
-            Seed = FirstSeed + CampaignTopologies.All.Keys.ToList().IndexOf(topology),
-            Length = TimeSpan.FromSeconds(7),
-            Plays = fault => fault is not ProbedFault,
-            Last = LastFaults[topology],
-        });
-
-        output.WriteLine(report.ToString());
-        report.IsClean.ShouldBeTrue(report.ToString());
-        report.Verdict.Counts.Grants.ShouldBeGreaterThan(50);
-        report.Verdict.Counts.Faults.ShouldNotBeEmpty();
-    }
+        Topology = topology,
+        Servers = CampaignTopologies.All[topology],
+        Seed = FirstSeed + CampaignTopologies.All.Keys.ToList().IndexOf(topology),
+        Length = TimeSpan.FromSeconds(7),
+        Plays = fault => fault is not (ProbedFault or BacklogAndFlush or ClosedProvider or ManyTtlsOnSlowNetwork),
+        First = FirstFaults.GetValueOrDefault(topology),
+        Last = LastFaults[topology],
+    });
 
     [Fact]
     [Trait("Category", "Campaign")]
-    public async Task With_acknowledgements_and_a_hold_off_a_failover_of_a_Cluster_makes_no_second_holder()
+    public Task With_acknowledgements_and_a_hold_off_a_failover_of_a_Cluster_makes_no_second_holder() => ShouldBeCleanAsync(new CampaignPlan
     {
-        var report = await Campaign.RunAsync(new CampaignPlan
-        {
-            Topology = "guarded Cluster",
-            Servers = ClusterServers.GuardedAsync,
-            Seed = FirstSeed,
-            Length = TimeSpan.FromSeconds(15),
-            Plays = fault => fault is ClusterTakeover or ClusterFailover,
-        });
+        Topology = "guarded Cluster",
+        Servers = ClusterServers.GuardedAsync,
+        Seed = FirstSeed,
+        Length = TimeSpan.FromSeconds(15),
+        Plays = fault => fault is ClusterTakeover or ClusterFailover,
+    });
+
+    [Fact]
+    [Trait("Category", "Campaign")]
+    public Task With_a_hold_off_a_forgotten_lock_of_a_session_gets_no_second_holder() => ShouldBeCleanAsync(new CampaignPlan
+    {
+        Topology = "guarded pair",
+        Servers = GuardedPair.StartAsync,
+        Seed = FirstSeed,
+        Length = TimeSpan.FromSeconds(9),
+        Plays = fault => fault is ForgetfulPromotion,
+    });
+
+    private async Task ShouldBeCleanAsync(CampaignPlan plan)
+    {
+        var report = await Campaign.RunAsync(plan);
 
         output.WriteLine(report.ToString());
         report.IsClean.ShouldBeTrue(report.ToString());

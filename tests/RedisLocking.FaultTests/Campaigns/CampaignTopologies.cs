@@ -16,5 +16,6 @@ internal static class CampaignTopologies
         ["quorum"] = QuorumServers.StartAsync,
         ["no right to a channel"] = OneServer.WithoutChannelsAsync,
         ["guarded Cluster"] = ClusterServers.GuardedAsync,
+        ["guarded pair"] = GuardedPair.StartAsync,
     };
 }

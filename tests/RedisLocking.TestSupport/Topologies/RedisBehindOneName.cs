@@ -5,6 +5,9 @@ namespace RedisLocking.TestSupport;
 /// <summary>A primary and its replica behind one name, as most managed services offer them.</summary>
 public sealed class RedisBehindOneName : IAsyncDisposable
 {
+    /// <summary>The key that is written to find out whether the replica follows.</summary>
+    public const string ReplicatedKey = "written-before-the-wait";
+
     private static readonly RedisServerOptions Options = new() { ExtraArguments = ["--repl-diskless-sync-delay", "0"] };
 
     private RedisBehindOneName(RedisServer former, RedisServer next) => (Former, Next, Name) = (former, next, TcpProxy.Start(former.Port));
@@ -57,7 +60,8 @@ public sealed class RedisBehindOneName : IAsyncDisposable
         await Next.DisposeAsync();
     }
 
-    private static async Task FollowAsync(RedisServer replica, RedisServer primary)
+    /// <summary>Makes one server the replica of the other. It has all writes when this returns.</summary>
+    public static async Task FollowAsync(RedisServer replica, RedisServer primary)
     {
         await replica.CliAsync("REPLICAOF", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture));
         await UntilReplicatedAsync(primary);
@@ -67,7 +71,7 @@ public sealed class RedisBehindOneName : IAsyncDisposable
         async () =>
         {
             await using var connection = await primary.ConnectAsync();
-            await connection.SendAsync("SET", "written-before-the-wait", "1");
+            await connection.SendAsync("SET", ReplicatedKey, "1");
             return (await connection.SendAsync("WAIT", "1", "100")).Number == 1;
         },
         "the replica has all writes");

@@ -1,16 +1,21 @@
 namespace RedisLocking.TestWorker.Campaign;
 
 /// <summary>Takes locks over and over as its seed has it, writes under them, and says all that it saw.</summary>
-internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register, EventLog log, HolderWatch watch, Random random, CampaignOptions options)
+internal sealed class CampaignFlow(FencedRegister register, EventLog log, HolderWatch watch, Random random, CampaignOptions options)
 {
+    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(50);
+
+    private readonly Chooser _chooser = new(random, options);
+
     // The releases that this flow did not wait for, until their outcomes are in the log.
     private Task _released = Task.CompletedTask;
 
-    public async Task RunAsync(CancellationToken stop)
+    public async Task RunAsync(Providers providers, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
-            await RunOnceAsync();
+            using (var impatient = _chooser.NextCancellation())
+                await TakeAsync(providers.Current, _chooser.Next(), _chooser.NextWait(), impatient.Token);
 
             // Without a pause, the next acquire meets the open release.
             if (_released.IsCompleted || random.Next(2) == 0)
@@ -20,124 +25,113 @@ internal sealed class CampaignFlow(ILockProvider locks, FencedRegister register,
         await _released;
     }
 
+    /// <summary>Takes one lock again and again, until <paramref name="stop"/> completes.</summary>
+    public async Task KeepAsync(WorkerProvider provider, Choice choice, Task stop)
+    {
+        for (; !stop.IsCompleted; await Task.Delay(BetweenAttempts))
+            await TakeAsync(provider, choice, BetweenAttempts, CancellationToken.None);
+        await _released;
+    }
+
     /// <summary>Acquires, holds and releases once.</summary>
-    public async Task TakeAsync(Choice choice, TimeSpan wait, CancellationToken impatient)
+    public async Task TakeAsync(WorkerProvider provider, Choice choice, TimeSpan wait, CancellationToken impatient)
     {
-        var at = EventLog.Now;
-        int[] asks = [.. choice.Names.Select(name => log.Asked(at, name, choice.Kind, wait))];
-        ILockLease? lease;
-        try
-        {
-            lease = await choice.Lock.TryAcquireAsync(wait, impatient);
-        }
-        catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException)
-        {
-            Say("unavailable", asks);
+        if (await AcquireAsync(provider, choice, wait, impatient) is not { } held)
             return;
-        }
 
-        if (lease is null)
-            Say("refused", asks);
-        else
-            await HoldAsync(choice, asks, lease);
-    }
-
-    private async Task RunOnceAsync()
-    {
-        var choice = Choice.Of(locks, random, options.Ttl);
-        var wait = random.Next(10) < 4 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(random.Next(200, 3000));
-        using var impatient = new CancellationTokenSource(random.Next(10) == 0 ? TimeSpan.FromMilliseconds(random.Next(1, 300)) : Timeout.InfiniteTimeSpan);
-        await TakeAsync(choice, wait, impatient.Token);
-    }
-
-    private async Task HoldAsync(Choice choice, int[] asks, ILockLease lease)
-    {
-        var granted = EventLog.Now;
-        ILockLease[] parts = [.. choice.Names.Select(name => lease.Parts.FirstOrDefault(part => part.Name.ToString() == name) ?? lease)];
-        foreach (var (ask, part) in asks.Zip(parts))
+        await UseAsync(held, choice);
+        for (var left = choice.Exchanges; left > 0; left--)
         {
-            log.Granted(granted, ask, part);
-            watch.Add(ask, part.Lost);
+            held = await ExchangeAsync(provider, held);
+            await UseAsync(held, choice);
         }
 
-        await WriteAsync(choice, parts);
-        if (!choice.IsProbe)
-            await WorkAsync(granted, asks, parts);
-
-        // A holder that does not look before it writes is what the tokens are for.
-        if (random.Next(4) == 0 || Looks("kept", asks, parts))
-            await WriteAsync(choice, parts);
-        foreach (var ask in asks)
-            watch.Remove(ask);
-        _ = Looks("releasing", asks, parts);
+        held.BeginRelease();
         if (options.ReleasesInBackground)
-            await lease.DisposeAsync();
-        var release = ReleaseAsync(asks, lease);
+            await held.Lease.DisposeAsync();
+        var release = held.ReleaseAsync();
         if (options.ReleasesInBackground && !choice.IsProbe)
             _released = Task.WhenAll(_released, release);
         else
             await release;
     }
 
-    private async Task WorkAsync(long granted, int[] asks, ILockLease[] parts)
+    /// <summary>Returns null if the lock was refused or unavailable.</summary>
+    public Task<HeldLease?> AcquireAsync(WorkerProvider provider, Choice choice, TimeSpan wait, CancellationToken impatient) => AskAsync(
+        choice.Parts,
+        wait,
+        () => choice.LockOf(provider).TryAcquireAsync(wait, impatient),
+        failure => provider.IsClosedError(failure) || (choice.InSession && failure is LockLostException or ObjectDisposedException));
+
+    private async Task<HeldLease?> AskAsync(IReadOnlyList<Part> parts, TimeSpan wait, Func<ValueTask<ILockLease?>> acquire, Predicate<Exception> isDocumented)
+    {
+        var asked = EventLog.Now;
+        int[] asks = [.. parts.Select(part => log.Asked(asked, part, wait))];
+        var outcome = "refused";
+        try
+        {
+            if (await acquire() is { } lease)
+                return new HeldLease(log, watch, parts, asks, lease);
+        }
+        catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException || isDocumented(failure))
+        {
+            outcome = "unavailable";
+        }
+
+        var answered = EventLog.Now;
+        foreach (var ask in asks)
+            log.Say(outcome, answered, ask);
+        return null;
+    }
+
+    /// <summary>Upgrades a reader or downgrades a writer. Returns the lease that the flow has afterwards.</summary>
+    private async Task<HeldLease> ExchangeAsync(WorkerProvider provider, HeldLease held)
+    {
+        // The token of a replaced lease never fires, so it no longer shows whether the lock is held.
+        held.Unwatch();
+        if (!held.Looks("kept"))
+            return held;
+
+        var upgrades = !held.Parts[0].IsAlone;
+        var wait = upgrades ? _chooser.NextWait() : TimeSpan.Zero;
+        using var impatient = _chooser.NextCancellation();
+        var next = await AskAsync(
+            [held.Parts[0] with { Kind = upgrades ? "write" : "read" }],
+            wait,
+            async () => upgrades ? await held.Lease.TryUpgradeAsync(wait, impatient.Token) : await held.Lease.DowngradeAsync(impatient.Token),
+            failure => failure is LockLostException || provider.IsClosedError(failure));
+        if (next is null)
+            return held;
+
+        // No other writer may come in between, so the reader counts as held until the writer begins.
+        if (upgrades && next.Looks("kept"))
+            held.Say("releasing", next.GrantedAt);
+        await held.ReleaseAsync();
+        return next;
+    }
+
+    private async Task UseAsync(HeldLease held, Choice choice)
+    {
+        await held.WriteAsync(register);
+        if (!choice.IsProbe)
+            await WorkAsync(held);
+
+        // A holder that does not look before it writes is what the tokens are for.
+        if (random.Next(4) == 0 || held.Looks("kept"))
+            await held.WriteAsync(register);
+    }
+
+    private async Task WorkAsync(HeldLease held)
     {
         // Mostly short, and often none, which a new server releases without a script; now and then long enough to be renewed.
-        var hold = random.Next(20) == 0 ? options.LongestHold * (1 + (2 * random.NextDouble())) / 3 : TimeSpan.FromMilliseconds(Math.Max(0, random.Next(-15, 30)));
+        var hold = random.Next(20) == 0
+            ? options.LongestHold * (1 + (2 * random.NextDouble())) / 3
+            : TimeSpan.FromMilliseconds(Math.Max(0, random.Next(-15, 30)));
 
         // A look at an expired lease fires its token. Only a holder that does not look shows whether the token fires by itself.
         var looks = random.Next(2) == 0;
-        bool IsHeld() => looks && watch.HoldersMayLook ? Looks("kept", asks, parts) : asks.All(watch.IsHeld);
-        while ((watch.HoldersStay || TimeProvider.System.GetElapsedTime(granted) < hold) && IsHeld())
+        bool IsHeld() => !held.IsWatched || (looks && watch.HoldersMayLook) ? held.Looks("kept") : held.IsHeldByItsTokens;
+        while ((watch.HoldersStay || TimeProvider.System.GetElapsedTime(held.GrantedAt) < hold) && IsHeld())
             await Task.Delay(random.Next(1, 20));
-    }
-
-    private async Task WriteAsync(Choice choice, ILockLease[] parts)
-    {
-        if (!choice.IsAlone)
-            return;
-        foreach (var (name, part) in choice.Names.Zip(parts))
-            await register.WriteAsync(name, part.FencingToken);
-    }
-
-    // The clock is read before each lease is looked at, so that all of them were held then.
-    private bool Looks(string word, int[] asks, ILockLease[] parts)
-    {
-        var at = EventLog.Now;
-        try
-        {
-            foreach (var part in parts)
-                part.ThrowIfLost();
-        }
-        catch (LockLostException)
-        {
-            return false; // Its Lost says so in the log.
-        }
-
-        Say(word, asks, at);
-        return true;
-    }
-
-    private async Task ReleaseAsync(int[] asks, ILockLease lease)
-    {
-        string outcome;
-        try
-        {
-            outcome = await lease.ReleaseAsync() ? "ours" : "not-ours";
-        }
-        catch (LockUnavailableException)
-        {
-            outcome = "unknown";
-        }
-
-        var at = EventLog.Now;
-        foreach (var ask in asks)
-            log.Released(at, ask, outcome);
-    }
-
-    private void Say(string word, int[] asks, long? moment = null)
-    {
-        var at = moment ?? EventLog.Now;
-        foreach (var ask in asks)
-            log.Say(word, at, ask);
     }
 }

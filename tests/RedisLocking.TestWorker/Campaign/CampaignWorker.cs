@@ -17,17 +17,16 @@ internal static class CampaignWorker
         {
             using var registers = await ConnectionMultiplexer.ConnectAsync(options.Register);
             using var connection = options.Trusted is { } hash ? await ConnectAsync(options.ConnectionString, hash) : null;
-            var locks = Open(options, connection, application);
-            await using (locks as IAsyncDisposable)
+            var watch = new HolderWatch(log, application);
+            await using (var providers = new Providers(() => Open(options, connection, application), log, watch, options))
             {
                 await Console.Out.WriteLineAsync("ready");
                 var register = new FencedRegister(registers, log);
-                var watch = new HolderWatch(log, application);
-                CampaignFlow CreateFlow(int number) => new(locks, register, log, watch, new Random(options.Seed + number), options);
-                var commands = new Commands(log, watch, application, new Probes(locks, CreateFlow, options));
+                CampaignFlow CreateFlow(int number) => new(register, log, watch, new Random(options.Seed + number), options);
+                var commands = new Commands(log, watch, application, providers, CreateFlow, options);
                 Task[] flows =
                 [
-                    .. Enumerable.Range(0, options.Flows).Select(flow => Task.Run(() => CreateFlow(flow).RunAsync(stop.Token))),
+                    .. Enumerable.Range(0, options.Flows).Select(flow => Task.Run(() => CreateFlow(flow).RunAsync(providers, stop.Token))),
                     ReportAsync(log, stop.Token),
                 ];
                 await Task.WhenAny(commands.RunAsync(), Task.WhenAny(flows));
@@ -55,19 +54,18 @@ internal static class CampaignWorker
 
     private static ILockProvider Open(CampaignOptions options, IConnectionMultiplexer? connection, ILoggerFactory logs)
     {
-        var servers = options.ConnectionString.Split(';');
         var settings = new RedisLockOptions { ReleaseInBackground = options.ReleasesInBackground };
 
         // Held off for as long as a lease lasts and no longer: what is too short shows.
-        if (servers.Length > 1 || options.IsGuarded)
+        if (options.IsHeldOff)
             (settings.RestartHoldOff, settings.Ttl) = (options.Ttl, options.Ttl);
-        if (servers.Length > 1)
+        if (options.IsQuorum)
         {
-            settings.Quorum = servers;
+            settings.Quorum = options.ConnectionString.Split(';');
             return new RedisQuorumLockProvider(settings, loggerFactory: logs);
         }
 
-        (settings.ConnectionString, settings.ReplicaAcks) = (servers[0], options.IsGuarded ? 1 : 0);
+        (settings.ConnectionString, settings.ReplicaAcks) = (options.ConnectionString, options.ReplicaAcks);
         return connection is null ? new RedisLockProvider(settings, loggerFactory: logs) : new RedisLockProvider(connection, settings, loggerFactory: logs);
     }
 

@@ -1,36 +1,31 @@
 namespace RedisLocking.TestWorker.Campaign;
 
-/// <summary>What a flow asks for: mostly a mutex, now and then one of the other kinds where they are offered.</summary>
-/// <param name="Names">The locks of it.</param>
-/// <param name="Kind">As what each of them is held.</param>
-/// <param name="Lock">What is acquired.</param>
-internal sealed record Choice(IReadOnlyList<string> Names, string Kind, IDistributedLock Lock)
+/// <summary>One lock of a <see cref="Choice"/>. <paramref name="Kind"/> is a word of <see cref="Kinds"/>.</summary>
+internal sealed record Part(string Name, string Kind, LeaseOptions Options)
 {
-    private const string Semaphore = "semaphore:2";
-
     /// <summary>Whether its holder is alone, so that a later write has the greater token.</summary>
     public bool IsAlone => Kind is "mutex" or "write";
+}
+
+/// <summary>What a flow asks for: one lock, or several with <c>AllOf</c>.</summary>
+internal sealed record Choice(params IReadOnlyList<Part> Parts)
+{
+    /// <summary>Whether the mutexes are taken in the provider's session, if one is open.</summary>
+    public bool InSession { get; init; }
+
+    /// <summary>How often the holder tries to upgrade or downgrade its lease.</summary>
+    public int Exchanges { get; init; }
 
     /// <summary>Whether it is a lock of <see cref="Probes"/>, which is released at once.</summary>
     public bool IsProbe { get; init; }
 
-    public static Choice Of(ILockProvider locks, Random random, TimeSpan ttl) => random.Next(100) switch
+    public static Choice One(string kind, string name, TimeSpan ttl) => new(new Part(name, kind, new LeaseOptions { Ttl = ttl }));
+
+    /// <exception cref="ObjectDisposedException">The provider or its session is closed.</exception>
+    public IDistributedLock LockOf(WorkerProvider provider)
     {
-        var chance when chance < 60 || (chance < 90 && locks is RedisQuorumLockProvider) => random.Next(3) switch
-        {
-            0 => One(locks, "mutex", "m0", ttl),
-            1 => One(locks, "mutex", "m1", ttl),
-            _ => new(["m2"], "mutex", locks.Mutex("m2", WithMaxHold(ttl))),
-        },
-        < 64 => new(["catalog"], "read", locks.ReadLock("catalog", WithMaxHold(ttl))),
-        < 72 => One(locks, "read", "catalog", ttl),
-        < 77 => One(locks, "write", "catalog", ttl),
-        < 90 => One(locks, Semaphore, "slots", ttl),
-        _ => new(["m0", "m1"], "mutex", locks.AllOf(Kinds.Of(locks, "mutex", "m0", ttl), Kinds.Of(locks, "mutex", "m1", ttl))),
-    };
-
-    public static Choice One(ILockProvider locks, string kind, string name, TimeSpan ttl) => new([name], kind, Kinds.Of(locks, kind, name, ttl));
-
-    // Just above the TTL, so that the first renewal is already shortened. It is the same for all, because a local hand-off needs equal options.
-    private static LeaseOptions WithMaxHold(TimeSpan ttl) => new() { Ttl = ttl, MaxHold = ttl * 1.1 };
+        var session = InSession ? provider.Session : null;
+        IDistributedLock[] locks = [.. Parts.Select(part => session?.Mutex(part.Name) ?? Kinds.Of(provider.Locks, part.Kind, part.Name, part.Options))];
+        return locks is [var only] ? only : session?.AllOf(locks) ?? provider.Locks.AllOf(locks);
+    }
 }

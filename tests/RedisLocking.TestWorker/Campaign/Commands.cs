@@ -3,13 +3,16 @@ using System.Globalization;
 namespace RedisLocking.TestWorker.Campaign;
 
 /// <summary>Runs the campaign's commands, one for each line of the standard input.</summary>
-internal sealed class Commands(EventLog log, HolderWatch watch, ApplicationCode application, Probes probes)
+internal sealed class Commands(
+    EventLog log, HolderWatch watch, ApplicationCode application, Providers providers, Func<int, CampaignFlow> createFlow, CampaignOptions options)
 {
+    private readonly Probes _probes = new(providers, createFlow, options);
+    private readonly List<Task> _running = [];
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _healed = new();
 
-    /// <summary>Reads on a thread of its own, because the pool's may be blocked. Completes at "stop", and with the standard input.</summary>
-    public Task RunAsync()
+    /// <summary>Reads on a thread of its own, because the pool's may be blocked. Completes after "stop" or the end of the input.</summary>
+    public async Task RunAsync()
     {
         var reader = new Thread(() =>
         {
@@ -20,13 +23,15 @@ internal sealed class Commands(EventLog log, HolderWatch watch, ApplicationCode 
         });
         reader.IsBackground = true;
         reader.Start();
-        return _stopped.Task;
+        await _stopped.Task;
+        await Task.WhenAll(_running);
     }
 
     private static TimeSpan Milliseconds(string text) => TimeSpan.FromMilliseconds(int.Parse(text, CultureInfo.InvariantCulture));
 
     private void Run(string line)
     {
+        var healed = _healed.Task;
         switch (line.Split(' '))
         {
             case ["starve", var length]:
@@ -36,7 +41,22 @@ internal sealed class Commands(EventLog log, HolderWatch watch, ApplicationCode 
                 watch.HoldersStay = true;
                 break;
             case ["probe", var prefix]:
-                _ = ProbeAsync(prefix);
+                Probe(prefix, () => _probes.RunAsync(prefix, healed));
+                break;
+            case ["close", var prefix, var delay]:
+                Probe(prefix, () => _probes.CloseUnderLoadAsync(prefix, Milliseconds(delay)));
+                break;
+            case ["backlog", var prefix]:
+                Probe(prefix, () => Backlog.RunAsync(providers.Current.Locks, prefix, options.Ttl));
+                break;
+            case ["ttls", var prefix]:
+                Probe(prefix, () => ManyTtls.RunAsync(providers, createFlow(0), prefix, options));
+                break;
+            case ["keep", var name, var how]:
+                Start(() => createFlow(0).KeepAsync(providers.Current, Choice.One("mutex", name, options.Ttl) with { InSession = how == "session" }, healed));
+                break;
+            case ["replace", var delay]:
+                _running.Add(LogFailureAsync(providers.ReplaceAsync(Milliseconds(delay))));
                 break;
             case ["plug", .. var parts]:
                 application.Plug(parts);
@@ -66,17 +86,32 @@ internal sealed class Commands(EventLog log, HolderWatch watch, ApplicationCode 
         _healed = new TaskCompletionSource();
     }
 
-    private async Task ProbeAsync(string prefix)
+    private void Probe(string prefix, Func<Task> probe) => Start(async () =>
+    {
+        await LogFailureAsync(probe());
+        log.Probed(prefix);
+    });
+
+    // The work waits for an earlier "replace", which would otherwise close its provider.
+    private void Start(Func<Task> work)
+    {
+        var replaced = providers.Replaced;
+        _running.Add(LogFailureAsync(Task.Run(async () =>
+        {
+            await replaced;
+            await work();
+        })));
+    }
+
+    private async Task LogFailureAsync(Task work)
     {
         try
         {
-            await probes.RunAsync(prefix, _healed.Task);
+            await work;
         }
         catch (Exception failure)
         {
             log.Failed(failure);
         }
-
-        log.Probed(prefix);
     }
 }

@@ -13,10 +13,10 @@ internal sealed class EventLog(TextWriter output)
 
     public static long Now => TimeProvider.System.GetTimestamp();
 
-    public int Asked(long at, string name, string kind, TimeSpan wait)
+    public int Asked(long at, Part part, TimeSpan wait)
     {
         var ask = Interlocked.Increment(ref _asks);
-        Write("asked", at, $"{ask} {name} {kind} {wait.TotalMilliseconds}");
+        Write("asked", at, $"{ask} {part.Name} {part.Kind} {wait.TotalMilliseconds} {part.Options.MinHold?.TotalMilliseconds ?? 0}");
         return ask;
     }
 
@@ -31,6 +31,9 @@ internal sealed class EventLog(TextWriter output)
 
     /// <summary>All probes whose names have this prefix have ended.</summary>
     public void Probed(string prefix) => Write("probed", Now, $"{prefix}");
+
+    /// <summary><c>DisposeAsync</c> of a provider has returned.</summary>
+    public void Closed(long began) => Write("closed", Now, $"{began}");
 
     /// <summary>What the process uses now.</summary>
     public void Figures() =>

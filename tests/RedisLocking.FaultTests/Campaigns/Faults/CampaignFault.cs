@@ -18,6 +18,9 @@ internal abstract class CampaignFault
     /// <summary>Whether the process that it befalls does nothing meanwhile.</summary>
     public virtual bool Stops => false;
 
+    /// <summary>Whether a worker may close its provider meanwhile. False if the fault judges what that provider does.</summary>
+    public virtual bool AllowsClosing => true;
+
     /// <summary>Happens, and is over when this returns.</summary>
     /// <param name="arena">What there is.</param>
     /// <param name="random">Chooses what it befalls and how long it lasts: the same numbers in the same order, whatever happens meanwhile.</param>

@@ -1,6 +1,6 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>Somebody deletes a lock's key.</summary>
+/// <summary>Somebody deletes a lock's key. The lease of a session is spared, because its holder may not learn of that for 20 minutes.</summary>
 internal sealed class DeletedLock : CampaignFault
 {
     public override string Name => "DEL of a lock";
@@ -10,7 +10,7 @@ internal sealed class DeletedLock : CampaignFault
     public override async Task<string> HappenAsync(Arena arena, Random random)
     {
         var key = $"locks:{{{Arena.LockNames[random.Next(Arena.LockNames.Length)]}}}";
-        await (await arena.Servers.PrimaryOfAsync(key)).CliAsync("DEL", key);
+        await SessionLeases.DeleteUnlessHeldAsync(await arena.Servers.PrimaryOfAsync(key), key);
         return key;
     }
 }

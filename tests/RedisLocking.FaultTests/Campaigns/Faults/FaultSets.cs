@@ -15,6 +15,7 @@ internal static class FaultSets
     [
         BadApplicationCode.Slow.InPartition(), BadApplicationCode.Blocked.InPartition(), BadApplicationCode.Throwing.InPartition(),
         new LatePacketsAfterCut(), new LatePacketsOnOneConnection(), SilentConnections.BothWays, SilentConnections.ToWorker,
+        new ClosedProvider(), new ManyTtlsOnSlowNetwork(),
     ];
 
     /// <summary>What is played over replicas, too.</summary>
@@ -23,6 +24,7 @@ internal static class FaultSets
         .. OfProcesses,
         KilledConnections.Normal, KilledConnections.PubSub, new FullOutputBuffer(),
         new FlushedData(), new FlushedScripts(), new DeletedLock(), SpoiltCounter.Deleted, SpoiltCounter.Garbage, new FullMemory(),
+        new BacklogAndFlush(),
     ];
 
     /// <summary>And what can be played over one server with a network before it; a restart comes on top.</summary>

@@ -36,7 +36,7 @@ internal sealed class LatePacketsOnOneConnection : ProbedFault
         var (networks, first) = (worker.Access.Networks.ToList(), random.Next(100));
         if (random.Next(2) == 0)
             await KeepLeasesAsync(worker);
-        networks.ForEach(network => network.DelayToClient = Delay);
+        worker.Access.DelayReplies(Delay);
         foreach (var round in Enumerable.Range(first, Rounds))
         {
             var late = networks.Select(network => network.OpenConnections()).Where(open => open.Count > 0).Select(open => open[round % open.Count]).ToList();
@@ -45,7 +45,7 @@ internal sealed class LatePacketsOnOneConnection : ProbedFault
             late.ForEach(connection => connection.PassRequests());
         }
 
-        networks.ForEach(network => network.DelayToClient = TimeSpan.Zero);
+        worker.Access.DelayReplies(TimeSpan.Zero);
         await Task.Delay(Delay);
         await PartitionAsync(worker, Between(random, 1000, 2000));
     }

@@ -1,5 +1,4 @@
 using RedisLocking.FaultTests.Campaigns.Workers;
-using RedisLocking.FaultTests.Histories;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.FaultTests.Campaigns.Faults;
@@ -10,15 +9,15 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 /// </summary>
 internal abstract class ProbedFault : CampaignFault
 {
-    // Several times the 5 s between two sweeps.
-    private static readonly TimeSpan UntilSwept = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ToGetALock = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
+
+    public sealed override bool AllowsClosing => false;
 
     public sealed override async Task<string> HappenAsync(Arena arena, Random random)
     {
         var worker = arena.Workers[random.Next(arena.Workers.Count)];
-        var prefix = FormattableString.Invariant($"{CampaignRules.ProbePrefix}{random.Next()}-");
+        var prefix = ProbeLocks.NewPrefix(random);
 
         // The topologies without proxies have replicas. There a failover may lose a release, which keeps the lock for its TTL.
         var probes = worker.Access.Networks.Count > 0;
@@ -27,7 +26,7 @@ internal abstract class ProbedFault : CampaignFault
         await HappenToAsync(worker, random);
         await worker.TellAsync("heal");
         if (probes)
-            await FindStuckLocksAsync(arena, worker, prefix);
+            await ProbeLocks.FindStuckAsync(arena, worker, prefix);
         return worker.Name;
     }
 
@@ -57,23 +56,4 @@ internal abstract class ProbedFault : CampaignFault
     /// <summary>The worker's open connections. Of a quorum, those to a minority or to all servers.</summary>
     protected static List<OpenConnection> ConnectionsOf(CampaignWorker worker, Random random) =>
         [.. (random.Next(2) == 0 ? worker.Access.Networks : worker.Access.SomeNetworks(random)).SelectMany(network => network.OpenConnections())];
-
-    private static async Task FindStuckLocksAsync(Arena arena, CampaignWorker worker, string prefix)
-    {
-        for (var began = Clock.Now; !worker.HasEnded;)
-        {
-            await Task.Delay(BetweenLooks);
-            var haveEnded = worker.HasProbed(prefix);
-            var left = (await arena.Servers.LockNamesAsync()).Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
-            if (haveEnded && left.Count == 0)
-                return;
-            if (Clock.Now - began < UntilSwept)
-                continue;
-
-            if (!haveEnded)
-                worker.Record(new Failed(Clock.Now, worker.Name, $"a call for a lock {prefix}* hangs"));
-            left.ForEach(name => worker.Record(new Stuck(Clock.Now, worker.Name, name)));
-            return;
-        }
-    }
 }

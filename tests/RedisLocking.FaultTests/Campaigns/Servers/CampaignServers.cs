@@ -16,6 +16,9 @@ internal abstract class CampaignServers : IAsyncDisposable
     /// <summary>Whether a server that lost its data grants nothing for as long as a lease lasts.</summary>
     public virtual bool AreHeldOff => false;
 
+    /// <summary>How far a counter of tokens may be ahead of its server's clock. The scripts keep it within about 2.5 ms.</summary>
+    public virtual TimeSpan MostTokenLead(TimeSpan holdOff) => TimeSpan.FromMilliseconds(10);
+
     /// <summary>How another worker reaches it.</summary>
     public abstract WorkerAccess Connect();
 

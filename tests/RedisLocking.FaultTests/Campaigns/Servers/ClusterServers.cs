@@ -26,7 +26,7 @@ internal sealed class ClusterServers : CampaignServers
     /// <summary>Its workers set <c>ReplicaAcks</c> and <c>RestartHoldOff</c>, so no fault of the servers may lead to two holders.</summary>
     public static async Task<CampaignServers> GuardedAsync() => new ClusterServers(await RedisCluster.StartAsync(), isGuarded: true);
 
-    public override WorkerAccess Connect() => new(_cluster.ConnectionString) { IsGuarded = AreHeldOff };
+    public override WorkerAccess Connect() => new(_cluster.ConnectionString) { IsHeldOff = AreHeldOff, ReplicaAcks = AreHeldOff ? 1 : 0 };
 
     public override async Task<IReadOnlyList<RedisServer>> PrimariesAsync()
     {

@@ -18,6 +18,8 @@ internal sealed class QuorumServers : CampaignServers
 
     public override bool AreHeldOff => true;
 
+    public override TimeSpan MostTokenLead(TimeSpan holdOff) => base.MostTokenLead(holdOff) + (holdOff / 2);
+
     public static async Task<CampaignServers> StartAsync()
     {
         var servers = new QuorumServers(await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => RedisServer.StartAsync())));
@@ -33,7 +35,7 @@ internal sealed class QuorumServers : CampaignServers
     public override WorkerAccess Connect()
     {
         TcpProxy[] networks = [.. _servers.Select(server => TcpProxy.Start(server.Port))];
-        return new WorkerAccess(string.Join(';', networks.Select(network => network.Endpoint)), Trusted: null, networks);
+        return new WorkerAccess(string.Join(';', networks.Select(network => network.Endpoint)), Trusted: null, networks) { IsHeldOff = true };
     }
 
     public override Task<IReadOnlyList<RedisServer>> PrimariesAsync() => Task.FromResult(All);

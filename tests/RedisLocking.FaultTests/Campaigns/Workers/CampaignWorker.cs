@@ -14,7 +14,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
     private readonly WorkerProcess _process;
     private readonly Task _reading;
     private readonly List<HistoryEvent> _events = [];
-    private readonly HashSet<int> _waiting = [], _holding = [];
+    private readonly Dictionary<int, string> _waiting = [], _holding = [];
     private readonly Lock _gate = new();
     private TimeSpan? _ended;
     private volatile bool _isEnding;
@@ -56,7 +56,11 @@ internal sealed class CampaignWorker : IAsyncDisposable
     {
         const string Flows = "3";
         string[] trusted = access.Trusted is { } hash ? [hash] : [];
-        string[] arguments = ["campaign", Text(seed), Flows, Milliseconds(plan.Ttl), Milliseconds(plan.LongestHold), register.Endpoint, $"{access.IsGuarded}", $"{releasesInBackground}", .. trusted];
+        string[] arguments =
+        [
+            "campaign", Text(seed), Flows, Milliseconds(plan.Ttl), Milliseconds(plan.LongestHold), register.Endpoint,
+            $"{access.IsHeldOff}", Text(access.ReplicaAcks), $"{releasesInBackground}", .. trusted,
+        ];
         return new CampaignWorker(name, await WorkerProcess.StartAsync(access.ConnectionString, arguments), access);
     }
 
@@ -74,6 +78,16 @@ internal sealed class CampaignWorker : IAsyncDisposable
 
     /// <summary>Has its thread pool blocked for that long.</summary>
     public Task StarveAsync(TimeSpan length) => TellAsync($"starve {Milliseconds(length)}");
+
+    /// <summary>Has it close its provider under load after the delay, and go on with a new one.</summary>
+    public Task ReplaceProviderAsync(TimeSpan delay) => TellAsync($"replace {Milliseconds(delay)}");
+
+    /// <summary>Whether it holds this lock, as far as it has said.</summary>
+    public bool HoldsLock(string name)
+    {
+        lock (_gate)
+            return _holding.ContainsValue(name);
+    }
 
     /// <summary>Sends a command; see <c>Commands</c> of the worker.</summary>
     public async Task TellAsync(string command)
@@ -157,11 +171,11 @@ internal sealed class CampaignWorker : IAsyncDisposable
         switch (one)
         {
             case Asked { IsProbe: false } asked:
-                _waiting.Add(asked.Ask);
+                _waiting.Add(asked.Ask, asked.Lock);
                 break;
             case Granted granted:
-                if (_waiting.Remove(granted.Ask))
-                    _holding.Add(granted.Ask);
+                if (_waiting.Remove(granted.Ask, out var name))
+                    _holding.Add(granted.Ask, name);
                 break;
             case Refused or Unavailable:
                 _waiting.Remove(((AskEvent)one).Ask);

@@ -16,7 +16,8 @@ internal static class EventLine
         var at = Clock.At(long.Parse(words[1], CultureInfo.InvariantCulture));
         return words switch
         {
-            ["asked", _, var ask, var name, var kind, var wait] => new Asked(at, process, Number(ask), name, KindOf(kind), TimeSpan.FromMilliseconds(Number(wait))),
+            ["asked", _, var ask, var name, var kind, var wait, var minHold] =>
+                new Asked(at, process, Number(ask), name, KindOf(kind), Milliseconds(wait)) { MinHold = Milliseconds(minHold) },
             ["granted", _, var ask, var id, var token] => new Granted(at, process, Number(ask), id, Long(token)),
             ["refused", _, var ask] => new Refused(at, process, Number(ask)),
             ["unavailable", _, var ask] => new Unavailable(at, process, Number(ask)),
@@ -26,6 +27,7 @@ internal static class EventLine
             ["released", _, var ask, var outcome] => new Released(at, process, Number(ask), ReleaseOf(outcome)),
             ["wrote", _, var name, var token, var outcome, var sent] => new Wrote(at, process, name, Long(token), WriteOf(outcome), Clock.At(Long(sent))),
             ["figures", _, var threads, var timers, var heap] => new Figures(at, process, Number(threads), Number(timers), Long(heap)),
+            ["closed", _, var began] => new Closed(at, process, Clock.At(Long(began))),
             ["probed", _, var prefix] => new Probed(at, process, prefix),
             ["failed", _, .. var why] => new Failed(at, process, string.Join(' ', why)),
             _ => throw new InvalidDataException($"{process} said: {line}"),
@@ -54,6 +56,8 @@ internal static class EventLine
         "refused" => WriteOutcome.Refused,
         _ => WriteOutcome.Unknown,
     };
+
+    private static TimeSpan Milliseconds(string text) => TimeSpan.FromMilliseconds(Number(text));
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 

@@ -8,7 +8,7 @@ internal sealed record Told(TimeSpan At, string Process, string Command) : Histo
     protected override string Says => $"is told: {Command}";
 }
 
-/// <summary>The answer to the command "probe": all probes have ended.</summary>
+/// <summary>The answer to a command that takes locks with this prefix: all its calls have ended.</summary>
 internal sealed record Probed(TimeSpan At, string Process, string Prefix) : HistoryEvent(At, Process)
 {
     protected override string Says => $"has probed {Prefix}*";

@@ -1,0 +1,56 @@
+using System.Globalization;
+using RedisLocking.FaultTests.Histories;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.FaultTests.Campaigns.Faults;
+
+/// <summary>Thousands of callers of a worker wait for a few mutexes, while the token counters are compared with the clock. A flush follows.</summary>
+internal sealed class BacklogAndFlush : CampaignFault
+{
+    private static readonly TimeSpan BetweenReadings = TimeSpan.FromMilliseconds(200);
+
+    private readonly FlushedData _flush = new();
+
+    public override string Name => "backlog and FLUSHALL";
+
+    public override string Opens => _flush.Opens;
+
+    public override bool LosesData => _flush.LosesData;
+
+    public override bool AllowsClosing => false;
+
+    public override async Task<string> HappenAsync(Arena arena, Random random)
+    {
+        var (worker, prefix) = (arena.Workers[random.Next(arena.Workers.Count)], ProbeLocks.NewPrefix(random));
+        await worker.TellAsync($"backlog {prefix}");
+        var backlog = ProbeLocks.FindStuckAsync(arena, worker, prefix);
+        var readings = new List<CounterRead>();
+        while (await Task.WhenAny(backlog, Task.Delay(BetweenReadings)) != backlog)
+        {
+            foreach (var primary in await arena.Servers.PrimariesAsync())
+                readings.AddRange(await ReadCountersAsync(primary));
+        }
+
+        await backlog;
+        if (readings.MaxBy(reading => reading.Lead) is { } furthest)
+            worker.Record(furthest);
+        return await _flush.HappenAsync(arena, random);
+    }
+
+    private static async Task<List<CounterRead>> ReadCountersAsync(RedisServer server)
+    {
+        await using var connection = await server.ConnectAsync();
+        var readings = new List<CounterRead>();
+        foreach (var key in (await connection.SendAsync("KEYS", "locks:token*")).Texts.Where(key => key is "locks:token" or [.., '}']))
+        {
+            var counter = Number((await connection.SendAsync("GET", key!)).Text);
+            var time = (await connection.SendAsync("TIME")).Items;
+            var lead = TimeSpan.FromMicroseconds(counter - (Number(time[0].Text) * 1_000_000) - Number(time[1].Text));
+            readings.Add(new CounterRead(Clock.Now, server.Endpoint, key!, lead));
+        }
+
+        return readings;
+    }
+
+    private static long Number(string? text) => long.Parse(text ?? "0", CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,34 @@
+using RedisLocking.FaultTests.Campaigns.Workers;
+using RedisLocking.FaultTests.Histories;
+
+namespace RedisLocking.FaultTests.Campaigns.Faults;
+
+/// <summary>The locks that one worker takes for one fault. Their names have a common prefix.</summary>
+internal static class ProbeLocks
+{
+    // Several times the 5 s between two sweeps.
+    private static readonly TimeSpan UntilSwept = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
+
+    public static string NewPrefix(Random random) => FormattableString.Invariant($"{CampaignRules.ProbePrefix}{random.Next()}-");
+
+    /// <summary>Waits until the worker's calls for these locks have ended and Redis has none of them. Records it if that does not happen.</summary>
+    public static async Task FindStuckAsync(Arena arena, CampaignWorker worker, string prefix)
+    {
+        for (var began = Clock.Now; !worker.HasEnded;)
+        {
+            await Task.Delay(BetweenLooks);
+            var haveEnded = worker.HasProbed(prefix);
+            var left = (await arena.Servers.LockNamesAsync()).Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
+            if (haveEnded && left.Count == 0)
+                return;
+            if (Clock.Now - began < UntilSwept)
+                continue;
+
+            if (!haveEnded)
+                worker.Record(new Failed(Clock.Now, worker.Name, $"a call for a lock {prefix}* hangs"));
+            left.ForEach(name => worker.Record(new Stuck(Clock.Now, worker.Name, name)));
+            return;
+        }
+    }
+}

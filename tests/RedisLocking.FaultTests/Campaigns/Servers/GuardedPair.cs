@@ -1,0 +1,73 @@
+using RedisLocking.FaultTests.Campaigns.Faults;
+using RedisLocking.FaultTests.Campaigns.Workers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.FaultTests.Campaigns.Servers;
+
+/// <summary>A primary and its replica behind one name. The workers set <c>RestartHoldOff</c>, so a promotion may forget grants but not repeat them.</summary>
+internal sealed class GuardedPair : CampaignServers
+{
+    private readonly RedisBehindOneName _redis;
+    private RedisServer _primary, _replica;
+
+    private GuardedPair(RedisBehindOneName redis) => (_redis, _primary, _replica) = (redis, redis.Former, redis.Next);
+
+    public override IReadOnlyList<RedisServer> All => [_redis.Former, _redis.Next];
+
+    public override IReadOnlyList<CampaignFault> Faults =>
+    [
+        .. FaultSets.OverSeveralServers,
+        new ForgetfulPromotion("failover behind the name", this, FailoverAsync),
+        new ForgetfulPromotion("failback behind open connections", this, FailbackAsync),
+    ];
+
+    public override bool AreHeldOff => true;
+
+    public static async Task<CampaignServers> StartAsync()
+    {
+        var servers = new GuardedPair(await RedisBehindOneName.StartAsync());
+        await using var first = new RedisLockProvider(new RedisLockOptions
+        {
+            ConnectionString = servers._primary.ConnectionString,
+            RestartHoldOff = TimeSpan.FromMinutes(1),
+            OperationDeadline = TimeSpan.FromSeconds(20),
+        });
+        await first.InitializeAsync();
+        return servers;
+    }
+
+    /// <summary>From now on, the replica misses all writes.</summary>
+    public Task CutReplicaOffAsync() => _replica.CliAsync("REPLICAOF", "NO", "ONE");
+
+    /// <summary>Lets the server that the name does not lead to follow the primary again.</summary>
+    public async Task RestoreReplicaAsync()
+    {
+        if (!_replica.IsRunning)
+            await _replica.RestartAsync();
+        await RedisBehindOneName.FollowAsync(_replica, _primary);
+    }
+
+    public override WorkerAccess Connect() => new(_redis.Name.Endpoint) { IsHeldOff = true };
+
+    public override Task<IReadOnlyList<RedisServer>> PrimariesAsync() => Task.FromResult<IReadOnlyList<RedisServer>>([_primary]);
+
+    public override Task<RedisServer> PrimaryOfAsync(string key) => Task.FromResult(_primary);
+
+    public override ValueTask DisposeAsync() => _redis.DisposeAsync();
+
+    private async Task FailoverAsync()
+    {
+        await _primary.KillAsync();
+        (_primary, _replica) = (_replica, _primary);
+        _redis.Name.ServerPort = _primary.Port;
+    }
+
+    // The primary copies the older data of the other server, and is promoted again. Requests wait meanwhile, so no client sees an error.
+    private async Task FailbackAsync()
+    {
+        _redis.Name.HoldRequests();
+        await RedisBehindOneName.FollowAsync(_primary, _replica);
+        await _primary.CliAsync("REPLICAOF", "NO", "ONE");
+        _redis.Name.PassRequests();
+    }
+}

@@ -1,0 +1,16 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.FaultTests.Campaigns;
+
+/// <summary>Recognizes a lock that a session holds on a server without slots. Its value ends with the id of the session.</summary>
+internal static class SessionLeases
+{
+    // MGET returns nothing for a key of another type.
+    private const string IsHeld = "string.find(redis.call('MGET', KEYS[1])[1] or '', '@%x+%+?$')";
+
+    public static async Task<bool> HoldsAsync(RedisServer server, string key) =>
+        (await server.CliAsync("EVAL", $"return {IsHeld} and 1 or 0", "1", key)).Number == 1;
+
+    public static Task DeleteUnlessHeldAsync(RedisServer server, string key) =>
+        server.CliAsync("EVAL", $"return {IsHeld} and 0 or redis.call('DEL', KEYS[1])", "1", key);
+}

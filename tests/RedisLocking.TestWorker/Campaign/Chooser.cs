@@ -1,0 +1,60 @@
+namespace RedisLocking.TestWorker.Campaign;
+
+/// <summary>Mixes all features that the topology offers on five names. A quorum has only mutexes, and no sessions.</summary>
+internal sealed class Chooser(Random random, CampaignOptions options)
+{
+    private static readonly string[] Owners = ["ann", "bob"];
+
+    private LeaseOptions Plain => new() { Ttl = options.Ttl };
+
+    // Just above the TTL, so that the first renewal is already shortened. It is the same for all, because a local hand-off needs equal options.
+    private LeaseOptions WithMaxHold => new() { Ttl = options.Ttl, MaxHold = options.Ttl * 1.1 };
+
+    public Choice Next() => random.Next(100) switch
+    {
+        < 7 => new(Mutexes(2, Varied)),
+        var chance when chance < 47 || options.IsQuorum => new(Mutex()),
+        < 59 => new(Mutexes(1, () => Plain)) { InSession = true },
+        < 62 => new(Mutexes(2, () => Plain)) { InSession = true },
+        < 65 => new(Mutex(), random.Next(3) switch { 0 => Catalog("read", Varied()), 1 => Catalog("write", Varied()), _ => Permit() }),
+        < 69 => new(Catalog("read", WithMaxHold)),
+        < 76 => new(Catalog("read", Varied())),
+        < 80 => new(Catalog("write", Varied())),
+        < 88 => new(Catalog(random.Next(3) == 0 ? "write" : "read", Varied(allowsMinHold: false))) { Exchanges = random.Next(1, 4) },
+        _ => new(Permit()),
+    };
+
+    public TimeSpan NextWait() => random.Next(10) < 4 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(random.Next(200, 3000));
+
+    /// <summary>Cancels one caller in ten. Half of them are cancelled within about a round trip.</summary>
+    public CancellationTokenSource NextCancellation() =>
+        new(random.Next(10) == 0 ? TimeSpan.FromMilliseconds(random.Next(1, random.Next(2) == 0 ? 4 : 300)) : Timeout.InfiniteTimeSpan);
+
+    private static Part Catalog(string kind, LeaseOptions lease) => new("catalog", kind, lease);
+
+    private Part Permit() => new("slots", "semaphore:2", Varied());
+
+    private Part Mutex() => random.Next(3) switch
+    {
+        0 => new("m0", "mutex", Varied()),
+        1 => new("m1", "mutex", Varied()),
+        _ => new("m2", "mutex", WithMaxHold),
+    };
+
+    private Part[] Mutexes(int count, Func<LeaseOptions> lease)
+    {
+        string[] names = ["m0", "m1", "m2"];
+        random.Shuffle(names);
+        return [.. names.Take(count).Select(name => new Part(name, "mutex", lease()))];
+    }
+
+    private LeaseOptions Varied() => Varied(allowsMinHold: true);
+
+    // Most callers have the plain options, so that they can pass a lock to each other.
+    private LeaseOptions Varied(bool allowsMinHold) => random.Next(3) > 0 ? Plain : new()
+    {
+        Ttl = options.Ttl - TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0 : random.Next((int)options.Ttl.TotalMilliseconds / 5)),
+        Owner = random.Next(2) == 0 ? Owners[random.Next(Owners.Length)] : null,
+        MinHold = allowsMinHold && random.Next(3) == 0 ? TimeSpan.FromMilliseconds(random.Next(10, 200)) : null,
+    };
+}

@@ -1,0 +1,40 @@
+namespace RedisLocking.TestWorker.Campaign;
+
+/// <summary>
+/// Holds many leases for longer than their TTLs, which all differ. Meanwhile another provider holds a witness, a lease with a third of the
+/// shortest TTL. If the witness lasts, the machine and the network were fast enough for all leases.
+/// </summary>
+internal static class ManyTtls
+{
+    private const int Leases = 300;
+
+    public static async Task RunAsync(Providers providers, CampaignFlow flow, string prefix, CampaignOptions options)
+    {
+        var longest = options.TtlUpTo(options.Ttl * 2);
+        TimeSpan TtlOf(int number) => longest - TimeSpan.FromMilliseconds(number);
+
+        await using var other = providers.OpenAnother();
+        if (await AcquireAsync(flow, other, $"{prefix}witness", TtlOf(Leases) / 3) is not { } witness)
+            return;
+
+        var leases = await Task.WhenAll(
+            from number in Enumerable.Range(0, Leases)
+            select AcquireAsync(flow, providers.Current, FormattableString.Invariant($"{prefix}{number}"), TtlOf(number)));
+        await Task.Delay(longest);
+        await Task.WhenAll(leases.OfType<HeldLease>().Select(ReleaseAsync));
+        await ReleaseAsync(witness);
+    }
+
+    private static async Task<HeldLease?> AcquireAsync(CampaignFlow flow, WorkerProvider provider, string name, TimeSpan ttl)
+    {
+        var held = await flow.AcquireAsync(provider, Choice.One("mutex", name, ttl), TimeSpan.Zero, CancellationToken.None);
+        held?.Unwatch(); // The watch would write 20,000 lines a second.
+        return held;
+    }
+
+    private static Task ReleaseAsync(HeldLease held)
+    {
+        held.BeginRelease();
+        return held.ReleaseAsync();
+    }
+}
