@@ -31,7 +31,7 @@ internal static class LeaseReplacement
             catch (StoreFailure failure)
             {
                 mayHaveRun |= failure.MayHaveRun;
-                if (failure.MayHaveRun && clock.Now < deadline)
+                if (failure.MayHaveRun && clock.Now < deadline - ScriptRunner.TooShort)
                     continue;
                 if (mayHaveRun)
                     sweep();

@@ -63,7 +63,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
             catch (StoreFailure failure)
             {
                 // Repeating the call does no harm.
-                if (!failure.MayHaveRun || _runner.Clock.Now >= grant.Deadline)
+                if (!failure.MayHaveRun || _runner.Clock.Now >= grant.Deadline - ScriptRunner.TooShort)
                     throw Refusal("it is unknown whether replicas have acknowledged it: " + failure.Message, failure);
             }
         }
