@@ -213,7 +213,7 @@ internal partial class LockCoordinator : IHoldOwner
     private int ExpectTokens_NeedsGate(Hold hold)
     {
         // If the budget has ended a block that was not used up, the holds are long, and a larger block would be wasted too.
-        var wanted = hold.Tokens.Left > 0 ? Math.Min(TokensWanted(), 2 * hold.Tokens.Used) : TokensWanted();
+        var wanted = hold.Tokens.Left > 0 ? Math.Min(TokensWanted(), (2 * hold.Tokens.Used) + 1) : TokensWanted();
         hold.Tokens.Expect(wanted);
         return wanted;
     }

@@ -9,8 +9,8 @@ public sealed class PermitTokensTests
 
     public PermitTokensTests()
     {
-        _tokens.Expect(source: 20, arrivals: 10, waiters: 10, forLaterWaiters: false);
-        _tokens.OnFetched(first: 100);
+        var count = _tokens.Expect(source: 20, arrivals: 10, waiters: 10, forLaterWaiters: false);
+        _tokens.OnFetched(first: 100, count);
     }
 
     [Theory]
@@ -42,8 +42,8 @@ public sealed class PermitTokensTests
     public void TryTake_AfterTheTokensOfRedisFell_GoesOn()
     {
         _tokens.TryTake(hold: 20, arrival: 1, out _).ShouldBeTrue();
-        _tokens.Expect(source: 20, arrivals: 10, waiters: 9, forLaterWaiters: false);
-        _tokens.OnFetched(first: 5);
+        var count = _tokens.Expect(source: 20, arrivals: 10, waiters: 9, forLaterWaiters: false);
+        _tokens.OnFetched(first: 5, count);
 
         _tokens.TryTake(hold: 20, arrival: 2, out var token).ShouldBeTrue();
         token.ShouldBe(5);
@@ -59,7 +59,7 @@ public sealed class PermitTokensTests
         int Fetch(long first, int uses)
         {
             var count = _tokens.Expect(source: 20, arrivals: 10_000, waiters: 10_000, forLaterWaiters: false);
-            _tokens.OnFetched(first);
+            _tokens.OnFetched(first, count);
             for (var use = 0; use < uses; use++)
                 _tokens.TryTake(hold: 20, arrival: 1, out _).ShouldBeTrue();
             return count;

@@ -45,7 +45,8 @@ public sealed class LateVoteTests
         var server = new QuorumServer("one", connection, keys, host, TimeSpan.FromMinutes(1));
         await ReleaseAnotherAsync();
         var call = new Answer(keys.Of("job"), id, new BatchedTerms(60_000, Tokens: 1));
-        var extension = new QuorumAcquire(call, [server, server, server], clock, extends: true, _ => { });
+        using var rejoin = new ServerRejoin([server], clock, holdOff: TimeSpan.FromMinutes(1));
+        var extension = new QuorumAcquire(call, [server, server, server], clock, extends: true, rejoin);
 
         extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, id), reply: 1);
         extension.GiveUp();
