@@ -22,6 +22,9 @@ internal sealed class Attempt(Worker worker, Request request, TimeSpan began, Ca
     /// <summary>The sum of the pauses of its process when it called.</summary>
     public TimeSpan PausedBefore { get; } = worker.Process.Paused;
 
+    /// <summary>Whether a request of its process was open when it called, although the caller had left.</summary>
+    public bool FollowsAbandoned { get; } = !worker.Process.Host.Abandoned.WaitForAllAsync().IsCompleted;
+
     /// <summary>For each of its locks, the last token when it called.</summary>
     public required long[] TokensBefore { get; init; }
 

@@ -72,8 +72,10 @@ internal sealed class Holders(Run run)
                       where tenure != granted && other.Name == part.Name && !(tenure.Shares(other) && granted.Shares(part))
                       select (Tenure: tenure, Part: other)).ToList();
         var permits = part.Name == Request.Main ? Scenario.Permits ?? 1 : 1;
-        if (permits == 1)
-            others.ForEach(other => other.Tenure.Overlapped = other.Part);
+
+        // A session that is closed tells its holders, and releases their leases for them.
+        foreach (var other in others.Where(other => permits == 1 && (other.Part.IsHeld || other.Part.Hold.Session is null)))
+            other.Tenure.Overlapped = other.Part;
 
         var holders = others.Where(other => Believes(other.Tenure.Process, other.Part)).Select(other => other.Part).Append(part).ToList();
         if (holders.Count > permits && !holders.Exists(MayHaveSecondHolder))

@@ -69,12 +69,13 @@ internal sealed class Waits(Run run)
 
         // AllOf and upgrades first wait for a call, or give back what they have got.
         var isSimple = request is { Names.Length: 1, Upgraded: null };
-        if (isSimple && (attempt.Cancellation.IsCancellationRequested || (attempt.Process.ClosingSince is not null && !run.Scenario.ReleasesInBackground)))
+        var mayAwaitCleanUp = run.Scenario.ReleasesInBackground || attempt.FollowsAbandoned;
+        if (isSimple && (attempt.Cancellation.IsCancellationRequested || (attempt.Process.ClosingSince is not null && !mayAwaitCleanUp)))
             throw new BrokenPromiseException($"every wait ends: {name} was cancelled or closed, and still waits");
 
         // A wait that ends during a call gets its result. The longest chain is an extension, a release and an attempt. During an outage, a caller
         // without a wait gets the result of the next ask. A refused caller may wait for a release in the background, and then ask once more.
-        var grace = ((isSimple && !run.Scenario.ReleasesInBackground ? 3 : 7) * _call) + WaitTimes.AskEvery;
+        var grace = ((isSimple && !mayAwaitCleanUp ? 3 : 7) * _call) + WaitTimes.AskEvery;
         if (request.Wait >= TimeSpan.Zero && attempt.RunningTime > request.Wait + grace)
             throw new BrokenPromiseException($"every wait ends: {name} still waits, long after its timeout");
     }

@@ -126,10 +126,12 @@ internal sealed class Connection(Run run, Process process, Server server)
     private static string Describe(object? reply) => reply switch
     {
         object?[] replies => string.Join(' ', replies.Select(Describe)),
-        string bytes when bytes.Length % sizeof(long) == 0 && bytes.Any(char.IsControl) =>
-            string.Join(' ', Encoding.Latin1.GetBytes(bytes).Chunk(sizeof(long)).Select(number => BinaryPrimitives.ReadInt64BigEndian(number))),
+        string bytes when bytes.Any(char.IsControl) =>
+            string.Join(' ', Encoding.Latin1.GetBytes(bytes).Chunk(sizeof(long)).Select(ToNumber)),
         _ => $"{reply}",
     };
+
+    private static long ToNumber(byte[] bytes) => bytes.Length == sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(bytes) : BinaryPrimitives.ReadUInt16BigEndian(bytes);
 
     private void ToServer(Action onArrival)
     {

@@ -1,4 +1,5 @@
 using RedisLocking.Connections;
+using RedisLocking.Contention;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Simulation.Tests.World;
@@ -32,6 +33,7 @@ internal sealed class Process
         Locks = run.Scenario.IsQuorum
             ? new RedisQuorumLockProvider(Setup, (setup, address) => RedisConnection.Of(clients[Array.IndexOf(QuorumAddresses, address)], setup.Clock, setup.Logger))
             : new RedisLockProvider(Setup, clients[0]);
+        Host = ((RedisLock)Locks.Mutex(Request.Main)).Kind.Host;
     }
 
     public char Name { get; }
@@ -40,6 +42,8 @@ internal sealed class Process
 
     public ILockProvider Locks { get; }
 
+    public LeaseHost Host { get; }
+
     public Connection[] Connections { get; }
 
     /// <summary>Whether the process is like one of the first two releases, which send no alerts and ask four times a second.</summary>
@@ -47,8 +51,6 @@ internal sealed class Process
 
     /// <summary>For each answer that it has got: when the server ran the call, and when the answer arrived.</summary>
     public List<(TimeSpan RanAt, TimeSpan ArrivedAt)> Answers { get; } = [];
-
-    public bool HasCrashed { get; private set; }
 
     /// <summary>Whether it has crashed, or has exited after its provider was closed.</summary>
     public bool HasEnded { get; private set; }
@@ -117,8 +119,10 @@ internal sealed class Process
         if (HasEnded)
             return;
         _run.Trace?.Invoke($"{Name} crashes");
-        HasCrashed = HasEnded = true;
+        Exit();
     }
+
+    public void Exit() => HasEnded = true;
 
     /// <summary>Shuts down in order: closes the session and the provider, tells the workers to stop, and exits.</summary>
     public async Task CloseAsync()
@@ -133,7 +137,7 @@ internal sealed class Process
             worker.Stop();
         await closing;
         _run.Trace?.Invoke($"{Name} exits");
-        HasEnded = true;
+        Exit();
     }
 
     private ProviderSetup CreateSetup()

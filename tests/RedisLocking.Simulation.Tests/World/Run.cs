@@ -22,7 +22,12 @@ internal sealed class Run
     // Longer than an id is swept.
     private static readonly TimeSpan Sweeping = TimeSpan.FromMinutes(3);
 
+    // Many times more than a run takes.
+    private const int MostSteps = 300_000;
+
     private static Exception? _unexpected;
+
+    private int _steps;
 
     // The engine starts calls without awaiting them, so their exceptions would be lost. So would those of the workers.
     static Run() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
@@ -85,7 +90,7 @@ internal sealed class Run
             // The meter of a provider lives until it is disposed.
             foreach (var process in Processes)
             {
-                process.Crash();
+                process.Exit();
                 process.Setup.Metrics.Dispose();
             }
 
@@ -141,6 +146,8 @@ internal sealed class Run
     {
         if (!Timeline.Step())
             return false;
+        if (++_steps > MostSteps)
+            throw new BrokenPromiseException("cost follows events: the run does not come to rest");
         while (ThreadPool.PendingWorkItemCount > 0)
             await Task.Yield();
         if (_unexpected is { } error)

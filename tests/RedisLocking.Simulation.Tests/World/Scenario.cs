@@ -114,7 +114,7 @@ internal sealed class Scenario
     public bool Happens(Fault fault) => !IsHealed && Has(fault) && _dice.Chance(_rates[(int)fault]);
 
     public override string ToString() => string.Join(", ", [
-        .. GetType().GetProperties().Select(property => $"{property.Name} {property.GetValue(this) ?? "none"}"),
+        .. GetType().GetProperties().Where(property => property.GetValue(this) is not (null or false)).Select(property => $"{property.Name} {property.GetValue(this)}"),
         .. Faults.Where(Has).Select(fault => $"{fault} {_rates[(int)fault]}")]);
 }
 
