@@ -1,3 +1,4 @@
+using RedisLocking.Contention;
 using RedisLocking.Flows;
 using RedisLocking.Leases;
 
@@ -30,9 +31,9 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, Hold h
             return await TakeOverAsync(writer, LockMode.Write).ConfigureAwait(false);
 
         // The upgrade was refused because there are other readers, or because this lease has ended.
-        await ReadWriteLocks.ConfirmAsync(Hold).ConfigureAwait(false);
+        var failure = await ReadWriteLocks.ConfirmAsync(Hold).ConfigureAwait(false);
         ThrowIfLost();
-        return null;
+        return failure is null ? null : throw LockCoordinator.Unavailable(Name, failure);
     }
 
     private async ValueTask<ILockLease> DowngradeAsync()

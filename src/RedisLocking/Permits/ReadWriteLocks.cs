@@ -70,15 +70,17 @@ internal sealed class ReadWriteLocks
             [writer.Id, readerId, LeaseClock.Milliseconds(writer.Ttl), LeaseClock.Milliseconds(WaitTimes.Claim), _store.Channels], deadline).ConfigureAwait(false);
 
     /// <summary>Asks Redis now whether it still has the hold. If not, the hold is lost.</summary>
-    public static async Task ConfirmAsync(Hold hold)
+    /// <returns>The failure if Redis did not answer. The next renewal then finds out.</returns>
+    public static async Task<StoreFailure?> ConfirmAsync(Hold hold)
     {
         try
         {
             await hold.PinAsync().ConfigureAwait(false);
+            return null;
         }
-        catch (StoreFailure)
+        catch (StoreFailure failure)
         {
-            // The state is unknown. The next renewal will find out.
+            return failure;
         }
     }
 }
