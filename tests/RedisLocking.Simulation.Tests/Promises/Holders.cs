@@ -35,8 +35,9 @@ internal sealed class Holders(Run run)
     {
         foreach (var part in granted.Parts)
         {
-            // The first locks of AllOf have waited for the last.
-            if (granted.Parts.Length == 1 && part.Hold.IsOver && granted.Process.ClosingSince is null && granted.Attempt.Request.Session is null)
+            // The first locks of AllOf have waited for the last, and a downgrade goes on with a lease that was there before.
+            var isNew = granted is { Parts.Length: 1, Attempt: { EndedAt: null, Request.Session: null } };
+            if (isNew && part.Hold.IsOver && granted.Process.ClosingSince is null)
                 throw new BrokenPromiseException($"one holder: {granted.Attempt.Worker.Name} got a lease that had already ended");
             if (Believes(granted.Process, part))
                 CheckOthers(granted, part);

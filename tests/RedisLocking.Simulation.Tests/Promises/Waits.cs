@@ -48,7 +48,7 @@ internal sealed class Waits(Run run)
     // Only neighbors that ask for the same are compared, because the calls of others may overtake each other.
     public void OnGranted(Attempt granted)
     {
-        if (run.Scenario.LocalPassBudget == TimeSpan.Zero || granted.Request.Wait == TimeSpan.Zero || run.Scenario.ReleasesInBackground)
+        if (run.Scenario.LocalPassBudget == TimeSpan.Zero || granted.Request.Wait == TimeSpan.Zero || MayAwaitCleanUp(granted))
             return;
         var attempts = run.Referee.Attempts;
         for (var index = attempts.LastIndexOf(granted) - 1; index >= 0; index--)
@@ -63,18 +63,21 @@ internal sealed class Waits(Run run)
         }
     }
 
+    // If such a caller is refused, it waits for the calls that its process has left behind, and then asks once more without a wait.
+    private bool MayAwaitCleanUp(Attempt attempt) => run.Scenario.ReleasesInBackground || attempt.FollowsAbandoned;
+
     private void Check(Attempt attempt)
     {
         var (request, name) = (attempt.Request, attempt.Worker.Name);
 
         // AllOf and upgrades first wait for a call, or give back what they have got.
         var isSimple = request is { Names.Length: 1, Upgraded: null };
-        var mayAwaitCleanUp = run.Scenario.ReleasesInBackground || attempt.FollowsAbandoned;
+        var mayAwaitCleanUp = MayAwaitCleanUp(attempt);
         if (isSimple && (attempt.Cancellation.IsCancellationRequested || (attempt.Process.ClosingSince is not null && !mayAwaitCleanUp)))
             throw new BrokenPromiseException($"every wait ends: {name} was cancelled or closed, and still waits");
 
         // A wait that ends during a call gets its result. The longest chain is an extension, a release and an attempt. During an outage, a caller
-        // without a wait gets the result of the next ask. A refused caller may wait for a release in the background, and then ask once more.
+        // without a wait gets the result of the next ask.
         var grace = ((isSimple && !mayAwaitCleanUp ? 3 : 7) * _call) + WaitTimes.AskEvery;
         if (request.Wait >= TimeSpan.Zero && attempt.RunningTime > request.Wait + grace)
             throw new BrokenPromiseException($"every wait ends: {name} still waits, long after its timeout");

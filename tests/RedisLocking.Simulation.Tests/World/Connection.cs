@@ -126,7 +126,7 @@ internal sealed class Connection(Run run, Process process, Server server)
     private static string Describe(object? reply) => reply switch
     {
         object?[] replies => string.Join(' ', replies.Select(Describe)),
-        string bytes when bytes.Any(char.IsControl) =>
+        string bytes when bytes.Any(letter => letter is < ' ' or > '~') =>
             string.Join(' ', Encoding.Latin1.GetBytes(bytes).Chunk(sizeof(long)).Select(ToNumber)),
         _ => $"{reply}",
     };
