@@ -40,8 +40,9 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IAnsw
 
     public override void OnFailure(StoreFailure failure)
     {
+        // The id is that of the argument, because the call may have gone on to its next attempt.
         if (kind == QuorumRequestKind.Release)
-            server.Unanswered.Add(Keys, _id, NotBefore);
+            server.Unanswered.Add(Keys, argument.Split(' ')[0], NotBefore);
         counter.OnFailure(this, failure);
     }
 }
