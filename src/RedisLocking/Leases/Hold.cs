@@ -286,7 +286,7 @@ internal sealed class Hold : BatchedCall, IScheduled
     }
 
     /// <summary>For how long a call that has set this TTL vouches for the hold.</summary>
-    private TimeSpan TermOf(TimeSpan sent, TimeSpan ttl) => sent < _youngUntil ? Session!.Ttl : ttl;
+    private TimeSpan TermOf(TimeSpan sent, TimeSpan ttl) => sent < _youngUntil && Session!.Ttl < ttl ? Session.Ttl : ttl;
 
     /// <summary>Returns false if a renewal is unanswered. Another one then follows it at once, because the first may have gone to a former primary.</summary>
     private bool TryBeginRenewal()

@@ -11,7 +11,7 @@ public sealed class PlainCounterTests(ITestOutputHelper output)
     [Fact]
     public async Task A_plain_counter_over_a_FLUSHALL_is_found()
     {
-        var bug = new RequestRewriter("return math.max(number + 1, number == 0 and now + tick or now), nil", "return number + 1, nil");
+        var bug = new RequestRewriter("return math.max(number + 1, number == 0 and now + tick + LEAD + 1 or now), nil", "return number + 1, nil");
 
         var report = await RunAsync("plain counter", () => OneServer.InMemoryAsync(bug));
 

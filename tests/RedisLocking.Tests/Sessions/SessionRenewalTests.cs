@@ -14,6 +14,9 @@ public sealed class SessionRenewalTests(ITestOutputHelper output)
         await using var session = await locks.OpenSessionAsync(TimeSpan.FromSeconds(6)).AsTask().WithPatience();
         var leases = await Task.WhenAll(Enumerable.Range(0, 5_000).Select(number => session.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask())).WithPatience();
         var key = await server.SessionKeyAsync();
+
+        // Each lease is confirmed until a renewal that is a TTL after its grant, which is the fourth.
+        await Task.Delay(TimeSpan.FromSeconds(11));
         var before = await server.ScriptsRunAsync();
         var began = TimeProvider.System.GetTimestamp();
 
