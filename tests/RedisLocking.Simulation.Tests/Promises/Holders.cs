@@ -76,7 +76,11 @@ internal sealed class Holders(Run run)
 
         // A session that is closed tells its holders, and releases their leases for them.
         foreach (var other in others.Where(other => permits == 1 && (other.Part.IsHeld || other.Part.Hold.Session is null)))
-            other.Tenure.Overlapped = other.Part;
+        {
+            // The answer to the earlier grant may arrive later.
+            var (tenure, earlier) = other.Part.FencingToken < part.FencingToken ? other : (granted, part);
+            tenure.Overlapped = earlier;
+        }
 
         var holders = others.Where(other => Believes(other.Tenure.Process, other.Part)).Select(other => other.Part).Append(part).ToList();
         if (holders.Count > permits && !holders.Exists(MayHaveSecondHolder))

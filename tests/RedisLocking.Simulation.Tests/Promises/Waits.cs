@@ -58,7 +58,7 @@ internal sealed class Waits(Run run)
                 continue;
             if (!earlier.Request.IsLike(granted.Request))
                 return;
-            if (earlier.EndedAt is null)
+            if (earlier.EndedAt is null && !MayAwaitCleanUp(earlier))
                 _overtaken.Add((earlier, granted));
         }
     }

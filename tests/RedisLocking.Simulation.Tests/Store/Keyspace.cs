@@ -4,7 +4,7 @@ namespace RedisLocking.Simulation.Tests.Store;
 
 /// <summary>
 /// The keys of a server, and the commands that the scripts of locks call. A reply is null, a <see cref="long"/>, a string, an array of
-/// replies, a <see cref="Status"/> or a <see cref="Refusal"/>. <c>StoreTests</c> holds it against Redis.
+/// replies, a <see cref="Status"/> or a <see cref="Refusal"/>. <see cref="StoreTests"/> holds it against Redis.
 /// </summary>
 internal sealed partial class Keyspace(IHost host)
 {

@@ -1,0 +1,93 @@
+using System.Buffers.Binary;
+using RedisLocking.Contention;
+using RedisLocking.Leases;
+using RedisLocking.Scripting;
+using StackExchange.Redis;
+
+namespace RedisLocking.Simulation.Tests.Store;
+
+/// <summary>
+/// One lock in a real or a simulated Redis, through the real scripts. All times are whole units of many minutes, and time passes by
+/// shortening the TTLs. The time that the test itself takes therefore vanishes in the rounding.
+/// </summary>
+internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisResult>> evaluate, LockScripts scripts, string prefix)
+{
+    /// <summary>In milliseconds.</summary>
+    public const long Unit = 1_000_000;
+
+    private const long Claim = 2 * Unit;
+    private const long QueueTtl = 9 * Unit;
+
+    private readonly string _lock = prefix + ":{order}";
+    private readonly string _queue = prefix + ":{order}" + LockKeys.QueueSuffix;
+    private readonly string _counter = prefix + ":token";
+
+    public string Channels { get; } = prefix + ":wake:";
+
+    /// <summary>Sets the counter far ahead of the clock, so that each token is the last one plus one.</summary>
+    public Task BeginAsync() => CommandAsync("SET", _counter, 8_000_000_000_000_000);
+
+    /// <summary>Makes a call, and returns its answer with rounded times.</summary>
+    public async Task<object?> CallAsync(string call, string id, long ttl, bool either) => call switch
+    {
+        "acquire" when scripts.AcquireArguments == 2 => Rounded(AskReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock], ttl, 2, id))),
+        "acquire" => Rounded(AskReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, Claim, Channels, 0, QueueTtl, either ? id : id + "?"))),
+        "join" or "ask" => Rounded(AskReply.From(await OnLockAsync(scripts.Ask, id, ttl, 2, call == "ask" ? 0 : either ? 2 : 1, Claim, Channels, QueueTtl, 0))),
+        "stay" => Rounded(StayReply.From(await BatchAsync(scripts.Stay, [_counter, _lock, _queue], Channels, QueueTtl, either ? id + "!" : id))),
+        "renew" => await BatchAsync(scripts.Renew, [_lock], ttl, id),
+        "extend" => ExtendReply.From(await OnLockAsync(scripts.Extend, id, ttl, 2)),
+        "release" => await BatchAsync(scripts.Release, [_counter, _lock, _queue], Claim, Channels, id),
+        "leave" => (long)await OnLockAsync(scripts.Leave, id, Claim, Channels),
+        "leave at" => (long)await OnLockAsync(scripts.LeaveAt, id, Claim, Channels, LeaseIdText.Released(id), either ? 0 : ttl, 0),
+        "evict" => (long)await CommandAsync("DEL", either ? _queue : _lock),
+        _ => await PassAsync(ttl),
+    };
+
+    /// <summary>The holders, with the units that their leases have left.</summary>
+    public async Task<List<(string Id, long Left)>> HoldersAsync()
+    {
+        if (await TextAsync() is { } holder)
+            return [(holder.TrimEnd('+'), Units((long)await CommandAsync("PTTL", _lock)))];
+        var time = (long[])(await CommandAsync("TIME"))!;
+        var now = (time[0] * 1000) + (time[1] / 1000);
+        return [.. (await MembersAsync()).Where(member => member.Ends > now).Select(member => (member.Id, Units(member.Ends - now))).Order()];
+    }
+
+    /// <summary>The places of the queue, each followed by its score.</summary>
+    public async Task<string[]> PlacesAsync() => (string[])(await CommandAsync("ZRANGE", _queue, 0, -1, "WITHSCORES"))!;
+
+    public async Task<long> LastTokenAsync() => (long)await CommandAsync("GET", _counter);
+
+    private static long Units(long milliseconds) => (long)Math.Ceiling(milliseconds / (double)Unit);
+
+    private static AskReply Rounded(AskReply reply) => reply.Result == AskResult.Granted ? reply : reply with { Number = Units(reply.Number) };
+
+    private static StayReply? Rounded(StayReply? reply) =>
+        reply is { } stays ? stays with { HolderLeft = TimeSpan.FromMilliseconds(Units((long)stays.HolderLeft.TotalMilliseconds)) } : null;
+
+    private static string[] Words(object[] values) => Array.ConvertAll(values, value => $"{value}");
+
+    private async Task<object?> PassAsync(long milliseconds)
+    {
+        foreach (var (id, ends) in await MembersAsync())
+            await CommandAsync("ZADD", _lock, ends - milliseconds, id);
+        foreach (var key in (string[])[_lock, _queue])
+            await CommandAsync("PEXPIRE", key, (long)await CommandAsync("PTTL", key) - milliseconds);
+        return null;
+    }
+
+    private async Task<string?> TextAsync() => (string?)(await CommandAsync("MGET", _lock))[0];
+
+    private async Task<List<(string Id, long Ends)>> MembersAsync()
+    {
+        string[] members = await TextAsync() is null ? (string[])(await CommandAsync("ZRANGE", _lock, 0, -1, "WITHSCORES"))! : [];
+        return [.. members.Chunk(2).Where(member => member[1] != "inf").Select(member => (member[0], long.Parse(member[1])))];
+    }
+
+    private Task<RedisResult> CommandAsync(params object[] words) => evaluate("return redis.call(unpack(ARGV))", [], Words(words));
+
+    private Task<RedisResult> OnLockAsync(RedisScript script, params object[] arguments) => evaluate(script.Text, [_lock, _queue, _counter], Words(arguments));
+
+    private async Task<long> BatchAsync(RedisScript script, string[] keys, params object[] arguments) =>
+        BinaryPrimitives.ReadInt64BigEndian((byte[])(await evaluate(script.Text, keys, Words(arguments)))!);
+}

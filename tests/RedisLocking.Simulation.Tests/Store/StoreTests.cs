@@ -1,0 +1,122 @@
+using RedisLocking.Contention;
+using RedisLocking.Mutexes;
+using RedisLocking.Permits;
+using RedisLocking.Simulation.Tests.World;
+using RedisLocking.TestSupport;
+using StackExchange.Redis;
+
+namespace RedisLocking.Simulation.Tests.Store;
+
+/// <summary>The simulated Redis and a real one run the same random calls of the scripts. Their answers, messages and keys must agree after each.</summary>
+public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
+{
+    [Theory]
+    [InlineData("")]
+    [InlineData("s1")]
+    [InlineData("s2")]
+    [InlineData("r r w")]
+    public async Task The_simulated_store_does_what_Redis_does(string suffixes)
+    {
+        await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString + ",asyncTimeout=30000,connectTimeout=30000");
+        using var lua = new Interpreter();
+        for (var seed = 1; seed <= 15; seed++)
+        {
+            await using var subscriber = await redis.Server.ConnectAsync();
+            var pair = new Pair(client.GetDatabase(), subscriber, lua, suffixes, seed);
+            await pair.BeginAsync();
+            for (var call = 0; call < 150; call++)
+                await pair.CallAndCompareAsync();
+        }
+    }
+
+    private sealed class Pair : IHost
+    {
+        private static readonly string[] Calls =
+        [
+            "acquire", "acquire", "join", "join", "join", "ask", "ask", "stay", "stay", "stay", "stay",
+            "renew", "extend", "release", "release", "leave", "leave at", "listen", "pass", "pass", "evict",
+        ];
+
+        private readonly RespConnection _subscriber;
+        private readonly ScriptedLock _real;
+        private readonly ScriptedLock _simulated;
+        private readonly string[] _suffixes;
+        private readonly Dice _dice;
+        private readonly HashSet<string> _channels = [];
+        private readonly List<string> _published = [];
+        private readonly List<string> _ids = [];
+        private readonly List<string> _trace;
+
+        public Pair(IDatabase database, RespConnection subscriber, Interpreter lua, string suffixes, int seed)
+        {
+            (_subscriber, _suffixes, _dice, _trace) = (subscriber, suffixes.Split(' '), new Dice(seed), [$"seed {seed}"]);
+            var (keyspace, prefix) = (new Keyspace(this), $"kind{suffixes.Replace(' ', '-')}seed{seed}");
+            LockScripts scripts = suffixes == "" ? MutexScripts.All : PermitScripts.All;
+            _real = new((script, keys, words) => database.ScriptEvaluateAsync(script, [.. keys], [.. words]), scripts, prefix);
+            _simulated = new((script, keys, words) => Task.FromResult(Client.ToResult(lua.Run(keyspace, script, keys, words))), scripts, prefix);
+            NewId();
+        }
+
+        // Time passes here too, because a holder's place in the set depends on the millisecond of its grant.
+        public long Microseconds => (1_000_000_000L + _trace.Count) * 1000;
+
+        public string Info => "";
+
+        public bool IsSubscribed(string channel) => _channels.Contains(channel);
+
+        public void Publish(string channel, string message)
+        {
+            if (IsSubscribed(channel))
+                _published.Add(message);
+        }
+
+        public void OnChanged(string key, Entry? entry)
+        {
+        }
+
+        public Task BeginAsync() => Task.WhenAll(_real.BeginAsync(), _simulated.BeginAsync());
+
+        public async Task CallAndCompareAsync()
+        {
+            var (call, ttl, either) = (_dice.OneOf<string>(Calls), _dice.Between(1, 6) * ScriptedLock.Unit, _dice.Chance(0.3));
+            var id = call is "acquire" or "join" ? NewId() : await KnownIdAsync();
+            _trace.Add($"{call} {id}, TTL {ttl}, {either}");
+            var trace = string.Join('\n', _trace);
+            if (call == "listen")
+            {
+                var channel = _real.Channels + id.Split('/')[^2];
+                await _subscriber.SendAsync(!_channels.Remove(channel) && _channels.Add(channel) ? "SUBSCRIBE" : "UNSUBSCRIBE", channel);
+                return;
+            }
+
+            (await _simulated.CallAsync(call, id, ttl, either)).ShouldBe(await _real.CallAsync(call, id, ttl, either), trace);
+            _published.ShouldBe(await MessagesAsync(), trace);
+            _published.Clear();
+            (await _simulated.HoldersAsync()).ShouldBe(await _real.HoldersAsync(), trace);
+            (await _simulated.PlacesAsync()).ShouldBe(await _real.PlacesAsync(), trace);
+            (await _simulated.LastTokenAsync()).ShouldBe(await _real.LastTokenAsync(), trace);
+        }
+
+        /// <summary>The messages of Redis since the last call. The answer to a ping follows the last of them.</summary>
+        private async Task<List<string>> MessagesAsync()
+        {
+            List<string> messages = [];
+            for (var reply = await _subscriber.SendAsync("PING"); reply.Texts is ["message", _, var text]; reply = await _subscriber.ReadAsync())
+                messages.Add(text!);
+            return messages;
+        }
+
+        private string NewId()
+        {
+            _ids.Add($"v1/machine/1/{_dice.OneOf("oaa", "obb", "occ", "ddd")}/{_ids.Count}{_dice.OneOf<string>(_suffixes)}");
+            return _ids[^1];
+        }
+
+        // Mostly a holder or a waiter, because a call for another id changes nothing.
+        private async Task<string> KnownIdAsync()
+        {
+            var (holders, places) = (await _simulated.HoldersAsync(), await _simulated.PlacesAsync());
+            return _dice.OneOf<string>([.. holders.SelectMany(holder => Enumerable.Repeat(holder.Id, 3)), .. places.Chunk(2).Take(4).Select(place => place[0]), .. _ids.TakeLast(2)]);
+        }
+    }
+}
