@@ -2,7 +2,8 @@
 # The simulation of the engine, with other seeds than those of the suite:
 #
 #   tests/simulate.sh [--first S] [--seeds N] [--lines L]   runs N seeds from S on. A failure prints its seed and the last L lines of its trace.
-#   tests/simulate.sh bugs                                  plants each bug of RedisLocking.Simulation.Tests/Bugs in a copy, where it must be found
+#   tests/simulate.sh bugs                                  plants each bug of RedisLocking.Simulation.Tests/Bugs in a copy, where the seeds
+#                                                           of the suite must find it
 #
 # Default: a million seeds from 1 on, and 40 lines. Needs the .NET SDK and git.
 set -euo pipefail
@@ -21,7 +22,7 @@ build() {
 }
 
 simulate() {
-  dotnet $project/bin/Release/net10.0/RedisLocking.Simulation.Tests.dll -noLogo -noColor -method '*.Every_seed_keeps_the_promises'
+  dotnet $project/bin/Release/net10.0/RedisLocking.Simulation.Tests.dll play "$@"
 }
 
 find_bugs() {
@@ -30,12 +31,11 @@ find_bugs() {
   trap 'rm -rf "$copy"' EXIT
   git ls-files -z --cached --others --exclude-standard | tar --null --files-from=- --ignore-failed-read -c | tar -x -C "$copy"
   cd "$copy"
-  export SIMULATION_SEEDS=100000
   for bug in "$project"/Bugs/*.patch; do
     git apply "$bug"
     build
     printf '%s: ' "$(basename "$bug" .patch)"
-    { simulate || true; } | grep -oE 'Seed [0-9]+ breaks.*' || { echo "NOT FOUND"; missed=1; }
+    { simulate 1 10000 0 || true; } | grep -oE 'Seed [0-9]+ breaks.*' || { echo "NOT FOUND"; missed=1; }
     git apply --reverse "$bug"
   done
   return $missed
@@ -46,16 +46,16 @@ if [[ $* == bugs ]]; then
   exit
 fi
 
-export SIMULATION_SEEDS=1000000
+first=1 seeds=1000000 lines=40
 while (($#)); do
   [[ ${2:-} =~ ^[1-9][0-9]{0,8}$ ]] || usage
   case $1 in
-    --first) export SIMULATION_FIRST=$2 ;;
-    --seeds) export SIMULATION_SEEDS=$2 ;;
-    --lines) export SIMULATION_LINES=$2 ;;
+    --first) first=$2 ;;
+    --seeds) seeds=$2 ;;
+    --lines) lines=$2 ;;
     *) usage ;;
   esac
   shift 2
 done
 build
-simulate
+simulate "$first" "$seeds" "$lines"

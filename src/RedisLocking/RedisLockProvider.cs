@@ -20,7 +20,6 @@ using RedisLocking.Providers;
 using RedisLocking.Replicas;
 using RedisLocking.Scripting;
 using RedisLocking.Sessions;
-using RedisLocking.Timing;
 using RedisLocking.Waiting;
 using StackExchange.Redis;
 

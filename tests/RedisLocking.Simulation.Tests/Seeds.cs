@@ -5,7 +5,7 @@ namespace RedisLocking.Simulation.Tests;
 /// <summary>Plays seeds. It takes over the thread pool, so it needs a process of its own.</summary>
 internal static class Seeds
 {
-    /// <summary>Prints the first seed that breaks each promise, with the last lines of its trace. Returns the exit code.</summary>
+    /// <summary>Prints the first seed that breaks each promise, with the last lines of its trace. Without lines it stops there. Returns the exit code.</summary>
     public static int Play(int first, int count, int lines) => OnOneThread(async () =>
     {
         var failures = new Dictionary<string, int>();
@@ -16,6 +16,8 @@ internal static class Seeds
             var promise = broken.Split(':')[0];
             if ((failures[promise] = failures.GetValueOrDefault(promise) + 1) == 1)
                 await ReportAsync(seed, lines);
+            if (lines == 0)
+                return 1;
         }
 
         foreach (var (promise, seeds) in failures)

@@ -1,5 +1,4 @@
 using RedisLocking.Diagnostics;
-using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using RedisLocking.Waiting;
 

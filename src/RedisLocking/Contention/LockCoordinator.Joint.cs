@@ -1,4 +1,3 @@
-using RedisLocking.Leases;
 using RedisLocking.Locks;
 using RedisLocking.Scripting;
 using RedisLocking.Waiting;
