@@ -57,6 +57,25 @@ public sealed class TokenTests
         (await server.CliAsync("GET", "locks:token")).Text.ShouldBe("8000000000000002");
     }
 
+    [Fact]
+    public async Task A_counter_that_is_ahead_of_the_clock_gives_no_block_and_the_lock_still_passes_on()
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var locks = Providers.Open(server, options => options.LocalPassBudget = TimeSpan.FromSeconds(10));
+        await server.CliAsync("SET", "locks:token", "8000000000000000");
+        var first = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
+        var waiters = Enumerable.Range(0, 20).Select(_ => locks.Mutex("a").AcquireAsync(TimeSpan.FromMinutes(5)).AsTask()).ToList();
+
+        await first.DisposeAsync();
+
+        foreach (var (index, waiter) in waiters.Index())
+        {
+            await using var lease = await waiter.WithPatience();
+            lease.FencingToken.Value.ShouldBe(8_000_000_000_000_002 + index);
+            (await server.CliAsync("GET", "locks:token")).Text.ShouldBe($"{lease.FencingToken.Value}");
+        }
+    }
+
     [Theory]
     [InlineData("not a number")]
     [InlineData("-5")]

@@ -114,6 +114,18 @@ public sealed class BatchSchedulerTests : IAsyncLifetime
         await UntilGrantedAsync();
     }
 
+    [Fact]
+    public async Task Calls_with_different_TTLs_leave_together_although_each_needs_a_batch()
+    {
+        HoldReplies();
+
+        for (var call = 0; call < 4 + 4; call++)
+            _acquires.Add(_peer.Locks.Mutex($"n{call}", new LeaseOptions { Ttl = TimeSpan.FromMinutes(1 + call) }).TryAcquireAsync(TimeSpan.Zero).AsTask());
+
+        Sizes("acquire").ShouldBe(Enumerable.Repeat(1.0, 8));
+        await UntilGrantedAsync();
+    }
+
     private void HoldReplies()
     {
         (_acquiresBefore, _releasesBefore) = (AllSizes("acquire").Length, AllSizes("release").Length);

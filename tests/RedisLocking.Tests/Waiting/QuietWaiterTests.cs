@@ -7,6 +7,7 @@ namespace RedisLocking.Tests.Waiting;
 public sealed class QuietWaiterTests : IAsyncLifetime
 {
     private const string Key = "locks:{order:42}";
+    private const string Remote = "redislocking.lock.kind=mutex redislocking.queue=remote";
 
     private static readonly TimeSpan Long = TimeSpan.FromHours(1);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(250);
@@ -85,6 +86,45 @@ public sealed class QuietWaiterTests : IAsyncLifetime
 
         await using var lease = await WithinAsync(waiting, Step);
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
+    }
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("write")]
+    public async Task A_quiet_waiter_that_moves_up_to_the_first_16_places_asks_within_a_claim(string kind)
+    {
+        await LockOf(_holder, kind).AcquireAsync(TimeSpan.Zero);
+        await using var leaver = await Peer.OpenAsync(_server, time: new ManualTime());
+        using var leaving = new CancellationTokenSource();
+        _ = LockOf(leaver, kind).AcquireAsync(Long, leaving.Token).AsTask();
+        await leaver.UntilJoinedAsync(kind: kind);
+        for (var place = 1; place < 16; place++)
+            await _server.CliAsync("ZADD", Key + ":queue", $"{place + 2}", $"v1/web/1/oaaaaaaaaaaa/{place}{(kind == "write" ? "w" : "")}");
+        var waiting = LockOf(_quiet, kind).AcquireAsync(Long).AsTask();
+        await UntilQuietAsync(kind);
+
+        await leaving.CancelAsync();
+        await _server.UntilQueuedAsync(Key, places: 16);
+        await _server.CliAsync("ZREMRANGEBYRANK", Key + ":queue", "0", "14");
+        await _server.CliAsync("DEL", Key);
+
+        await using var lease = await WithinAsync(waiting, TimeSpan.FromSeconds(1.01));
+        lease.Lost.IsCancellationRequested.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task A_new_waiter_asks_at_the_end_of_a_short_lease_and_not_an_interval_later()
+    {
+        await _server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1", "PX", "200");
+        var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
+
+        // On a busy machine, the lease may be over before the first call.
+        await Eventually.BecomesTrueAsync(() => waiting.IsCompleted || _quiet.Measured.Count("redislocking.queue.length", Remote) > 0, "it waits");
+        await _server.CliAsync("PEXPIRE", Key, waiting.IsCompleted ? "60000" : "0");
+        _time.Advance(TimeSpan.FromMilliseconds(210));
+
+        await using var lease = await waiting.WithPatience();
+        lease.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
     [Fact]
