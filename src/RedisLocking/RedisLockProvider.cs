@@ -94,7 +94,9 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
         _defaults = setup.Defaults;
         _setup = setup;
         _keys = setup.Keys;
-        _connection = client is null ? RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials) : RedisConnection.Of(client, clock, logger);
+        _connection = client is null
+            ? RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials)
+            : RedisConnection.Of(client, clock, logger);
         _messages = MessageConnection.Beside(_connection, client, options.Credentials, clock, logger);
         _connection.WarnOfEviction(ProviderSetup.Evicted);
         _host = setup.NewHost(_connection);

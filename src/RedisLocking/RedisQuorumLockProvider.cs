@@ -195,7 +195,8 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
     private static RedisLockOptions Checked(RedisLockOptions options) =>
         RedisLockOptionsRules.Checked(options, static rest => rest.Quorum.Count == 0 ? $"{nameof(rest.Quorum)} names no servers." : null);
 
-    private static RedisConnection Connect(ProviderSetup setup, string server) => RedisConnection.To(server, setup.Clock, setup.Logger, setup.Options.Credentials);
+    private static RedisConnection Connect(ProviderSetup setup, string server) =>
+        RedisConnection.To(server, setup.Clock, setup.Logger, setup.Options.Credentials);
 
     private static NotSupportedException Unsupported(string what) =>
         new($"{what} are not offered on a quorum of Redis servers, only mutexes: use a provider on one Redis (or Sentinel or Cluster) for them.");

@@ -5,7 +5,7 @@ namespace RedisLocking.Simulation.Tests;
 /// <summary>Plays seeds. It takes over the thread pool, so it needs a process of its own.</summary>
 internal static class Seeds
 {
-    /// <summary>Prints the first seed that breaks each promise, with the last lines of its trace. Without lines it stops there. Returns the exit code.</summary>
+    /// <summary>Prints the first seed that breaks each promise, with the last lines of its trace. Without lines it stops there.</summary>
     public static int Play(int first, int count, int lines) => OnOneThread(async () =>
     {
         var failures = new Dictionary<string, int>();
@@ -43,8 +43,8 @@ internal static class Seeds
     {
         var run = new Run(seed, traces: true);
         Console.WriteLine($"Seed {seed} breaks a promise: {await run.PlayAsync() ?? "the seed does not repeat its failure"}");
-        if (lines > 0)
-            Console.WriteLine(string.Join('\n', [$"Repeat it with: tests/simulate.sh --first {seed} --seeds 1", $"{run.Scenario}", .. run.Timeline.Lines.TakeLast(lines), ""]));
+        Console.WriteLine($"Repeat it with: tests/simulate.sh --first {seed} --seeds 1\n{run.Scenario}");
+        Console.WriteLine(string.Join('\n', run.Timeline.Lines.TakeLast(lines)));
     }
 
     private static int OnOneThread(Func<Task<int>> play) =>

@@ -35,7 +35,8 @@ public sealed class SimulationTests
             "hears 'v1", "hears 'alert", "hears 'ends", "HELDOFF", "OOM", "NOREPLICAS", "NOSCRIPT",
             "it was not sent", "the connection broke", "did not answer in time", "has no network", "pauses", "crashes", "exits", "closes its session",
             "evicts locks:{order:1}\n", "evicts locks:{order:1}:queue", "fails over", "is flushed",
-            "as an upgrade", "in a session", "has the lock", "gets a conflict", "is cancelled", "gets LockUnavailableException", "releases its lost lease", "answers False",
+            "as an upgrade", "in a session", "has the lock", "gets a conflict", "is cancelled",
+            "gets LockUnavailableException", "releases its lost lease", "answers False",
         ];
         expected.Where(words => !trace.Contains(words, StringComparison.Ordinal)).ShouldBeEmpty();
     }

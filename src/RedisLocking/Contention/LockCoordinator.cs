@@ -13,7 +13,8 @@ namespace RedisLocking.Contention;
 /// callers can hold the lock at once, each hold has its own coordinator: see <see cref="PermitQueue"/>.) This file has the attempts and the ends of waits,
 /// <c>LockCoordinator.Stages.cs</c> the stages, <c>LockCoordinator.Asking.cs</c> and <c>LockCoordinator.Staying.cs</c> the place in the queue in Redis,
 /// <c>LockCoordinator.Holding.cs</c> the held lock, <c>LockCoordinator.Outages.cs</c> failed calls, <c>LockCoordinator.Joint.cs</c>
-/// attempts for several locks, <c>LockCoordinator.Leaving.cs</c> the end without a waiter, and <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
+/// attempts for several locks, <c>LockCoordinator.Leaving.cs</c> the end without a waiter, and
+/// <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
 /// </summary>
 /// <remarks>
 /// Each transition (<c>…_NeedsGate</c>) runs under the stripe's gate and returns a <see cref="Step"/>, which runs after the

@@ -19,7 +19,8 @@ namespace RedisLocking.Quorum;
 /// <c>writeback.lua</c>. Each id requests only one vote from a server, so a late packet cannot take the lock again.
 /// </para>
 /// </remarks>
-internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer> servers, MonotonicClock clock, bool extends, ServerRejoin rejoin) : IAnswerCounter
+internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer> servers, MonotonicClock clock, bool extends, ServerRejoin rejoin)
+    : IAnswerCounter
 {
     private const int MillisecondBits = 28;
 

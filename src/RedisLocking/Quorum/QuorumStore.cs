@@ -67,7 +67,8 @@ internal sealed class QuorumStore : ILockStore
             _freed.Tell(keys.Lock, times: 2);
         return outcome.What switch
         {
-            GrantOutcome.Kind.Granted => new AskReply(AskResult.Granted, outcome.Token.Value, InFront: 0, HasOtherPermitCount: false) { Tokens = outcome.Tokens },
+            GrantOutcome.Kind.Granted =>
+                new AskReply(AskResult.Granted, outcome.Token.Value, InFront: 0, HasOtherPermitCount: false) { Tokens = outcome.Tokens },
             _ when outcome.Failure is { } failure => throw failure,
             _ => new AskReply(AskResult.Queued, outcome.Milliseconds, InFront: 0, HasOtherPermitCount: false),
         };

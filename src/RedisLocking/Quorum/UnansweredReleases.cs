@@ -74,7 +74,8 @@ internal sealed class UnansweredReleases(ICallQueue releases, TimingWheel wheel)
         lock (_gate)
         {
             var now = wheel.Now;
-            return [.. _open.Where(open => open.Value.Due <= now).Take(BatchedScript.MostLocksAwaited).Select(static open => new Answer(open.Value.Keys, open.Key))];
+            var due = _open.Where(open => open.Value.Due <= now).Take(BatchedScript.MostLocksAwaited);
+            return [.. due.Select(static open => new Answer(open.Value.Keys, open.Key))];
         }
     }
 }

@@ -29,7 +29,7 @@ internal sealed record BatchedScript(RedisScript Script, bool TakesToken, bool T
     public const long Error = -9007199254740992;
 
     /// <summary>The largest number of locks in one call.</summary>
-    public int MostLocks { get; } = InBackground ? MostLocksInBackground : MostLocksAwaited;
+    public int MostLocks => InBackground ? MostLocksInBackground : MostLocksAwaited;
 
     /// <summary>
     /// How many waiting calls are sent at once. In the background, two dispatches must carry all renewals that fall due in a round
@@ -45,8 +45,10 @@ internal sealed record BatchedScript(RedisScript Script, bool TakesToken, bool T
 
     /// <summary>The layout of a script that renews leases.</summary>
     public static BatchedScript ForRenewals(RedisScript renew, bool takesLeader = false) =>
-        new(renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds, InBackground: true, takesLeader)
+        new(renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds)
         {
+            InBackground = true,
+            TakesLeader = takesLeader,
             TakesTtlOfEach = true,
         };
 

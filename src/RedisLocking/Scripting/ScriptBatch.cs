@@ -113,8 +113,11 @@ internal sealed class ScriptBatch
     }
 
     /// <summary>Whether the answer has the length that this batch expects.</summary>
-    public bool IsAnswer(byte[]? replies) =>
-        replies is not null && replies.Length % sizeof(long) is 0 or sizeof(ushort) && (replies.Length / sizeof(long) is var numbers && (numbers == 1 || numbers == Count));
+    public bool IsAnswer(byte[]? replies)
+    {
+        var (numbers, rest) = Math.DivRem(replies?.Length ?? 0, sizeof(long));
+        return (numbers == 1 || numbers == Count) && rest is 0 or sizeof(ushort);
+    }
 
     /// <summary>Passes the answers to the calls. If a call failed, its error is unknown, and <paramref name="sendAlone"/> sends it again.</summary>
     public void Reply(ReadOnlySpan<byte> replies, Action<BatchedCall> sendAlone)

@@ -4,7 +4,7 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>A conflict says that another caller had the lock when the wait ended. It never stands for an outage, a hold-off or a grant that no caller got.</summary>
+/// <summary>A conflict says that another caller had the lock. It never stands for an outage, a hold-off or a grant that no caller got.</summary>
 internal sealed class Conflicts(Run run)
 {
     private Scenario Scenario => run.Scenario;
@@ -19,14 +19,17 @@ internal sealed class Conflicts(Run run)
             throw new BrokenPromiseException($"a caller waits as long as it is willing to: {name} was refused before");
 
         // A waiter asks four times a second, or else at its limit. It may share a call that began before its own.
-        var answered = (request.Wait == TimeSpan.Zero || request.Upgraded is not null ? refused.Began : limit - WaitTimes.AskEvery) - (6 * Scenario.Latency) - TimeSpan.FromMilliseconds(6);
+        var answered = (request.Wait == TimeSpan.Zero || request.Upgraded is not null ? refused.Began : limit - WaitTimes.AskEvery)
+            - (6 * Scenario.Latency) - TimeSpan.FromMilliseconds(6);
         var since = answered - (Scenario.HasFaults ? refused.Process.Paused + (2 * Scenario.OperationDeadline) : TimeSpan.Zero);
         if (request.Names.Any(one => HadLocalRival(refused, one, Scenario.HasFaults ? since : refused.Began)))
             return;
         if (!refused.Process.Answers.Exists(answer => answer.ArrivedAt >= since))
-            throw new BrokenPromiseException($"an outage is never a conflict: {name} was refused, and Redis has not answered since {since.TotalMilliseconds:0} ms");
+            throw new BrokenPromiseException(
+                $"an outage is never a conflict: {name} was refused, and Redis has not answered since {since.TotalMilliseconds:0} ms");
         if (!request.Names.Any(one => run.History.IdsSince(one, since, WaitersRefuse(one)).Any(id => MayRefuse(id, refused))))
-            throw new BrokenPromiseException($"a conflict has a holder: {name} was refused, and no other caller has had the lock since {since.TotalMilliseconds:0} ms");
+            throw new BrokenPromiseException(
+                $"a conflict has a holder: {name} was refused, and no other caller has had the lock since {since.TotalMilliseconds:0} ms");
     }
 
     // A newcomer does not overtake the waiters for a permit. During a hold-off, waiters stand beside a free lock.
@@ -36,10 +39,12 @@ internal sealed class Conflicts(Run run)
     private bool HadLocalRival(Attempt refused, string name, TimeSpan since) =>
         run.Referee.Tenures.Exists(tenure => IsRival(tenure.Attempt, refused, name) && !(tenure.EndedAt < since))
         || (!(Scenario.HasFaults && refused.Request.Wait != TimeSpan.Zero)
-            && run.Referee.Attempts.Exists(other => IsRival(other, refused, name) && !(other.EndedAt < since) && !(other.EndedAt <= refused.Began && other.Cancellation.IsCancellationRequested)));
+            && run.Referee.Attempts.Exists(other => IsRival(other, refused, name) && !(other.EndedAt < since)
+                && !(other.EndedAt <= refused.Began && other.Cancellation.IsCancellationRequested)));
 
     private static bool IsRival(Attempt other, Attempt refused, string name) =>
-        other.Process == refused.Process && other.Request.Names.Contains(name) && (other.Worker != refused.Worker || (other != refused && refused.Request.Upgraded is null && !other.Cancellation.IsCancellationRequested));
+        other.Process == refused.Process && other.Request.Names.Contains(name)
+            && (other.Worker != refused.Worker || (other != refused && refused.Request.Upgraded is null && !other.Cancellation.IsCancellationRequested));
 
     // After a fault, or if its calls overtake each other, a process may find an id that it has given up.
     private bool MayRefuse(string id, Attempt refused) =>

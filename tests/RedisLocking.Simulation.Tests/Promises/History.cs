@@ -61,7 +61,8 @@ internal sealed class History(Run run)
 
     /// <summary>Whether an id in Redis stands for this lease. A reader may have become an upgrade before its process knows it.</summary>
     public static bool IsFor(string stored, string leaseId) =>
-        stored == leaseId || (leaseId[^1] == 'r' && stored.EndsWith($"u{leaseId[(leaseId.LastIndexOf('/') + 1)..^1]}", StringComparison.Ordinal) && stored[3] == leaseId[3]);
+        stored == leaseId
+            || (leaseId[^1] == 'r' && stored.EndsWith($"u{leaseId[(leaseId.LastIndexOf('/') + 1)..^1]}", StringComparison.Ordinal) && stored[3] == leaseId[3]);
 
     /// <summary>The ids that held a lock at some moment from this time on.</summary>
     public IEnumerable<string> IdsSince(string name, TimeSpan since, bool withWaiters)

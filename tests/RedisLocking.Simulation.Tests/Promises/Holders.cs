@@ -14,7 +14,8 @@ internal sealed class Holders(Run run)
     public static TimeSpan? EndOf(Run run, string key, string id)
     {
         var ends = Array.ConvertAll(run.Servers, server =>
-            server.Keys[key]?.Holders.FirstOrDefault(holder => History.IsFor(holder.Id, id)) is { Id: not null } found ? server.TimeOf(found.Ends) : (TimeSpan?)null);
+            server.Keys[key]?.Holders.FirstOrDefault(holder => History.IsFor(holder.Id, id)) is { Id: not null } found
+                ? server.TimeOf(found.Ends) : (TimeSpan?)null);
         Array.Sort(ends);
         return ends[ends.Length / 2];
     }

@@ -28,7 +28,8 @@ internal sealed class IdleWatch(Run run)
             CheckRoomIsUsed();
     }
 
-    private static List<string> HoldersInRedis(Server server) => [.. server.Keys[Lock]?.Holders.Where(holder => holder.Ends > server.Keys.Now).Select(holder => holder.Id) ?? []];
+    private static List<string> HoldersInRedis(Server server) =>
+        [.. server.Keys[Lock]?.Holders.Where(holder => holder.Ends > server.Keys.Now).Select(holder => holder.Id) ?? []];
 
     private void CheckQueue()
     {
@@ -44,7 +45,8 @@ internal sealed class IdleWatch(Run run)
                 && run.Referee.OpenAttempts.Exists(attempt => attempt.Process == process && attempt.Request.Names is [Request.Main]);
             _idleSince[index] = isIdle ? _idleSince[index] ?? run.Now : null;
             if (run.Now - _idleSince[index] > longest)
-                throw new BrokenPromiseException($"a dead waiter costs a claim: {process.Name} still waits, although the lock has had room since {_idleSince[index]?.TotalMilliseconds:0} ms");
+                throw new BrokenPromiseException(
+                    $"a dead waiter costs a claim: {process.Name} still waits, although the lock has had room since {_idleSince[index]?.TotalMilliseconds:0} ms");
         }
     }
 
@@ -53,9 +55,11 @@ internal sealed class IdleWatch(Run run)
         // A release, its message, an ask and two calls for tokens, and again for a waiter that has left in between.
         var (holders, waiters) = (run.Referee.OpenTenures, run.Referee.OpenAttempts);
         if (run.Now - _unusedSince > (24 * Scenario.Latency) + (2 * WaitTimes.AskEvery))
-            throw new BrokenPromiseException($"room is used: {waiters.Count} workers have waited beside {holders.Count} holders since {_unusedSince?.TotalMilliseconds:0} ms");
+            throw new BrokenPromiseException(
+                $"room is used: {waiters.Count} workers have waited beside {holders.Count} holders since {_unusedSince?.TotalMilliseconds:0} ms");
 
-        var hasRoom = holders.Count < (Scenario.Permits ?? 1) || (holders.TrueForAll(tenure => tenure.Reads) && waiters.TrueForAll(attempt => attempt.Request.Reads));
+        var hasRoom = holders.Count < (Scenario.Permits ?? 1)
+            || (holders.TrueForAll(tenure => tenure.Reads) && waiters.TrueForAll(attempt => attempt.Request.Reads));
         var isUnused = waiters.Count > 0 && hasRoom && (Scenario.MinHold is null || !run.Servers.SelectMany(HoldersInRedis).Any(LeaseIdText.IsReleased));
         _unusedSince = !isUnused ? null : _tenures == run.Referee.Tenures.Count ? _unusedSince ?? run.Now : run.Now;
         _tenures = run.Referee.Tenures.Count;

@@ -39,7 +39,8 @@ internal static class Leftovers
     private static string? Find(object? value, HashSet<object> seen)
     {
         if (value is string text)
-            return text.Contains("order:", StringComparison.Ordinal) || (text.StartsWith("v1/", StringComparison.Ordinal) && text[^1] != '/') ? $"'{text}'" : null;
+            return text.Contains("order:", StringComparison.Ordinal)
+                || (text.StartsWith("v1/", StringComparison.Ordinal) && text[^1] != '/') ? $"'{text}'" : null;
         if (value is null || IsOutside(value) || !seen.Add(value))
             return null;
 
@@ -51,13 +52,15 @@ internal static class Leftovers
 
     // A few batches are kept for later calls, with their last arguments.
     private static bool IsOutside(object value) =>
-        value is ScriptBatch or RedisScript or Instrument or Meter or MemberInfo or DispatchProxy or Pointer || value.GetType().Assembly == typeof(Run).Assembly;
+        value is ScriptBatch or RedisScript or Instrument or Meter or MemberInfo or DispatchProxy or Pointer
+            || value.GetType().Assembly == typeof(Run).Assembly;
 
     private static FieldInfo[] FieldsOf(Type type)
     {
         const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
-        if (!Fields.TryGetValue(type, out var fields))
-            Fields[type] = fields = [.. type.GetFields(Own).Where(field => field.FieldType is { IsPrimitive: false, IsEnum: false }), .. type.BaseType is { } inherited ? FieldsOf(inherited) : []];
-        return fields;
+        if (Fields.TryGetValue(type, out var known))
+            return known;
+        var own = type.GetFields(Own).Where(field => field.FieldType is { IsPrimitive: false, IsEnum: false });
+        return Fields[type] = [.. own, .. type.BaseType is { } inherited ? FieldsOf(inherited) : []];
     }
 }

@@ -3,7 +3,7 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>Checks that no call frees the lock of a released lease before its MinHold. Only a loss of data may, or its TTL if the release never arrives.</summary>
+/// <summary>No call frees the lock of a released lease before its MinHold. Only a loss of data may, or its TTL if the release never arrives.</summary>
 internal sealed class MinHoldWatch(Run run)
 {
     private readonly List<Promise> _promises = [];

@@ -31,7 +31,8 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
     public async Task<object?> CallAsync(string call, string id, long ttl, bool either) => call switch
     {
         "acquire" when scripts.AcquireArguments == 2 => Rounded(AskReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock], ttl, 2, id))),
-        "acquire" => Rounded(AskReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, Claim, Channels, 0, QueueTtl, either ? id : id + "?"))),
+        "acquire" =>
+            Rounded(AskReply.From(await BatchAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, Claim, Channels, 0, QueueTtl, either ? id : id + "?"))),
         "join" or "ask" => Rounded(AskReply.From(await OnLockAsync(scripts.Ask, id, ttl, 2, call == "ask" ? 0 : either ? 2 : 1, Claim, Channels, QueueTtl, 0))),
         "stay" => Rounded(StayReply.From(await BatchAsync(scripts.Stay, [_counter, _lock, _queue], Channels, QueueTtl, either ? id + "!" : id))),
         "renew" => await BatchAsync(scripts.Renew, [_lock], ttl, id),

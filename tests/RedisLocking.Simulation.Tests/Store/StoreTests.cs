@@ -116,7 +116,8 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
         private async Task<string> KnownIdAsync()
         {
             var (holders, places) = (await _simulated.HoldersAsync(), await _simulated.PlacesAsync());
-            return _dice.OneOf<string>([.. holders.SelectMany(holder => Enumerable.Repeat(holder.Id, 3)), .. places.Chunk(2).Take(4).Select(place => place[0]), .. _ids.TakeLast(2)]);
+            return _dice.OneOf<string>([.. holders.SelectMany(holder => Enumerable.Repeat(holder.Id, 3)),
+                .. places.Chunk(2).Take(4).Select(place => place[0]), .. _ids.TakeLast(2)]);
         }
     }
 }

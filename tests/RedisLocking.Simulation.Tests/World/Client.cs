@@ -50,10 +50,12 @@ internal sealed class Client
     private object? Invoke(string member, object?[] arguments) => (member, arguments) switch
     {
         ("GetDatabase", _) => _database,
-        ("ScriptEvaluateAsync", [byte[] hash, RedisKey[] keys, RedisValue[] values, _]) => _connection.SendAsync(new Call(ScriptOf(hash), Words(keys), Words(values), HasText: false)),
+        ("ScriptEvaluateAsync", [byte[] hash, RedisKey[] keys, RedisValue[] values, _]) =>
+            _connection.SendAsync(new Call(ScriptOf(hash), Words(keys), Words(values), HasText: false)),
         ("ExecuteAsync", [string command, ICollection<object> words, _]) => ExecuteAsync(command, Words(words.ToArray())),
         ("GetSubscriber", _) => _subscriber,
-        ("SubscribeAsync", [RedisChannel channel, Action<RedisChannel, RedisValue> onMessage, _]) => Done(() => _connection.Subscribe(channel!, text => onMessage(channel, text))),
+        ("SubscribeAsync", [RedisChannel channel, Action<RedisChannel, RedisValue> onMessage, _]) =>
+            Done(() => _connection.Subscribe(channel!, text => onMessage(channel, text))),
         ("UnsubscribeAsync", [RedisChannel channel, ..]) => Done(() => _connection.Unsubscribe(channel!)),
         ("add_ConnectionRestored", [EventHandler<ConnectionFailedEventArgs> handler]) => _onRestored = handler,
         ("remove_ConnectionRestored", _) => _onRestored = null,

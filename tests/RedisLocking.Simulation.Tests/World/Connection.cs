@@ -131,7 +131,8 @@ internal sealed class Connection(Run run, Process process, Server server)
         _ => $"{reply}",
     };
 
-    private static long ToNumber(byte[] bytes) => bytes.Length == sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(bytes) : BinaryPrimitives.ReadUInt16BigEndian(bytes);
+    private static long ToNumber(byte[] bytes) =>
+        bytes.Length == sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(bytes) : BinaryPrimitives.ReadUInt16BigEndian(bytes);
 
     private void ToServer(Action onArrival)
     {

@@ -16,15 +16,19 @@ internal sealed class Habits(Run run, Process process, int number)
 
     public int Turns() => Scenario.Load switch { Load.Herd => 1, Load.Backlog => 2, Load.Crowded => Dice.Between(1, 5), _ => Dice.Between(1, 3) };
 
-    public TimeSpan Rest() => Scenario.Load is Load.Herd or Load.Backlog || Dice.Chance(IsCrowded ? 0.8 : 0.5) ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2));
+    public TimeSpan Rest() =>
+        Scenario.Load is Load.Herd or Load.Backlog || Dice.Chance(IsCrowded ? 0.8 : 0.5) ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2));
 
     public bool UsesSession() => Scenario.HasSessions && Dice.Chance(0.6);
 
     public Request Request()
     {
         if (Scenario.Load == Load.Herd)
-            return new Request([$"order:{100 + number}"], Reads: false, new LeaseOptions { Ttl = Scenario.Ttl - TimeSpan.FromMilliseconds(number) }, TimeSpan.Zero);
-        var names = Scenario.HasAllOf ? Dice.OneOf<string[]>([World.Request.Main], [World.Request.Second], [World.Request.Second, World.Request.Main]) : [World.Request.Main];
+            return new Request(
+                [$"order:{100 + number}"], Reads: false, new LeaseOptions { Ttl = Scenario.Ttl - TimeSpan.FromMilliseconds(number) }, TimeSpan.Zero);
+        var names = Scenario.HasAllOf
+            ? Dice.OneOf<string[]>([World.Request.Main], [World.Request.Second], [World.Request.Second, World.Request.Main])
+            : [World.Request.Main];
         var isPlain = Scenario.Load == Load.Backlog;
         var options = new LeaseOptions
         {

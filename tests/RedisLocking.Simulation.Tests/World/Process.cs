@@ -31,7 +31,8 @@ internal sealed class Process
         var clients = Array.ConvertAll(Connections, connection => new Client(connection, run.Scenario.HasNativeDelete).Multiplexer);
         Setup = CreateSetup();
         Locks = run.Scenario.IsQuorum
-            ? new RedisQuorumLockProvider(Setup, (setup, address) => RedisConnection.Of(clients[Array.IndexOf(QuorumAddresses, address)], setup.Clock, setup.Logger))
+            ? new RedisQuorumLockProvider(Setup, (setup, address) =>
+                RedisConnection.Of(clients[Array.IndexOf(QuorumAddresses, address)], setup.Clock, setup.Logger))
             : new RedisLockProvider(Setup, clients[0]);
         Host = ((RedisLock)Locks.Mutex(Request.Main)).Kind.Host;
     }
@@ -157,7 +158,10 @@ internal sealed class Process
         };
         return new ProviderSetup(options, time, loggerFactory: null, meterFactory: null)
         {
-            Ids = new LeaseIds(time, $"{Name}", processId: 1, random: $"{(IsOlder ? 'x' : 'o')}{Name}") { NextSession = () => $"{Name - 'A' + 1}{++_sessions:000}" },
+            Ids = new LeaseIds(time, $"{Name}", processId: 1, random: $"{(IsOlder ? 'x' : 'o')}{Name}")
+            {
+                NextSession = () => $"{Name - 'A' + 1}{++_sessions:000}",
+            },
             Random = _run.Dice,
             Stripes = 1,
         };

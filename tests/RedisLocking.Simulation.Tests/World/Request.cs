@@ -35,7 +35,8 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
     /// <summary>Whether a process keeps the order of the two.</summary>
     public bool IsLike(Request other) =>
         Names is [var name] && other.Names is [var otherName] && name == otherName && Upgraded is null && other.Upgraded is null
-        && (Reads, Session, Options.Ttl, Options.Owner, Options.MinHold) == (other.Reads, other.Session, other.Options.Ttl, other.Options.Owner, other.Options.MinHold);
+        && (Reads, Session, Options.Ttl, Options.Owner, Options.MinHold)
+            == (other.Reads, other.Session, other.Options.Ttl, other.Options.Owner, other.Options.MinHold);
 
     public override string ToString() =>
         $"{string.Join(" and ", Names)}{(Upgraded is not null ? " as an upgrade" : Reads ? " to read" : "")}{(Session is null ? "" : " in a session")}"

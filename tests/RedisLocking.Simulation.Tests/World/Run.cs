@@ -32,7 +32,8 @@ internal sealed class Run
     // The engine starts calls without awaiting them, so their exceptions would be lost. So would those of the workers.
     static Run() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
     {
-        if (thrown.Exception is not (StoreFailure or LockException or RedisException or IOException or TimeoutException or OperationCanceledException or ObjectDisposedException))
+        if (thrown.Exception is not (StoreFailure or LockException or RedisException or IOException
+            or TimeoutException or OperationCanceledException or ObjectDisposedException))
             _unexpected ??= thrown.Exception;
     };
 

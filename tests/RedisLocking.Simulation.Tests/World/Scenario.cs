@@ -16,14 +16,16 @@ internal sealed class Scenario
         IsQuorum = dice.Chance(0.12);
         Permits = IsQuorum ? null : dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
         HasReaders = Permits == 1 && dice.Chance(0.7);
-        Load = dice.Chance(0.004) ? Load.Herd : dice.Chance(0.01) ? Load.Backlog : dice.Chance(0.04) ? Load.Patient : dice.Chance(0.3) ? Load.Crowded : Load.Few;
+        Load = dice.Chance(0.004) ? Load.Herd : dice.Chance(0.01) ? Load.Backlog
+            : dice.Chance(0.04) ? Load.Patient : dice.Chance(0.3) ? Load.Crowded : Load.Few;
         HasExchanges = HasReaders && dice.Chance(0.5);
         HasAllOf = Load is Load.Few or Load.Crowded && dice.Chance(0.2);
         HasSessions = Permits is null && !IsQuorum && Load != Load.Herd && dice.Chance(0.3);
         HasMixedTtls = dice.Chance(0.2);
         Ttl = TimeSpan.FromMilliseconds(Load switch { Load.Patient => 30_000, Load.Herd => 300, _ => dice.OneOf(300, 3000, 30_000) });
         MaxHold = Load != Load.Herd && dice.Chance(0.3) ? Ttl + dice.UpTo(Ttl) : null;
-        MinHold = Load != Load.Backlog && dice.Chance(0.2) ? dice.Scale(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2)) : null;
+        MinHold = Load != Load.Backlog && dice.Chance(0.2)
+            ? dice.Scale(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2)) : null;
         HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
         ReleasesInBackground = dice.Chance(0.25);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
@@ -114,7 +116,8 @@ internal sealed class Scenario
     public bool Happens(Fault fault) => !IsHealed && Has(fault) && _dice.Chance(_rates[(int)fault]);
 
     public override string ToString() => string.Join(", ", [
-        .. GetType().GetProperties().Where(property => property.GetValue(this) is not (null or false)).Select(property => $"{property.Name} {property.GetValue(this)}"),
+        .. GetType().GetProperties().Where(property => property.GetValue(this) is not (null or false))
+            .Select(property => $"{property.Name} {property.GetValue(this)}"),
         .. Faults.Where(Has).Select(fault => $"{fault} {_rates[(int)fault]}")]);
 }
 

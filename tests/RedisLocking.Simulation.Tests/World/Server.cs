@@ -41,14 +41,16 @@ internal sealed class Server : IHost
 
     public string Info { get; private set; }
 
-    public long Microseconds => Math.Max(_busyUntil, (long)(_run.Now.TotalMicroseconds * _run.Scenario.ServerSpeed) + (Timeline.Beginning.ToUnixTimeMilliseconds() * 1000));
+    public long Microseconds =>
+        Math.Max(_busyUntil, (long)(_run.Now.TotalMicroseconds * _run.Scenario.ServerSpeed) + (Timeline.Beginning.ToUnixTimeMilliseconds() * 1000));
 
     /// <summary>How long a packet that arrives now waits for the server.</summary>
     public TimeSpan Downtime => _downUntil - _run.Now;
 
     /// <summary>When this millisecond of the server begins, in the time of the processes.</summary>
     public TimeSpan TimeOf(long millisecond) =>
-        millisecond == Entry.Never ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds((millisecond - Timeline.Beginning.ToUnixTimeMilliseconds()) / _run.Scenario.ServerSpeed);
+        millisecond == Entry.Never ? TimeSpan.MaxValue
+            : TimeSpan.FromMilliseconds((millisecond - Timeline.Beginning.ToUnixTimeMilliseconds()) / _run.Scenario.ServerSpeed);
 
     public bool IsSubscribed(string channel) => Connections.Exists(connection => connection.IsSubscribed(channel));
 
@@ -78,7 +80,8 @@ internal sealed class Server : IHost
             return new Refusal("NOSCRIPT No matching script.");
 
         _isCallerOlder = isOlder;
-        var text = isOlder ? OlderTexts.GetValue(script.Text, static text => text.Replace("WANTS_ALERT = 0.25", "WANTS_ALERT = 0", StringComparison.Ordinal)) : script.Text;
+        var text = isOlder
+            ? OlderTexts.GetValue(script.Text, static text => text.Replace("WANTS_ALERT = 0.25", "WANTS_ALERT = 0", StringComparison.Ordinal)) : script.Text;
         var reply = Lua.Run(Keys, text, call.Keys, call.Arguments);
 
         // No server grants more than one lock in a microsecond.
