@@ -13,6 +13,7 @@ internal sealed class Connection(Run run, Process process, Server server)
 
     private readonly Dictionary<string, Action<string>> _subscribers = [];
     private readonly HashSet<string> _subscribed = [];
+    private Action? _heldMessages;
     private TimeSpan _outageUntil;
     private TimeSpan _lastToServer;
     private TimeSpan _lastToProcess;
@@ -39,8 +40,10 @@ internal sealed class Connection(Run run, Process process, Server server)
         if (!IsSubscribed(channel))
             return;
 
-        // Messages have their own connection.
-        if (Way(keepsOrder: false, ref _lastToProcess) is { } way)
+        // Messages have their own connection. A late one does most harm if it crosses the release of its grant.
+        if (Scenario.Has(Fault.Late) && !Scenario.IsHealed && run.Dice.Chance(0.5))
+            _heldMessages += Deliver;
+        else if (Way(keepsOrder: false, ref _lastToProcess) is { } way)
             process.After(way, Deliver);
 
         void Deliver()
@@ -78,6 +81,16 @@ internal sealed class Connection(Run run, Process process, Server server)
             process.After(Scenario.Latency + run.Dice.UpTo(Scenario.Latency), Cut);
         if (Scenario.Happens(Fault.Pause) && run.Dice.Chance(0.2))
             process.After(TimeSpan.Zero, () => process.Pause(LateWay()));
+
+        // A call for tokens is often under way while a hold has no lease.
+        if (call.Script?.Operation == "extend" && process.Name == 'A' && Scenario.Happens(Fault.Close))
+            process.After(run.Dice.UpTo(Scenario.Latency), () => _ = process.CloseAsync());
+        if (call.Script?.Operation == "release" && _heldMessages is { } held)
+        {
+            _heldMessages = null;
+            process.After(TimeSpan.Zero, held);
+        }
+
         return answer.Task;
 
         void RunCall()

@@ -27,7 +27,7 @@ internal sealed class Scenario
         MinHold = Load != Load.Backlog && dice.Chance(0.2)
             ? dice.Scale(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2)) : null;
         HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
-        ReleasesInBackground = dice.Chance(0.25);
+        ReleasesInBackground = dice.Chance(HasExchanges ? 0.6 : 0.25);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
         LocalPassBudget = TimeSpan.FromMilliseconds(Load == Load.Backlog ? 0.005 : dice.OneOf(0, 2, 2, 500));
         MaxOutage = TimeSpan.FromSeconds(dice.OneOf(0, 3, 30));
