@@ -15,8 +15,9 @@ public sealed class PackedClone : IAsyncLifetime
 {
     /// <summary>
     /// The version of the packages. A machine may have unpacked the same version of an earlier commit, which NuGet would take in place of the new one.
+    /// It must not be below that of the API baselines.
     /// </summary>
-    public const string Version = "0.1.65534";
+    public const string Version = "0.99.65534";
 
     private static readonly string MachinePackages =
         typeof(PackedClone).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => metadata.Key == "NuGetPackageRoot").Value!;
