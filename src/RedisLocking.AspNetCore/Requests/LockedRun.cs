@@ -1,17 +1,23 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Responses;
+using RedisLocking.AspNetCore.Transactions;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.AspNetCore.Requests;
 
 /// <summary>Runs an endpoint under its lease. Releases the lease, or at least sends the release, before the end of the response is sent.</summary>
-internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logger, TimeProvider? time = null)
+internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logger, TimeProvider? time = null, IServiceProviderIsService? services = null)
 {
     private readonly LockLeaseAccessor _flow = new();
     private readonly TimeProvider _time = time ?? TimeProvider.System;
+
+    // Asking the request's services would create a scope for an endpoint that needs none.
+    private readonly bool _keepsLocks = services?.IsService(typeof(ApplicationTransactions)) ?? true;
 
     public async Task RunAsync(HttpContext context, RequestDelegate next, ILockLease lease, EndpointLock endpointLock)
     {
@@ -19,8 +25,16 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
         var response = HeldResponse.HoldEndOf(context, _time);
         context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked, lease));
         var abort = endpointLock.Policy.WhenLost == WhenLost.Abort ? new AbortOnLoss(context, lease) : null;
+        var request = new RunningRequest(endpointLock.Tags.Route, logger)
+        {
+            Lease = lease,
+            Policy = endpointLock.Policy,
+            IsFenced = context.GetEndpoint() is { } endpoint && FencedEndpoints.Includes(endpoint),
+            Transactions = _keepsLocks ? ApplicationTransactions.Of(context.RequestServices) : null,
+        };
         try
         {
+            request.Enter();
             using (_flow.Enter(lease, lease.Parts))
                 await next(context).ConfigureAwait(false);
         }
@@ -29,7 +43,7 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
             response.OnEndpointReturned();
             if (abort is not null)
                 await abort.DisposeAsync().ConfigureAwait(false);
-            await EndAsync(lease, endpointLock.Tags).ConfigureAwait(false);
+            await EndAsync(request.End()!, endpointLock.Tags).ConfigureAwait(false);
             context.Features.Set<ILockLeaseFeature>(null); // An error page that runs the pipeline again holds no lock.
             metrics.Released(endpointLock.Tags, grantedAt);
             await response.LetGoAsync().ConfigureAwait(false);

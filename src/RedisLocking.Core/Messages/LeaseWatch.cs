@@ -38,7 +38,8 @@ internal sealed class LeaseWatch : IDisposable
     }
 
     /// <summary>If the policy is to abort, releases the lease, and throws if it was lost before that.</summary>
-    public async ValueTask EnsureKeptAsync()
+    /// <param name="toRelease">The lease, or the one that stands for it if a transaction keeps the lock.</param>
+    public async ValueTask EnsureKeptAsync(ILockLease toRelease)
     {
         if (_whenLost != WhenLost.Abort)
             return;
@@ -46,7 +47,7 @@ internal sealed class LeaseWatch : IDisposable
         ThrowIfToAbort();
         try
         {
-            if (await _lease.ReleaseAsync().ConfigureAwait(false))
+            if (await toRelease.ReleaseAsync().ConfigureAwait(false))
                 return;
         }
         catch (LockUnavailableException)

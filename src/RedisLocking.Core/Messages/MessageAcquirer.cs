@@ -18,18 +18,19 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
 
     /// <summary>Returns the lease, or the conflict. Returns neither if the policy is to proceed without the store.</summary>
     /// <param name="message">The message.</param>
-    /// <param name="transaction">The transaction in which the message has its turn. The lease guards it, and is held until its end.</param>
+    /// <param name="transaction">The transaction in which the message has its turn. The lease guards it.</param>
+    /// <param name="kept">Keeps the lease until the transaction around the message has ended.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async ValueTask<MessageAttempt> TryAcquireAsync(object message, OpenTransaction? transaction, CancellationToken cancellationToken)
+    public async ValueTask<MessageAttempt> TryAcquireAsync(object message, OpenTransaction? transaction, KeptLeases? kept, CancellationToken cancellationToken)
     {
         var names = settings.NamesOf(message);
         var shared = FindHeld(names);
         MessageAttempt attempt;
         try
         {
-            attempt = shared is null && transaction is null
+            attempt = shared is null && kept is null
                 ? ToAttempt(await _locks.TryAcquireAsync(names, cancellationToken).ConfigureAwait(false))
-                : await AcquireOthersAsync([.. names.Distinct()], shared ?? [], transaction?.Kept, cancellationToken).ConfigureAwait(false);
+                : await AcquireOthersAsync([.. names.Distinct()], shared ?? [], kept, cancellationToken).ConfigureAwait(false);
         }
         catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed)
         {

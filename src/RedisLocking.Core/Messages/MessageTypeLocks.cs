@@ -37,7 +37,8 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         var sender = await TransactionFlow.TakeTurnAsync(scope, cancellationToken).ConfigureAwait(false);
         try
         {
-            return await _acquirer.TryAcquireAsync(message, sender?.Transaction, cancellationToken).ConfigureAwait(false);
+            var kept = sender?.Transaction.Kept ?? ApplicationTransactions.Of(scope)?.Kept;
+            return await _acquirer.TryAcquireAsync(message, sender?.Transaction, kept, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
@@ -45,8 +46,16 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         }
     }
 
-    /// <summary>Runs the current flow under the lease.</summary>
-    public IDisposable Enter(ILockLease lease) => _flow.Enter(lease, lease.Parts is { Count: > 1 } ? lease.Singles() : lease.Parts);
+    public RunningRequest RequestUnder(ILockLease lease, ApplicationTransactions? transactions) =>
+        new(settings.Type.FullName!, logger) { Lease = lease, Policy = Policy, IsFenced = IsFenced, Transactions = transactions };
+
+    /// <summary>Runs the current flow under the lease of the request.</summary>
+    public IDisposable Enter(RunningRequest request)
+    {
+        request.Enter();
+        var lease = request.Lease!;
+        return _flow.Enter(lease, lease.Parts is { Count: > 1 } ? lease.Singles() : lease.Parts);
+    }
 
     private async Task<TResult> RunInTurnAsync<TResult>(
         object message, IServiceProvider? scope, Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict, CancellationToken cancellationToken)
@@ -70,30 +79,40 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     private async Task<TResult> RunLockedAsync<TResult>(
         object message, IServiceProvider? scope, OpenTransaction? around, Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict, CancellationToken cancellationToken)
     {
-        var (lease, conflict) = await _acquirer.TryAcquireAsync(message, around, cancellationToken).ConfigureAwait(false);
+        var transactions = ApplicationTransactions.Of(scope);
+        var (lease, conflict) = await _acquirer.TryAcquireAsync(message, around, around?.Kept ?? transactions?.Kept, cancellationToken).ConfigureAwait(false);
         if (conflict is not null)
             return onConflict is null ? throw conflict : onConflict(conflict);
         if (lease is null)
             return await work(cancellationToken).ConfigureAwait(false);
 
-        await using (lease.ConfigureAwait(false))
+        var request = RequestUnder(lease, transactions);
+        try
         {
             using var held = new LeaseWatch(lease, Policy.WhenLost, cancellationToken);
             TResult result;
             try
             {
-                using (Enter(lease))
+                using (Enter(request))
                     result = await (settings.Fenced is { } fenced ? RunFencedAsync(message, fenced, scope!, around, lease, work, held.Token) : work(held.Token)).ConfigureAwait(false);
             }
             catch (OperationCanceledException stopped) when (held.StoppedByLoss)
             {
                 throw held.ToException(stopped);
             }
+            finally
+            {
+                lease = request.End()!;
+            }
 
             // A loss after the commit must not report the request as failed.
             if (!IsFenced)
-                await held.EnsureKeptAsync().ConfigureAwait(false);
+                await held.EnsureKeptAsync(lease).ConfigureAwait(false);
             return result;
+        }
+        finally
+        {
+            await lease.DisposeAsync().ConfigureAwait(false);
         }
     }
 

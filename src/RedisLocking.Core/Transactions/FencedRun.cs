@@ -57,6 +57,9 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         }
     }
 
+    /// <inheritdoc cref="IAnswerMarker.MarkAsync"/>
+    public Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => _flow!.Transaction.MarkAsync(outcomeUnknown, cancellationToken);
+
     /// <inheritdoc cref="OpenTransaction.CommitAsync"/>
     public async Task CommitAsync(AnswerToKeep? answer, CancellationToken cancellationToken)
     {

@@ -69,6 +69,19 @@ internal sealed class OpenTransaction
         }
     }
 
+    /// <inheritdoc cref="IAnswerMarker.MarkAsync"/>
+    public async Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ((_database as IAnswerMarker)?.MarkAsync(outcomeUnknown, cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (DatabaseErrors.IsOutage(failure) && _leases is [var lease, ..])
+        {
+            throw Unavailable(lease, failure);
+        }
+    }
+
     /// <summary>Runs the handler of a fenced request. What it has written cannot be rolled back alone, so its exception prevents the commit, even if it is caught.</summary>
     public async Task<TResult> JoinAsync<TResult>(Func<Task<TResult>> work)
     {

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Data.Common;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
@@ -16,8 +14,6 @@ namespace RedisLocking.EntityFrameworkCore.Answers;
 internal sealed class ContextAnswerStore<TContext>(IServiceScopeFactory scopes) : IAnswerStore
     where TContext : DbContext
 {
-    private readonly ConcurrentDictionary<(string Server, string Database), bool> _databases = [];
-
     public ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default) =>
         AskAsync(name, store => store.BeginAsync(name, token, request, keepFor, cancellationToken), cancellationToken);
 
@@ -29,8 +25,6 @@ internal sealed class ContextAnswerStore<TContext>(IServiceScopeFactory scopes) 
         ArgumentNullException.ThrowIfNull(answer);
         return AskAsync(answer.Name, store => store.KeepAsync(answer, cancellationToken), cancellationToken);
     }
-
-    public bool Reads(DbConnection open) => _databases.ContainsKey((open.DataSource, open.Database));
 
     private async ValueTask<T> AskAsync<T>(LockName name, Func<SqlAnswerStore, ValueTask<T>> ask, CancellationToken cancellationToken)
     {
@@ -46,9 +40,7 @@ internal sealed class ContextAnswerStore<TContext>(IServiceScopeFactory scopes) 
             await OpenAsync(context, name, cancellationToken).ConfigureAwait(false);
             try
             {
-                var connection = context.Database.GetDbConnection();
-                _databases[(connection.DataSource, connection.Database)] = true;
-                return await ask(tables.AnswersOn(connection)).ConfigureAwait(false);
+                return await ask(tables.AnswersOn(context.Database.GetDbConnection())).ConfigureAwait(false);
             }
             finally
             {

@@ -6,9 +6,17 @@ namespace RedisLocking;
 public sealed class DbContextFencingOptions
 {
     /// <summary>
+    /// Whether every <c>[Locked]</c> endpoint and message is fenced in the application's own transactions, with no further attribute. A write of
+    /// the context under such a lock is committed only if no later holder has used the database. Default: false.
+    /// </summary>
+    /// <remarks>A refused write throws <see cref="LockLostException"/>. A lock that is used inside an open transaction stays held until that ends.</remarks>
+    public bool GuardOwnTransactions { get; set; }
+
+    /// <summary>
     /// The database ends a guarded transaction that sends nothing for this long, so that a paused holder does not block the next one. A
     /// handler that waits longer for something else fails. SQLite and SQL Server have no such limit.
     /// </summary>
+    /// <remarks>With <see cref="GuardOwnTransactions"/>, the default applies only from the check before a commit on, so it fails no healthy handler.</remarks>
     /// <value>100 ms to 24 h, or <see cref="Timeout.InfiniteTimeSpan"/> for none. Default: null, which is the lease's TTL, and at least 1 s.</value>
     public TimeSpan? IdleLimit { get; set => field = Checked(value, nameof(IdleLimit)); }
 
@@ -20,6 +28,16 @@ public sealed class DbContextFencingOptions
 
     /// <summary>Whether a hosted service deletes expired answers and old fence rows, as <see cref="FencingCleanupOptions"/> says. Default: false.</summary>
     public bool RemoveOldRows { get; set; }
+
+    /// <summary>The idle limit of a transaction under a lease. Null for none.</summary>
+    internal static TimeSpan? LimitFor(ILockLease lease, TimeSpan? option)
+    {
+        if (option is not null)
+            return option == Timeout.InfiniteTimeSpan ? null : option;
+
+        // A limit below a second would end the transactions of a process that is merely busy.
+        return lease.Ttl is { } ttl ? TimeSpan.FromTicks(Math.Clamp(ttl.Ticks, TimeSpan.TicksPerSecond, LeaseOptions.MaxTtl.Ticks)) : LeaseOptions.DefaultTtl;
+    }
 
     internal static TimeSpan? Checked(TimeSpan? limit, [CallerArgumentExpression(nameof(limit))] string? name = null) =>
         limit is null || limit == Timeout.InfiniteTimeSpan || (limit >= LeaseOptions.MinTtl && limit <= LeaseOptions.MaxTtl)

@@ -30,6 +30,14 @@ internal static class ContextGuard
         }
     }
 
+    /// <summary>Makes what another context tracks current, when it joins the fenced transaction.</summary>
+    public static async Task JoinAsync(TransactionWatch watch, DbContext joined, CancellationToken cancellationToken)
+    {
+        watch.ThrowIfFailed();
+        if (TrackedEntities.Unsaved(joined).Count == 0)
+            await TrackedEntities.ReloadAsync(joined, only: null, cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Saves the changes that were made under an earlier lock of the transaction, because a reload would lose them.</summary>
     /// <exception cref="InvalidOperationException">There is no earlier lock, or a change was given up or would overwrite that of another transaction.</exception>
     public static async Task SaveEarlierChangesAsync(TransactionWatch watch, string before, CancellationToken cancellationToken)

@@ -1,4 +1,3 @@
-using Microsoft.EntityFrameworkCore.Infrastructure;
 using RedisLocking;
 using RedisLocking.EntityFrameworkCore.Contexts;
 
@@ -17,8 +16,7 @@ public static class FencingDbContextOptionsBuilderExtensions
     public static DbContextOptionsBuilder UseFencing(this DbContextOptionsBuilder options, TimeSpan? idleLimit = null)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var limit = DbContextFencingOptions.Checked(idleLimit) ?? options.Options.FindExtension<FencingOptionsExtension>()?.IdleLimit;
-        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new FencingOptionsExtension(limit));
+        FencingOptionsExtension.AddTo(options, DbContextFencingOptions.Checked(idleLimit), guardsOwnTransactions: false);
         return options;
     }
 

@@ -1,7 +1,9 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
@@ -11,14 +13,47 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     // EF calls this for every kind of command, and before it opens a closed connection.
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
     {
-        TransactionWatch.Find(eventData.Context)?.ThrowIfFailed();
+        var hasRawSql = RawSqlTags.Remove(result);
+        if (eventData.Context is not { } context)
+            return result;
+
+        // A migration may be the one that creates the fence table.
+        if (eventData.CommandSource != CommandSource.Migrations && FencingTransactionManager.Of(context) is { } manager)
+        {
+            manager.HasRawSql = hasRawSql;
+            manager.NoteUse();
+        }
+
+        var watch = TransactionWatch.Find(context) ?? FencedFlow.SharedBy(context, result.Transaction);
+        watch?.ThrowIfFailed();
 
         // FromSql counts as a write, because it can be UPDATE … RETURNING.
-        if (eventData.CommandSource is CommandSource.LinqQuery or CommandSource.ValueGenerator)
-            FencedFlow.SharedBy(eventData.Context, result.Transaction)?.ThrowIfFailed();
-        else
-            FencedFlow.ThrowIfBeside(eventData.Context, result.Transaction);
+        var isQuery = eventData.CommandSource is CommandSource.LinqQuery or CommandSource.ValueGenerator;
+        if (!isQuery)
+            FencedFlow.ThrowIfBeside(context, result.Transaction);
+        else if (hasRawSql && watch is null && FencedFlow.Covers(context))
+            RunningRequest.Innermost?.WarnOnce(FencingLog.RawSqlBeside, context.GetType().Name);
+
+        if (!isQuery || hasRawSql)
+            watch?.Writes.BeforeCommand(eventData.CommandSource, result.CommandText);
         return result;
+    }
+
+    public void SaveChangesCanceled(DbContextEventData eventData) => TransactionWatch.Find(eventData.Context)?.Writes.NoteSaveStopped();
+
+    public Task SaveChangesCanceledAsync(DbContextEventData eventData, CancellationToken cancellationToken = default)
+    {
+        SaveChangesCanceled(eventData);
+        return Task.CompletedTask;
+    }
+
+    public void RolledBackToSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
+        TransactionWatch.Find(eventData.Context)?.Writes.NoteSaveWhole();
+
+    public Task RolledBackToSavepointAsync(DbTransaction transaction, TransactionEventData eventData, CancellationToken cancellationToken = default)
+    {
+        RolledBackToSavepoint(transaction, eventData);
+        return Task.CompletedTask;
     }
 
     public void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>

@@ -1,22 +1,39 @@
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>Puts the interceptor and the transaction manager into the services of a context.</summary>
-internal sealed class FencingOptionsExtension(TimeSpan? idleLimit) : IDbContextOptionsExtension
+internal sealed class FencingOptionsExtension(TimeSpan? idleLimit, bool guardsOwnTransactions) : IDbContextOptionsExtension
 {
     public TimeSpan? IdleLimit => idleLimit;
 
+    public bool GuardsOwnTransactions => guardsOwnTransactions;
+
     public DbContextOptionsExtensionInfo Info => new ExtensionInfo(this);
+
+    /// <summary>What an earlier call has set stays, unless this one sets it too.</summary>
+    public static void AddTo(DbContextOptionsBuilder options, TimeSpan? idleLimit, bool guardsOwnTransactions)
+    {
+        var earlier = options.Options.FindExtension<FencingOptionsExtension>();
+        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(
+            new FencingOptionsExtension(idleLimit ?? earlier?.IdleLimit, guardsOwnTransactions || earlier is { GuardsOwnTransactions: true }));
+    }
 
     public void ApplyServices(IServiceCollection services)
     {
         services.AddSingleton<IInterceptor, FencingInterceptor>();
+        services.AddSingleton<IInterceptor, RawSqlTags>();
+        if (guardsOwnTransactions)
+            services.AddSingleton<IInterceptor, OwnTransactionInterceptor>();
+        if (services.FirstOrDefault(service => service.ServiceType == typeof(IDbContextTransactionManager)) is { } other && IsForeign(other))
+            services.AddSingleton(new ReplacedManager($"{other.ImplementationType ?? other.ImplementationFactory?.Method.DeclaringType}"));
         services.Replace(ServiceDescriptor.Scoped<IDbContextTransactionManager, FencingTransactionManager>());
     }
 
@@ -26,16 +43,25 @@ internal sealed class FencingOptionsExtension(TimeSpan? idleLimit) : IDbContextO
             _ = DatabaseProvider.Named(provider.GetType().Assembly.GetName().Name);
     }
 
+    // EF registers a factory that returns the connection.
+    private static bool IsForeign(ServiceDescriptor manager) =>
+        manager.ImplementationType is not null || manager.ImplementationFactory?.Method.DeclaringType?.Assembly != typeof(IRelationalConnection).Assembly;
+
+    /// <summary>Shows the check at the start that another library had put in its own transaction manager.</summary>
+    internal sealed record ReplacedManager(string Name);
+
     private sealed class ExtensionInfo(FencingOptionsExtension extension) : DbContextOptionsExtensionInfo(extension)
     {
         public override bool IsDatabaseProvider => false;
 
         public override string LogFragment => "Fencing ";
 
-        public override int GetServiceProviderHashCode() => 0;
+        public override int GetServiceProviderHashCode() => extension.GuardsOwnTransactions ? 1 : 0;
 
-        public override bool ShouldUseSameServiceProvider(DbContextOptionsExtensionInfo other) => other is ExtensionInfo;
+        public override bool ShouldUseSameServiceProvider(DbContextOptionsExtensionInfo other) =>
+            other is ExtensionInfo && other.GetServiceProviderHashCode() == GetServiceProviderHashCode();
 
-        public override void PopulateDebugInfo(IDictionary<string, string> debugInfo) => debugInfo["RedisLocking:Fencing"] = "1";
+        public override void PopulateDebugInfo(IDictionary<string, string> debugInfo) =>
+            debugInfo["RedisLocking:Fencing"] = extension.GuardsOwnTransactions ? "own transactions" : "requests";
     }
 }

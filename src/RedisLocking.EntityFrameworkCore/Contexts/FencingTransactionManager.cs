@@ -1,11 +1,14 @@
 using System.Data.Common;
-using System.Diagnostics.CodeAnalysis;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
+using RedisLocking.Transactions;
 using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
@@ -14,8 +17,8 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 /// Stands behind the transaction methods of <c>DbContext.Database</c>. Inside a fenced handler, a new transaction is a savepoint. EF's own
 /// code uses the connection directly, so only calls of the application arrive here.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The application disposes its transaction, or else the connection does.")]
-internal sealed class FencingTransactionManager(IRelationalConnection connection) : IRelationalTransactionManager, ITransactionEnlistmentManager
+internal sealed class FencingTransactionManager(IRelationalConnection connection, IDbContextOptions options)
+    : IRelationalTransactionManager, ITransactionEnlistmentManager, IDisposable
 {
     private readonly List<SavepointTransaction> _savepoints = [];
     private OuterTransaction? _outer;
@@ -30,10 +33,82 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public bool HasOpenSavepoint => _savepoints.Count > 0;
 
+    /// <summary>Null unless the application's own transactions are guarded.</summary>
+    public ContextFence? Fence { get; } =
+        options.FindExtension<FencingOptionsExtension>() is { GuardsOwnTransactions: true } extension ? new(connection, extension.IdleLimit) : null;
+
+    /// <summary>Whether the latest command is a LINQ query that contains raw SQL.</summary>
+    public bool HasRawSql { get; set; }
+
+    /// <inheritdoc cref="OuterTransaction.IsHandedOut"/>
+    public bool IsHandedOut => _outer is { IsHandedOut: true } && _outer.Inner == connection.CurrentTransaction;
+
+    private RequestUses Uses => field ??= new RequestUses(OnRequestEnd);
+
     private ITransactionEnlistmentManager Enlistment => (ITransactionEnlistmentManager)connection;
 
     /// <summary>Returns null for a context without <c>UseFencing</c>.</summary>
     public static FencingTransactionManager? Of(DbContext context) => context.GetService<IDbContextTransactionManager>() as FencingTransactionManager;
+
+    /// <exception cref="FencingSetUpException">The context has another manager.</exception>
+    public static FencingTransactionManager Required(DbContext context) => context.GetService<IDbContextTransactionManager>() switch
+    {
+        FencingTransactionManager manager => manager,
+        IRelationalConnection => throw IgnoresOptions(context, ", or call UseFencing() where you build its options"),
+        var other => throw new FencingSetUpException(
+            $"Fencing needs its own transaction manager in {context.GetType().Name}, but ReplaceService or another library has put in {other.GetType().Name}. "
+            + $"Remove that, or guard with {nameof(SqlFence)} in place of AddFencing."),
+    };
+
+    public static FencingSetUpException IgnoresOptions(DbContext context, string alternative) => new(
+        $"{context.GetType().Name} does not use the options that AddFencing has configured. Give it a constructor that takes "
+        + $"DbContextOptions<{context.GetType().Name}>{alternative}. It cannot have an internal service provider of its own.");
+
+    /// <summary>Notes that the locked requests of the flow use the context.</summary>
+    public void NoteUse()
+    {
+        if (RunningRequest.Innermost is null)
+            return;
+
+        Uses.NoteFlow();
+        Fence?.NoteUse();
+    }
+
+    /// <summary>Claims the locks of the flow, and keeps the connection open for what comes next.</summary>
+    public T ClaimAround<T>(Func<T> next)
+    {
+        if (connection.CurrentTransaction is not null || ApplicationTransactions.Ambient is not null || Fence is not { LacksClaim: true })
+            return next();
+
+        connection.Open();
+        try
+        {
+            Fence.ClaimAloneAsync(CancellationToken.None).GetAwaiter().GetResult();
+            return next();
+        }
+        finally
+        {
+            connection.Close();
+        }
+    }
+
+    /// <inheritdoc cref="ClaimAround"/>
+    public async Task<T> ClaimAroundAsync<T>(Func<Task<T>> next, CancellationToken cancellationToken)
+    {
+        if (connection.CurrentTransaction is not null || ApplicationTransactions.Ambient is not null || Fence is not { LacksClaim: true })
+            return await next().ConfigureAwait(false);
+
+        await connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await Fence.ClaimAloneAsync(cancellationToken).ConfigureAwait(false);
+            return await next().ConfigureAwait(false);
+        }
+        finally
+        {
+            await connection.CloseAsync().ConfigureAwait(false);
+        }
+    }
 
     public IDbContextTransaction BeginTransaction() => BeginTransaction(IsolationLevel.Unspecified);
 
@@ -42,7 +117,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     public IDbContextTransaction BeginTransaction(IsolationLevel isolationLevel)
     {
         if (Nested(isolationLevel) is not { } nested)
-            return Wrap(connection.BeginTransaction(isolationLevel))!;
+            return Begun(ClaimAround(() => connection.BeginTransaction(isolationLevel)));
 
         nested.Begin();
         return nested;
@@ -51,7 +126,10 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     public async Task<IDbContextTransaction> BeginTransactionAsync(IsolationLevel isolationLevel, CancellationToken cancellationToken = default)
     {
         if (Nested(isolationLevel) is not { } nested)
-            return Wrap(await connection.BeginTransactionAsync(isolationLevel, cancellationToken).ConfigureAwait(false))!;
+        {
+            return Begun(await ClaimAroundAsync(() => connection.BeginTransactionAsync(isolationLevel, cancellationToken), cancellationToken)
+                .ConfigureAwait(false));
+        }
 
         await nested.BeginAsync(cancellationToken).ConfigureAwait(false);
         return nested;
@@ -65,15 +143,18 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public Task RollbackTransactionAsync(CancellationToken cancellationToken = default) => ToEnd().RollbackAsync(cancellationToken);
 
-    public IDbContextTransaction? UseTransaction(DbTransaction? transaction) => Wrap(connection.UseTransaction(transaction));
+    public IDbContextTransaction? UseTransaction(DbTransaction? transaction) =>
+        JoinedAsync(connection.UseTransaction(transaction), CancellationToken.None).GetAwaiter().GetResult();
 
-    public IDbContextTransaction? UseTransaction(DbTransaction? transaction, Guid transactionId) => Wrap(connection.UseTransaction(transaction, transactionId));
+    public IDbContextTransaction? UseTransaction(DbTransaction? transaction, Guid transactionId) =>
+        JoinedAsync(connection.UseTransaction(transaction, transactionId), CancellationToken.None).GetAwaiter().GetResult();
 
     public async Task<IDbContextTransaction?> UseTransactionAsync(DbTransaction? transaction, CancellationToken cancellationToken = default) =>
-        Wrap(await connection.UseTransactionAsync(transaction, cancellationToken).ConfigureAwait(false));
+        await JoinedAsync(await connection.UseTransactionAsync(transaction, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
 
     public async Task<IDbContextTransaction?> UseTransactionAsync(DbTransaction? transaction, Guid transactionId, CancellationToken cancellationToken = default) =>
-        Wrap(await connection.UseTransactionAsync(transaction, transactionId, cancellationToken).ConfigureAwait(false));
+        await JoinedAsync(await connection.UseTransactionAsync(transaction, transactionId, cancellationToken).ConfigureAwait(false), cancellationToken)
+            .ConfigureAwait(false);
 
     public void EnlistTransaction(Transaction? transaction) => Enlistment.EnlistTransaction(transaction);
 
@@ -94,11 +175,65 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         await connection.ResetStateAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    // The connection rolls back a transaction that the application has not disposed.
+    public void Dispose()
+    {
+        _ = _outer?.Kept.ReleaseAsync();
+        Uses.Clear();
+        Fence?.Reset();
+    }
+
     private void Reset()
     {
         TransactionWatch.Find(connection.Context)?.End();
         DropSavepoints();
+        Dispose();
         _outer = null;
+    }
+
+    private OuterTransaction Begun(IDbContextTransaction transaction)
+    {
+        var outer = Wrap(transaction)!;
+        outer.NoteBegun();
+
+        // A handler may only add entities, and leave the save to the code around it.
+        connection.Context.ChangeTracker.Tracked -= OnTracked;
+        connection.Context.ChangeTracker.Tracked += OnTracked;
+        NoteUse();
+        return outer;
+    }
+
+    private async Task<OuterTransaction?> JoinedAsync(IDbContextTransaction? transaction, CancellationToken cancellationToken)
+    {
+        if (Wrap(transaction) is not { } outer)
+            return null;
+
+        outer.IsHandedOut = true;
+        NoteUse();
+        if (FencedFlow.SharedBy(connection.Context, transaction!.GetDbTransaction()) is { } fenced)
+            await ContextGuard.JoinAsync(fenced, connection.Context, cancellationToken).ConfigureAwait(false);
+        return outer;
+    }
+
+    private void OnTracked(object? sender, EntityTrackedEventArgs tracked)
+    {
+        if (!tracked.FromQuery && connection.CurrentTransaction is not null)
+            NoteUse();
+    }
+
+    private void OnRequestEnd(RunningRequest request)
+    {
+        Fence?.NoteEnd(request);
+        if (Outer is not { IsOpen: true } outer)
+        {
+            _ = _outer?.Kept.ReleaseAsync(); // The application may have committed through the driver.
+            return;
+        }
+
+        if (Fence is null && TransactionWatch.Find(connection.Context)?.Passed.Includes(request.Lease!) != true)
+            request.ReportOpen($"a transaction of {connection.Context.GetType().Name}");
+        else if (Fence is not null && outer.Owner is { } owner)
+            request.KeepIn(owner.Kept);
     }
 
     private SavepointTransaction? Nested(IsolationLevel level)
@@ -123,6 +258,10 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     {
         if (transaction is null)
             return null;
-        return _outer?.Inner == transaction ? _outer : _outer = new OuterTransaction(transaction, connection);
+        if (_outer?.Inner == transaction)
+            return _outer;
+
+        _ = _outer?.Kept.ReleaseAsync();
+        return _outer = new OuterTransaction(transaction, connection, this);
     }
 }

@@ -1,15 +1,51 @@
 using System.Data;
+using System.Data.Common;
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.Sql;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>A transaction of the database. It tells its watch when the owner ends it, and a fenced handler cannot end it.</summary>
-internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalConnection connection) : WrappedTransaction(inner)
+internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalConnection connection, FencingTransactionManager manager)
+    : WrappedTransaction(inner)
 {
+    private static readonly ConditionalWeakTable<DbTransaction, WeakReference<OuterTransaction>> Owners = [];
+
     private readonly Stack<IAsyncDisposable> _idleLimits = [];
 
+    /// <summary>The leases that stay held until the transaction has ended.</summary>
+    public KeptLeases Kept { get; } = new();
+
+    /// <summary>Whether the application has the driver's transaction, and so can write and commit without EF.</summary>
+    public bool IsHandedOut { get; set; }
+
+    public bool IsOpen => !Kept.HasEnded && LocalTransaction.Find(Inner.GetDbTransaction()) is not null;
+
+    /// <summary>The transaction as the context has it that has begun it. Null if the application has begun it on the connection.</summary>
+    public OuterTransaction? Owner =>
+        Owners.TryGetValue(Inner.GetDbTransaction(), out var begun) && begun.TryGetTarget(out var owner) && owner.IsOpen ? owner : null;
+
+    public override DbTransaction Instance
+    {
+        get
+        {
+            IsHandedOut = true;
+            if (manager.Fence is { } fence && IsOpen)
+            {
+                manager.NoteUse();
+                fence.BeforeHandOutAsync().GetAwaiter().GetResult();
+            }
+
+            return base.Instance;
+        }
+    }
+
     protected override TransactionWatch? Watch => TransactionWatch.Find(connection.Context) is { } watch && watch.IsOf(Inner) ? watch : null;
+
+    public void NoteBegun() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
     /// <summary>Keeps the connection open beyond the end of the transaction, and then takes the limit off it.</summary>
     public void RemoveAtEnd(IAsyncDisposable idleLimit)
@@ -36,6 +72,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     // The rollback of a transaction that has failed may throw, which would hide the reason.
     public override void Rollback()
     {
+        ThrowIfJoinedToHandler();
         if (!EndWatch())
             Inner.Rollback();
         Dispose();
@@ -43,6 +80,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     public override async Task RollbackAsync(CancellationToken cancellationToken = default)
     {
+        ThrowIfJoinedToHandler();
         if (!EndWatch())
             await Inner.RollbackAsync(cancellationToken).ConfigureAwait(false);
         await DisposeAsync().ConfigureAwait(false);
@@ -57,6 +95,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         }
         finally
         {
+            _ = Kept.ReleaseAsync();
             RemoveIdleLimitsAsync().GetAwaiter().GetResult();
         }
     }
@@ -70,6 +109,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         }
         finally
         {
+            await Kept.ReleaseAsync().ConfigureAwait(false);
             await RemoveIdleLimitsAsync().ConfigureAwait(false);
         }
     }
@@ -89,8 +129,18 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
             await connection.DisposeAsync().ConfigureAwait(false);
     }
 
+    private void ThrowIfJoinedToHandler()
+    {
+        if (FencedFlow.SharedBy(connection.Context, Inner.GetDbTransaction()) is not { } fenced)
+            return;
+
+        fenced.Fail(EndedByHandler());
+        fenced.ThrowIfFailed();
+    }
+
     private void BeforeCommit()
     {
+        ThrowIfJoinedToHandler();
         if (Watch is not { } watch)
             return;
         if (watch.HasHandler)

@@ -1,5 +1,7 @@
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
@@ -82,6 +84,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
     {
         ThrowIfEnded();
         watch.ThrowIfFailed();
+        RunningRequest.Innermost?.WarnOnce(FencingLog.InnerCommit, watch.Context.GetType().Name);
     }
 
     private bool BeforeRollback()

@@ -15,7 +15,7 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
 
     public bool SupportsSavepoints => inner.SupportsSavepoints;
 
-    public DbTransaction Instance => inner.GetDbTransaction();
+    public virtual DbTransaction Instance => inner.GetDbTransaction();
 
     protected abstract TransactionWatch? Watch { get; }
 

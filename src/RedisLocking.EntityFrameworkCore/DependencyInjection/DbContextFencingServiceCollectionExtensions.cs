@@ -1,9 +1,13 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking;
 using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.Configuration;
+using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.Providers;
+using RedisLocking.Transactions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -12,6 +16,7 @@ public static class DbContextFencingServiceCollectionExtensions
 {
     /// <summary>
     /// Lets endpoints and messages be <c>[Fenced&lt;TContext&gt;]</c>, and stores the answers of idempotent requests in the context's database.
+    /// With <see cref="DbContextFencingOptions.GuardOwnTransactions"/>, it fences every locked request in the application's own transactions.
     /// Call it before or after the registration of the context and of the locks. The model needs <c>AddLockingTables</c>.
     /// </summary>
     /// <typeparam name="TContext">The context.</typeparam>
@@ -29,7 +34,12 @@ public static class DbContextFencingServiceCollectionExtensions
         var options = new DbContextFencingOptions();
         configure?.Invoke(options);
         services.AddSingleton(new FencingRegistration<TContext>(options));
-        services.ConfigureDbContext<TContext>(context => context.UseFencing(options.IdleLimit));
+        services.ConfigureDbContext<TContext>(context => FencingOptionsExtension.AddTo(context, options.IdleLimit, options.GuardOwnTransactions));
+        if (options.GuardOwnTransactions)
+        {
+            services.TryAddScoped(static _ => new ApplicationTransactions());
+            services.AddHostedService<OwnTransactionsCheck<TContext>>();
+        }
 
         // A lock provider registers its store only if there is none, and the last registration wins.
         if (options.StoreAnswers && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsOwnStore))

@@ -36,6 +36,18 @@ internal sealed class FencedFlow : IDisposable
         return null;
     }
 
+    /// <summary>Whether a fenced handler runs in the database of the context. Then the context is in its transaction, or may not write.</summary>
+    public static bool Covers(DbContext context)
+    {
+        for (var flow = Innermost.Value; flow is not null; flow = flow._around)
+        {
+            if (flow._watch is { HasHandler: true } watch && flow.IsInDatabase(watch, context))
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Refuses a write that the fence would not cover, and that could wait for the handler's own transaction.</summary>
     public static void ThrowIfBeside(DbContext? context, DbTransaction? transaction)
     {
@@ -47,7 +59,7 @@ internal sealed class FencedFlow : IDisposable
 
         for (var flow = Innermost.Value; flow is not null && context is not null; flow = flow._around)
         {
-            if (flow._watch is { HasHandler: true, Context: var fenced } && !ReferenceEquals(fenced, context) && (fenced.GetType() == context.GetType() || flow.HasDatabaseOf(context)))
+            if (flow._watch is { HasHandler: true, Context: var fenced } watch && !ReferenceEquals(fenced, context) && flow.IsInDatabase(watch, context))
             {
                 throw new InvalidOperationException(
                     $"A second {context.GetType().Name} cannot write or begin a transaction inside a handler that is fenced with {fenced.GetType().Name}, because the fence would not cover it. "
@@ -58,5 +70,6 @@ internal sealed class FencedFlow : IDisposable
 
     public void Dispose() => _watch = null;
 
-    private bool HasDatabaseOf(DbContext context) => _connectionString is not null && _connectionString == context.Database.GetConnectionString();
+    private bool IsInDatabase(TransactionWatch watch, DbContext context) =>
+        watch.Context.GetType() == context.GetType() || (_connectionString is not null && _connectionString == context.Database.GetConnectionString());
 }

@@ -1,3 +1,5 @@
+using RedisLocking.Transactions;
+
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>The leases that have passed the fence in a transaction. A rollback to a savepoint undoes the guards that followed it.</summary>
@@ -9,6 +11,9 @@ internal sealed class PassedLeases
     public bool IsEmpty => _leases.Count == 0;
 
     public ILockLease? First => _leases.FirstOrDefault();
+
+    /// <summary>Whether all locks of the lease have passed, so that their next holder waits for the transaction.</summary>
+    public bool Includes(ILockLease lease) => !lease.Singles().Except(_leases.SelectMany(passed => passed.Singles())).Any();
 
     public void Add(ILockLease lease) => _leases.Add(lease);
 

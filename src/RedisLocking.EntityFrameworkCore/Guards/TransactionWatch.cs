@@ -77,6 +77,8 @@ internal sealed class TransactionWatch
 
     public TransactionSaves Saves { get; } = new();
 
+    public HandlerWrites Writes => field ??= new HandlerWrites(this);
+
     private string Name => Context.GetType().Name;
 
     private bool IsCurrent => _local is null ? IsInScope() : _relational.CurrentTransaction == _local;
@@ -149,8 +151,10 @@ internal sealed class TransactionWatch
             ProbeAsync().GetAwaiter().GetResult();
     }
 
-    public InvalidOperationException RolledBack(DbException cause) => new(
-        $"The database has rolled back the guarded transaction of {Name} after an error that the application caught. Nothing more is written in it.", cause);
+    public InvalidOperationException RolledBack(DbException? cause) => new(
+        $"The guarded transaction of {Name} has ended early, and nothing more is written in it. Either the database has rolled back after an error "
+        + "that the application caught, or SQL of the handler has committed, as a procedure or TRUNCATE can.",
+        cause);
 
     /// <summary>Asks the database whether the transaction still exists. After a deadlock, MySQL and SQL Server would commit each statement.</summary>
     [SuppressMessage("Security", "CA2100", Justification = "The probe is a constant.")]
@@ -215,11 +219,16 @@ internal sealed class TransactionWatch
         Saves.NoteSaving(TrackedEntities.Unsaved(Context));
     }
 
-    private void OnSaved(object? sender, SavedChangesEventArgs args) => Saves.NoteSaved();
+    private void OnSaved(object? sender, SavedChangesEventArgs args)
+    {
+        Saves.NoteSaved();
+        Writes.NoteSaved(args.EntitiesSavedCount);
+    }
 
     private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs args)
     {
         Saves.NoteSaveFailed();
+        Writes.NoteSaveStopped();
         NoteError();
         AbandonChanges();
     }

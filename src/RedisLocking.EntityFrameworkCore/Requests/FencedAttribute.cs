@@ -1,10 +1,8 @@
-using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Requests;
-using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking;
 
@@ -23,23 +21,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     void IFencedWork.CheckSetUp(IServiceProvider services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        _ = OptionsIn(services);
-        var scope = services.CreateAsyncScope();
-        try
-        {
-            var context = FencingRegistration<TContext>.ContextIn(scope.ServiceProvider);
-            _ = LockingTables.Of(context);
-            _ = FencedRun.ManagerOf(context);
-        }
-        catch (Exception failure) when (failure is not FencingSetUpException)
-        {
-            // The context may need a request, for example to choose a tenant's database. RunAsync makes the same checks.
-        }
-        finally
-        {
-            // A service that the context needs may only be disposed asynchronously.
-            scope.DisposeAsync().AsTask().GetAwaiter().GetResult();
-        }
+        RegistrationIn(services).Check(services);
     }
 
     void IFencedWork.CheckAnswerStore(IServiceProvider services, IAnswerStore answers)
@@ -57,13 +39,11 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(work);
-        var idleLimit = OptionsIn(services).IdleLimit;
-        return FencedRun.RunAsync(FencingRegistration<TContext>.ContextIn(services), idleLimit, HasAnswers, work, cancellationToken);
-
-        bool HasAnswers(DbConnection connection) => services.GetService<IAnswerStore>() is ContextAnswerStore<TContext> store && store.Reads(connection);
+        var idleLimit = RegistrationIn(services).Options.IdleLimit;
+        return FencedRun.RunAsync(FencingRegistration<TContext>.ContextIn(services), idleLimit, work, cancellationToken);
     }
 
-    private static DbContextFencingOptions OptionsIn(IServiceProvider services) =>
-        services.GetService<FencingRegistration<TContext>>()?.Options
+    private static FencingRegistration<TContext> RegistrationIn(IServiceProvider services) =>
+        services.GetService<FencingRegistration<TContext>>()
         ?? throw new InvalidOperationException($"[Fenced<{Name}>] needs a registration: call services.AddFencing<{Name}>().");
 }

@@ -1,46 +1,43 @@
-using System.Data.Common;
 using System.Runtime.ExceptionServices;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
-using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Requests;
 
 /// <summary>Begins or joins the transaction of a fenced handler, and leaves nothing of it in the database or the context unless it commits.</summary>
 internal static class FencedRun
 {
-    public static FencingTransactionManager ManagerOf(DbContext context) =>
-        FencingTransactionManager.Of(context) ?? throw new FencingSetUpException(
-            $"{context.GetType().Name} does not use the options that AddFencing has configured. Give it a constructor that takes DbContextOptions<{context.GetType().Name}>, "
-            + "or call UseFencing() where you build its options. It cannot have an internal service provider of its own.");
-
     /// <param name="context">The context of the request's scope.</param>
     /// <param name="idleLimit">The option of that name.</param>
-    /// <param name="hasAnswers">Whether repeated requests read the database of a connection.</param>
     /// <param name="work">Guards the transaction, calls the handler, and commits.</param>
     /// <param name="cancellationToken">Cancels the begin.</param>
     public static async Task<TResult> RunAsync<TResult>(
-        DbContext context, TimeSpan? idleLimit, Func<DbConnection, bool> hasAnswers, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken)
+        DbContext context, TimeSpan? idleLimit, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken)
     {
-        var (manager, tables) = (ManagerOf(context), LockingTables.Of(context));
+        var (manager, tables) = (FencingTransactionManager.Required(context), LockingTables.Of(context));
         if (TransactionWatch.Find(context) is { HasHandler: true })
             throw new InvalidOperationException($"Two fenced handlers use one {context.GetType().Name} at the same time. Give each its own scope, and register the context as scoped.");
 
         var before = TrackedEntities.Objects(context.ChangeTracker.Entries());
         var own = manager.CurrentTransaction is null && Transaction.Current is null ? await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false) : null;
         var watch = TransactionWatch.Start(context);
-        var transaction = new HandlerTransaction(watch, own, hasAnswers);
+        var transaction = new HandlerTransaction(watch, own);
         (watch.HasHandler, watch.IdleLimit) = (true, idleLimit);
         try
         {
             using var flow = new FencedFlow(watch);
             await transaction.BeginAsync(cancellationToken).ConfigureAwait(false);
-            return await new RunOnce(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
+            var result = await new RunOnce(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
+            if (!transaction.HasCommitted && watch.Writes.Any)
+                RunningRequest.Innermost?.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
+            return result;
         }
         catch (Exception failure) when (watch is { HasHandler: true, IsDisconnected: true, Passed.First: { } lease } && Outages.Find(failure) is { } outage)
         {

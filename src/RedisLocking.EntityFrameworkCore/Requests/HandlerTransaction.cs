@@ -2,10 +2,12 @@ using System.Data;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Requests;
 
@@ -15,13 +17,14 @@ namespace RedisLocking.EntityFrameworkCore.Requests;
 /// </summary>
 /// <param name="watch">The watch of the transaction.</param>
 /// <param name="own">The transaction, if it was begun for the handler.</param>
-/// <param name="hasAnswers">Whether repeated requests read the database of a connection.</param>
-internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? own, Func<DbConnection, bool> hasAnswers) : IFencedTransaction
+internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? own) : IFencedTransaction, IAnswerMarker
 {
     private const string Savepoint = "fenced_handler", FailedTransaction = "25P02";
 
-    private readonly FencingTransactionManager _manager = FencedRun.ManagerOf(watch.Context);
+    private readonly FencingTransactionManager _manager = FencingTransactionManager.Required(watch.Context);
     private IDbContextTransaction? _joined;
+    private AnswerToKeep? _mark;
+    private bool _isProven;
 
     public bool HasCommitted { get; private set; }
 
@@ -32,6 +35,9 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
+        watch.Writes.Begin(ownsTransaction: own is not null);
+        if (own is not null)
+            await watch.Local!.SaveAsync(Savepoint, cancellationToken).ConfigureAwait(false);
         if (own is not null || _manager.Outer is not { } outer)
             return;
 
@@ -48,25 +54,27 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         return ContextGuard.RunAsync(watch, lease, cancellationToken);
     }
 
-    public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default) => OrFailAsync(() =>
+    public Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => OrFailAsync(async () =>
     {
-        if (own is null)
-        {
-            throw new InvalidOperationException(
-                $"An [Idempotent] endpoint that is [Fenced<{Name}>] must commit before it answers, but a transaction was begun before it. Remove that transaction, or begin it inside the handler.");
-        }
+        await FindRecordAsync(outcomeUnknown, cancellationToken).ConfigureAwait(false);
+        _mark = outcomeUnknown;
+    });
 
-        return hasAnswers(watch.Connection)
-            ? watch.Tables.AnswersOn(watch.Connection).KeepAsync(watch.Local!, answer, cancellationToken)
-            : throw new InvalidOperationException(
-                $"The {Name} of this request uses another database than a {Name} in a new scope, where repeated requests look for the answer. "
-                + "Choose the database by something that flows with the request, such as IHttpContextAccessor, and not by a scoped service.");
+    public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default) => OrFailAsync(async () =>
+    {
+        await ProveAsync().ConfigureAwait(false);
+        if (_mark is null)
+            await FindRecordAsync(answer, cancellationToken).ConfigureAwait(false);
+        await watch.Tables.AnswersOn(watch.Connection).KeepAsync(watch.Local!, answer, cancellationToken).ConfigureAwait(false);
+        _mark = null;
     });
 
     public Task CommitAsync() => OrFailAsync(async () =>
     {
         ThrowIfUnfinished();
-        await ThrowIfRolledBackAsync().ConfigureAwait(false);
+        await ProveAsync().ConfigureAwait(false);
+        if (_mark is not null)
+            await BegunRecord.ClearAsync(watch, _mark).ConfigureAwait(false);
         watch.HasHandler = false;
         try
         {
@@ -137,13 +145,35 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         }
     }
 
-    // A command that EF did not send may have failed, and the commit of a transaction that the database has rolled back reports no error.
-    private async Task ThrowIfRolledBackAsync()
+    private Task FindRecordAsync(AnswerToKeep answer, CancellationToken cancellationToken) => own is null
+        ? throw new InvalidOperationException(
+            $"An [Idempotent] endpoint that is [Fenced<{Name}>] must commit before it answers, but a transaction was begun before it. "
+            + "Remove that transaction, or begin it inside the handler.")
+        : BegunRecord.WriteAsync(watch, answer, cancellationToken);
+
+    // A command that EF did not send may have ended the transaction, and the commit would report no error. Only the one that was begun for the
+    // handler has its savepoint.
+    private async Task ProveAsync()
     {
-        if (watch.Tables.Provider.Probe is not null)
-            await watch.ProbeAsync().ConfigureAwait(false);
-        else if (watch.Local is { } local)
-            await local.SaveAsync("fenced_probe", CancellationToken.None).ConfigureAwait(false); // Npgsql sends it with the commit.
+        if (_isProven)
+            return;
+
+        _isProven = true;
+        if (own is null || !watch.Tables.Provider.ReleasesSavepoints)
+        {
+            if (watch.Tables.Provider.Probe is not null)
+                await watch.ProbeAsync().ConfigureAwait(false);
+            return;
+        }
+
+        try
+        {
+            await watch.Local!.ReleaseAsync(Savepoint, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (DbException failure) when (!failure.IsTransient && watch.Connection.State == ConnectionState.Open)
+        {
+            throw watch.RolledBack(failure);
+        }
     }
 
     private async Task OrFailAsync(Func<Task> act)

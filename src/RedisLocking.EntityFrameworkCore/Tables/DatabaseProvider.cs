@@ -6,22 +6,36 @@ namespace RedisLocking.EntityFrameworkCore.Tables;
 /// <summary>What differs between the providers of EF. The types are those of the scripts in RedisLocking.Fencing.</summary>
 internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Types)
 {
+    /// <summary>Returns a row if the lease is the latest that has claimed its lock. It locks nothing.</summary>
+    public const string FindClaim = $"SELECT token FROM {{table}} WHERE {IsClaimed}";
+
+    private const string IsClaimed = "resource = @resource AND token = @token AND lease_id = @lease_id";
+
     private static readonly DatabaseProvider PostgreSql = new(SqlFenceDialect.PostgreSql, new("text", "bigint", "text", "timestamp with time zone", "bytea", "bytea")
     {
         KeyCollation = "C",
         GuardedAtDefault = "now()",
         PrimaryKeySuffix = "_pkey",
-    });
+    })
+    {
+        ShareRow = $"SELECT token FROM {{table}} WHERE {IsClaimed} FOR SHARE",
+        HasWritingFunctions = true,
+    };
 
     private static readonly DatabaseProvider MySql = new(SqlFenceDialect.MySql, new("varbinary(2048)", "bigint", "blob", "datetime(6)", "blob", "longblob") { HasBinaryNames = true })
     {
         Probe = "SAVEPOINT fenced_probe; RELEASE SAVEPOINT fenced_probe",
         HasSessionIdleLimit = true,
+        ShareRow = $"SELECT token FROM {{table}} WHERE {IsClaimed} LOCK IN SHARE MODE",
+        HasWritingFunctions = true,
+        EndsTransactionsUnnoticed = true,
     };
 
     private static readonly DatabaseProvider Sqlite = new(SqlFenceDialect.Sqlite, new("TEXT", "INTEGER", "TEXT", "TEXT", "BLOB", "BLOB"))
     {
         IsolationLevel = IsolationLevel.Serializable,
+        JoinsScopes = false,
+        Restart = "BEGIN",
     };
 
     private static readonly DatabaseProvider SqlServer = new(SqlFenceDialect.SqlServer, new("nvarchar(450)", "bigint", "nvarchar(max)", "datetime2", "varbinary(max)", "varbinary(max)")
@@ -31,6 +45,8 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     })
     {
         Probe = "SAVE TRANSACTION fenced_probe",
+        ReleasesSavepoints = false,
+        ShareRow = $"SELECT token FROM {{table}} WITH (REPEATABLEREAD, ROWLOCK) WHERE {IsClaimed}",
     };
 
     /// <summary>The level of a fenced handler. With a snapshot, the guard of a nested request could not show what earlier holders committed.</summary>
@@ -39,8 +55,27 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// <summary>Fails outside of a transaction. Null if the database or its driver refuses all statements after a rollback of its own.</summary>
     public string? Probe { get; init; }
 
+    /// <summary>Fails inside a transaction. For a database that has no <see cref="Probe"/>, and whose driver does not notice a commit in SQL.</summary>
+    public string? Restart { get; init; }
+
     /// <summary>Whether the idle limit stays on the connection after the transaction.</summary>
     public bool HasSessionIdleLimit { get; init; }
+
+    /// <summary>
+    /// Like <see cref="FindClaim"/>, and makes the next claim wait for the transaction. The lock is shared, because a handler can have several
+    /// transactions at once. SQLite needs none, because it has one writer.
+    /// </summary>
+    public string ShareRow { get; init; } = FindClaim;
+
+    /// <summary>Whether a <c>SELECT</c> can write, by calling a function.</summary>
+    public bool HasWritingFunctions { get; init; }
+
+    /// <summary>Whether the driver goes on with automatic commits after a deadlock or a statement that has committed.</summary>
+    public bool EndsTransactionsUnnoticed { get; init; }
+
+    public bool ReleasesSavepoints { get; init; } = true;
+
+    public bool JoinsScopes { get; init; } = true;
 
     /// <param name="assembly">The name of the provider's assembly.</param>
     public static DatabaseProvider Named(string? assembly) => assembly switch

@@ -16,29 +16,43 @@ internal sealed class LockingTables
 
     private static readonly ConditionalWeakTable<IModel, LockingTables> OfModel = [];
 
-    private readonly SqlTable _answers;
-
     private LockingTables(DbContext context)
     {
         Provider = DatabaseProvider.Named(context.Database.ProviderName);
         var remedy = $"Add a migration to {context.GetType().Name} and apply it. EnsureCreated adds no table to a database that has any.";
-        Fence = new SqlFence(SqlTable.OfFences(NameOf(context, FenceEntity), Provider.Dialect, remedy));
-        _answers = SqlTable.OfAnswers(NameOf(context, AnswerEntity), Provider.Dialect, remedy);
+        Fences = SqlTable.OfFences(NameOf(context, FenceEntity), Provider.Dialect, remedy);
+        Fence = new SqlFence(Fences);
+        Answers = SqlTable.OfAnswers(NameOf(context, AnswerEntity), Provider.Dialect, remedy);
     }
 
     public DatabaseProvider Provider { get; }
 
     public SqlFence Fence { get; }
 
+    public SqlTable Fences { get; }
+
+    public SqlTable Answers { get; }
+
     /// <exception cref="InvalidOperationException">The provider is not supported, or the model lacks the tables.</exception>
     public static LockingTables Of(DbContext context) => OfModel.GetOrAdd(context.Model, static (_, context) => new LockingTables(context), context);
 
-    public SqlAnswerStore AnswersOn(DbConnection open) => new(open, _answers);
+    public SqlAnswerStore AnswersOn(DbConnection open) => new(open, Answers);
+
+    private static bool IsForeignAndRequired(IProperty property) =>
+        property is { IsNullable: false, ValueGenerated: ValueGenerated.Never }
+        && property.Name is not ("resource" or "name" or "token" or "lease_id" or "guarded_at" or "request" or "ends_at");
 
     private static TableName NameOf(DbContext context, string entity)
     {
         var type = context.Model.FindEntityType(entity)
             ?? throw new FencingSetUpException($"The model of {context.GetType().Name} has no tables for fencing. Call modelBuilder.AddLockingTables() in OnModelCreating, and add a migration.");
+        if (type.GetProperties().FirstOrDefault(IsForeignAndRequired) is { } added)
+        {
+            throw new FencingSetUpException(
+                $"The table of '{entity}' in {context.GetType().Name} has the required column '{added.Name}', which fencing cannot fill. "
+                + "Call modelBuilder.AddLockingTables() after the loop that changes all entity types.");
+        }
+
         var (schema, table) = (type.GetSchema(), type.GetTableName()!);
         var sql = context.GetService<ISqlGenerationHelper>();
         var delimited = sql.DelimitIdentifier(table, schema);

@@ -43,7 +43,10 @@ public static class LockingTablesModelBuilderExtensions
 
         EntityTypeBuilder Table(string entity, string table, string key)
         {
-            var builder = modelBuilder.SharedTypeEntity<Dictionary<string, object>>(entity);
+            // A change-tracking proxy cannot derive from a dictionary. It can from a class without members, whose columns are shadow properties.
+            var hasProxies = modelBuilder.Model.FindAnnotation("Proxies:ChangeTracking")?.Value is true;
+            var builder = modelBuilder.SharedTypeEntity(entity, hasProxies ? typeof(object) : typeof(Dictionary<string, object>));
+            builder.HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot);
             builder.ToTable(table, schema, mapping => mapping.ExcludeFromMigrations(excludeFromMigrations));
             Column(builder, text, key, types.Key).UseCollation(types.KeyCollation).ValueGeneratedNever();
             Column(builder, typeof(long), "token", types.Token);
@@ -54,7 +57,8 @@ public static class LockingTablesModelBuilderExtensions
 
     private static PropertyBuilder Column(EntityTypeBuilder table, Type type, string name, string columnType)
     {
-        var column = table.IndexerProperty(type, name).HasColumnName(name).HasColumnType(columnType).IsRequired();
+        var column = table.Metadata.IsPropertyBag ? table.IndexerProperty(type, name) : table.Property(type, name);
+        column.HasColumnName(name).HasColumnType(columnType).IsRequired();
 
         // The application's conversions for all properties of a type would not fit the column.
         column.Metadata.SetValueConverter((ValueConverter?)null);

@@ -9,6 +9,11 @@ internal sealed record FenceClaim(LockName Name, FencingToken Token, string Leas
             ? [new(lease.Name, lease.FencingToken, lease.LeaseId)]
             : [.. lease.Parts.SelectMany(Of).OrderBy(claim => claim.Name.Value, StringComparer.Ordinal)];
 
+    public LockLostException Refusal(SqlTable table) => new(
+        Name,
+        $"A write under lock '{Name}' was refused: according to table '{table.Name}', a lease with a later token than {Token}, or another lease "
+        + "with the same token, has written.");
+
     public SqlValue[] Values(SqlTable table, string suffix = "") =>
         [new("@resource" + suffix, table.Key(Name)), new("@token" + suffix, Token.Value), new("@lease_id" + suffix, LeaseId)];
 }

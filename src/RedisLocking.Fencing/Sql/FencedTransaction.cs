@@ -39,5 +39,5 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
     }
 
     /// <summary>Makes sure that the transaction cannot be committed, even if its owner ignores the exception.</summary>
-    protected abstract Task DoomAsync(SqlFenceDialect dialect);
+    public abstract Task DoomAsync(SqlFenceDialect dialect);
 }

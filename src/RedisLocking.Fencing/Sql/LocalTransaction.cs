@@ -43,7 +43,7 @@ internal sealed class LocalTransaction : FencedTransaction
         }
     }
 
-    protected override async Task DoomAsync(SqlFenceDialect dialect)
+    public override async Task DoomAsync(SqlFenceDialect dialect)
     {
         if (Connection.State != ConnectionState.Open)
             return;

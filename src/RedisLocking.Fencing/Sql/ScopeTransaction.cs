@@ -12,6 +12,9 @@ internal sealed class ScopeTransaction : FencedTransaction
     private ScopeTransaction(DbConnection connection, Transaction transaction)
         : base(connection, null) => _transaction = transaction;
 
+    /// <summary>For a connection that has joined the transaction already.</summary>
+    public static ScopeTransaction Joined(DbConnection connection, Transaction transaction) => new(connection, transaction);
+
     /// <summary>Lets the connection join the transaction of the current scope.</summary>
     /// <exception cref="InvalidOperationException">There is no scope, or the connection has another transaction, or cannot join the scope's.</exception>
     public static ScopeTransaction Join(DbConnection connection, LockName name)
@@ -32,7 +35,7 @@ internal sealed class ScopeTransaction : FencedTransaction
         }
     }
 
-    protected override async Task DoomAsync(SqlFenceDialect dialect)
+    public override async Task DoomAsync(SqlFenceDialect dialect)
     {
         _transaction.Rollback();
 

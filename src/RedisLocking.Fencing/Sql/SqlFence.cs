@@ -167,14 +167,10 @@ public sealed class SqlFence
         {
             lease.ThrowIfLost();
             if (await FindRefusedAsync(transaction, FenceClaim.Of(lease), cancellationToken).ConfigureAwait(false) is { } refused)
-            {
-                throw new LockLostException(
-                    refused.Name,
-                    $"A write under lock '{refused.Name}' was refused: according to table '{Table}', a lease with a later token than {refused.Token}, or another lease with the same token, has written.");
-            }
+                throw refused.Refusal(_table);
         }, cancellationToken);
 
-    private Task<FenceClaim?> FindRefusedAsync(FencedTransaction transaction, FenceClaim[] claims, CancellationToken cancellationToken) =>
+    internal Task<FenceClaim?> FindRefusedAsync(FencedTransaction transaction, FenceClaim[] claims, CancellationToken cancellationToken) =>
         _table.UseAsync(
             transaction,
             () => _table.Database?.GuardAsync(transaction, _table, claims, cancellationToken) ?? transaction.GuardEachAsync(_table.Dialect.Guard, _table, claims, cancellationToken),

@@ -6,6 +6,7 @@ using RedisLocking.Diagnostics;
 using RedisLocking.Messages;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
+using RedisLocking.Transactions;
 
 namespace RedisLocking;
 
@@ -45,7 +46,9 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
     private static async IAsyncEnumerable<TResponse> StreamLockedAsync(
         MessageTypeLocks locks, TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (lease, conflict) = await locks.TryAcquireAsync(request, SenderScope<TRequest>.Current, cancellationToken).ConfigureAwait(false);
+        var scope = SenderScope<TRequest>.Current;
+        var transactions = ApplicationTransactions.Of(scope);
+        var (lease, conflict) = await locks.TryAcquireAsync(request, scope, cancellationToken).ConfigureAwait(false);
         if (conflict is not null)
             throw conflict;
 
@@ -56,37 +59,50 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
             yield break;
         }
 
-        await using (lease.ConfigureAwait(false))
+        var running = locks.RequestUnder(lease, transactions);
+        try
         {
             using var held = new LeaseWatch(lease, locks.Policy.WhenLost, cancellationToken);
-            var items = Open(locks, lease, next, held.Token);
+            var items = Open(locks, running, next, held.Token);
             try
             {
-                while (await MoveNextAsync(locks, lease, items, held).ConfigureAwait(false))
+                while (await MoveNextAsync(locks, running, items, held).ConfigureAwait(false))
                     yield return items.Current;
             }
             finally
             {
-                using (locks.Enter(lease))
-                    await items.DisposeAsync().ConfigureAwait(false);
+                try
+                {
+                    using (locks.Enter(running))
+                        await items.DisposeAsync().ConfigureAwait(false);
+                }
+                finally
+                {
+                    lease = running.End()!;
+                }
             }
 
-            await held.EnsureKeptAsync().ConfigureAwait(false);
+            await held.EnsureKeptAsync(lease).ConfigureAwait(false);
+        }
+        finally
+        {
+            await lease.DisposeAsync().ConfigureAwait(false);
         }
     }
 
-    private static IAsyncEnumerator<TResponse> Open(MessageTypeLocks locks, ILockLease lease, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+    private static IAsyncEnumerator<TResponse> Open(
+        MessageTypeLocks locks, RunningRequest running, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
-        using (locks.Enter(lease))
+        using (locks.Enter(running))
             return next().GetAsyncEnumerator(cancellationToken);
     }
 
     // Entered for each item, because the reader's own code runs between two items, and it holds no lock.
-    private static async ValueTask<bool> MoveNextAsync(MessageTypeLocks locks, ILockLease lease, IAsyncEnumerator<TResponse> items, LeaseWatch held)
+    private static async ValueTask<bool> MoveNextAsync(MessageTypeLocks locks, RunningRequest running, IAsyncEnumerator<TResponse> items, LeaseWatch held)
     {
         try
         {
-            using (locks.Enter(lease))
+            using (locks.Enter(running))
             {
                 var moved = await items.MoveNextAsync().ConfigureAwait(false);
                 held.ThrowIfToAbort();

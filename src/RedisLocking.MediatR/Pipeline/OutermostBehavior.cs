@@ -17,7 +17,7 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
 
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
         !HasLock ? next(cancellationToken)
-        : SenderScope<TRequest>.IsNeeded ? HandleInScopeAsync(request, next, cancellationToken)
+        : SenderScope<TRequest>.IsNeeded(scope) ? HandleInScopeAsync(request, next, cancellationToken)
         : HandleLockedAsync(request, next, cancellationToken);
 
     private async Task<TResponse> HandleInScopeAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)

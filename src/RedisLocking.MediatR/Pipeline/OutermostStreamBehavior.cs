@@ -16,7 +16,7 @@ internal sealed class OutermostStreamBehavior<TRequest, TResponse>(IServiceProvi
 
     public IAsyncEnumerable<TResponse> Handle(TRequest request, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
         !HasLock ? next()
-        : SenderScope<TRequest>.IsNeeded ? HandleInScopeAsync(request, next, cancellationToken)
+        : SenderScope<TRequest>.IsNeeded(scope) ? HandleInScopeAsync(request, next, cancellationToken)
         : HandleLocked(request, next, cancellationToken);
 
     // An iterator forgets the value after its first item. The lock is taken before that.

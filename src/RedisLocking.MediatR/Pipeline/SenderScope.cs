@@ -10,13 +10,13 @@ internal static class SenderScope<TRequest>
     private static readonly bool IsFenced = typeof(TRequest).IsFenced();
     private static readonly AsyncLocal<IServiceProvider?> Services = new();
 
-    /// <summary>Whether the request begins a transaction, or may belong to one.</summary>
-    public static bool IsNeeded => IsFenced || TransactionFlow.Exists;
-
     /// <summary>Null if the request has no outermost behavior.</summary>
     public static IServiceProvider? Current
     {
         get => Services.Value;
         set => Services.Value = value;
     }
+
+    /// <summary>Whether the request begins a transaction, or may belong to one.</summary>
+    public static bool IsNeeded(IServiceProvider scope) => IsFenced || TransactionFlow.Exists || ApplicationTransactions.Of(scope) is not null;
 }

@@ -142,7 +142,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
             await Database.BreakAsync(Db);
         }));
 
-        failure.ShouldBeAssignableTo(Database.Provider == Provider.PostgreSql ? typeof(DbException) : typeof(LockUnavailableException));
+        failure.ShouldBeOfType<LockUnavailableException>();
         await RunAsync(_ => BuyAsync(Db));
         await StockShouldBeAsync(99);
     }

@@ -9,6 +9,8 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 
     protected static IFencedWork Fenced { get; } = new FencedAttribute<ShopDb>();
 
+    protected Databases Databases => databases;
+
     protected TestDatabase Database { get; private set; } = null!;
 
     protected int Id { get; } = NewId();

@@ -1,0 +1,44 @@
+using Microsoft.Extensions.Logging;
+
+namespace RedisLocking.EntityFrameworkCore.Diagnostics;
+
+/// <summary>What fencing logs about a request, in the category of its adapter. The ids are stable, because alerts may use them.</summary>
+internal static partial class FencingLog
+{
+    private const string OwnTransactions = "remove [Fenced], and call AddFencing<TContext>(options => options.GuardOwnTransactions = true)";
+
+    [LoggerMessage(101, LogLevel.Warning,
+        "{Request} commits a transaction of {Context} inside its fenced one. That commit only releases a savepoint, so an event or a mail that "
+        + "follows it may announce data that is never committed. To commit for real, " + OwnTransactions)]
+    public static partial void InnerCommit(ILogger logger, string request, string context);
+
+    [LoggerMessage(102, LogLevel.Warning,
+        "{Request} has answered with an error, so its fenced transaction discards what it has written with {Context}, such as a count of failed "
+        + "logins. To keep such writes, " + OwnTransactions)]
+    public static partial void WritesDiscarded(ILogger logger, string request, string context);
+
+    [LoggerMessage(103, LogLevel.Warning,
+        "{Request} sends raw SQL through a second {Context}, beside its fenced transaction. If that SQL writes, the fence does not cover it. "
+        + "Use the context of the request's scope")]
+    public static partial void RawSqlBeside(ILogger logger, string request, string context);
+
+    [LoggerMessage(104, LogLevel.Warning,
+        "{Request} saves a {Entity} that was loaded before its lock, so it may overwrite what an earlier holder has written since. Load it under "
+        + "the lock, after ChangeTracker.Clear(), or load it with AsNoTracking() before the lock")]
+    public static partial void LoadedBeforeLock(ILogger logger, string request, string entity);
+
+    [LoggerMessage(105, LogLevel.Warning,
+        "{Request} sends SQL through {Context} that controls a transaction or cannot run in one. Its lease is checked before that SQL, but "
+        + "not together with its writes. Begin the transaction with Database.BeginTransaction(), and commit it there")]
+    public static partial void UnguardedSql(ILogger logger, string request, string context);
+
+    [LoggerMessage(106, LogLevel.Warning,
+        "{Request} writes with {Context} under a reader's lock or a permit. Such a write is not fenced, because the holders would refuse each "
+        + "other's tokens. Take a mutex or the writer's lock")]
+    public static partial void ManyHolders(ILogger logger, string request, string context);
+
+    [LoggerMessage(107, LogLevel.Warning,
+        "Fencing has replaced the transaction manager {Manager} of {Context}, because a context can have only one. Remove that library's "
+        + "manager, or guard with SqlFence in place of AddFencing")]
+    public static partial void ManagerReplaced(ILogger logger, string manager, string context);
+}

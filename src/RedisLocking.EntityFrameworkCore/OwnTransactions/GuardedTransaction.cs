@@ -1,0 +1,76 @@
+using System.Data.Common;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.Sql;
+
+namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+/// <summary>What the fence knows of one transaction of a context: the locks that its commit depends on, and the rows that it holds.</summary>
+/// <param name="identity">EF's transaction, that of a scope, or the driver's. Npgsql uses one object for all transactions of a connection.</param>
+internal sealed class GuardedTransaction(object identity)
+{
+    private readonly HashSet<HeldLock> _held = [];
+    private volatile bool _hasEnded;
+
+    public object Identity => identity;
+
+    /// <summary>Null in a scope.</summary>
+    public DbTransaction? Local { get; } = identity as DbTransaction ?? (identity as IDbContextTransaction)?.GetDbTransaction();
+
+    public HashSet<HeldLock> Locks { get; } = [];
+
+    /// <summary>The reason why the transaction can commit nothing.</summary>
+    public LockLostException? Refusal { get; set; }
+
+    /// <summary>Takes the idle limit off the connection.</summary>
+    public IAsyncDisposable? IdleLimit { get; set; }
+
+    public bool IsOpen => !_hasEnded && (Local is null ? IsActive((Transaction)identity) : LocalTransaction.Find(Local) is not null);
+
+    public bool Holds(HeldLock held)
+    {
+        lock (_held)
+            return _held.Contains(held);
+    }
+
+    public void NoteHeld(HeldLock held)
+    {
+        lock (_held)
+            _held.Add(held);
+    }
+
+    /// <summary>Call it when the database may have given up the locks of the rows. Returns those that were held.</summary>
+    public List<HeldLock> ForgetHeld()
+    {
+        lock (_held)
+        {
+            List<HeldLock> forgotten = [.. _held];
+            _held.Clear();
+            return forgotten;
+        }
+    }
+
+    public async Task RemoveIdleLimitAsync()
+    {
+        if (IdleLimit is not null)
+            await IdleLimit.DisposeAsync().ConfigureAwait(false);
+    }
+
+    public void End() => _hasEnded = true;
+
+    /// <summary>Returns null if the driver knows that the transaction has ended.</summary>
+    public FencedTransaction? SessionOn(DbConnection connection) =>
+        Local is null ? ScopeTransaction.Joined(connection, (Transaction)identity) : LocalTransaction.Find(Local);
+
+    private static bool IsActive(Transaction scope)
+    {
+        try
+        {
+            return scope.TransactionInformation.Status == TransactionStatus.Active;
+        }
+        catch (ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+}

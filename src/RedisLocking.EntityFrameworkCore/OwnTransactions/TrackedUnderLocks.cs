@@ -1,0 +1,76 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
+using RedisLocking.Transactions;
+
+namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+/// <summary>Follows the entities that cross the start or the end of a lock in the change tracker. It changes none of them.</summary>
+internal sealed class TrackedUnderLocks(DbContext context)
+{
+    private readonly List<(HeldLock Lock, List<EntityEntry> Entries)> _unsaved = [];
+    private List<EntityEntry> _loadedBefore = [];
+    private bool _hasReadWithoutLock;
+
+    /// <summary>The ended locks under which changes were made that are still unsaved. The save that writes them is fenced too.</summary>
+    public IEnumerable<HeldLock> OfUnsaved()
+    {
+        _unsaved.RemoveAll(left => !left.Entries.Exists(IsUnsaved));
+        return [.. _unsaved.Select(left => left.Lock)];
+    }
+
+    public void Forget(HeldLock held) => _unsaved.RemoveAll(left => left.Lock == held);
+
+    public void Clear()
+    {
+        _unsaved.Clear();
+        (_loadedBefore, _hasReadWithoutLock) = ([], false);
+    }
+
+    /// <summary>Call it before each command.</summary>
+    public void NoteCommand(bool isLocked, bool isQuery)
+    {
+        if (!isLocked)
+            (_loadedBefore, _hasReadWithoutLock) = ([], _hasReadWithoutLock || isQuery);
+        else if (_hasReadWithoutLock)
+            (_loadedBefore, _hasReadWithoutLock) = (EntriesAsTheyAre().FindAll(CanOverwrite), false);
+    }
+
+    /// <summary>Call it before a save writes under a lock.</summary>
+    public void WarnOfOldEntities(RunningRequest request)
+    {
+        if (_loadedBefore.Find(entry => entry.State == EntityState.Modified) is { } old)
+            request.WarnOnce(FencingLog.LoadedBeforeLock, old.Metadata.ShortName());
+    }
+
+    /// <summary>Call it when a request ends that has used the context.</summary>
+    public void NoteEnd(List<HeldLock> locks)
+    {
+        try
+        {
+            if (context.ChangeTracker.Entries().Where(IsUnsaved).ToList() is [_, ..] unsaved)
+                _unsaved.AddRange(locks.Select(held => (held, unsaved)));
+        }
+        catch (InvalidOperationException)
+        {
+            // The changes are not valid, which the next save reports.
+        }
+    }
+
+    private static bool IsUnsaved(EntityEntry entry) => entry.State is EntityState.Added or EntityState.Modified or EntityState.Deleted;
+
+    // With a concurrency token, EF refuses the save itself.
+    private static bool CanOverwrite(EntityEntry entry) =>
+        entry.State != EntityState.Added && !entry.Metadata.GetProperties().Any(property => property.IsConcurrencyToken);
+
+    // A query or a save is running, which a search for changes would disturb.
+    private List<EntityEntry> EntriesAsTheyAre()
+    {
+        var tracker = context.ChangeTracker;
+        var detects = tracker.AutoDetectChangesEnabled;
+        tracker.AutoDetectChangesEnabled = false;
+        List<EntityEntry> entries = [.. tracker.Entries()];
+        tracker.AutoDetectChangesEnabled = detects;
+        return entries;
+    }
+}

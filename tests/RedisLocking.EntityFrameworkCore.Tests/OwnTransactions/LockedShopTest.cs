@@ -1,0 +1,43 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>A test of an application whose locked messages have no <c>[Fenced]</c>.</summary>
+public abstract class LockedShopTest(Databases databases, Provider provider) : ShopTest(databases, provider)
+{
+    private readonly LockLeaseAccessor _flow = new();
+
+    protected RecordedLog Log { get; } = new(LogLevel.Warning);
+
+    protected ILockLease Held => _flow.Lease!;
+
+    /// <summary>The lease of a holder that comes while this process is paused.</summary>
+    protected FakeLease Later => new(Held.Name, Held.FencingToken.Value + 1);
+
+    protected void Start(bool guards = true, TestDatabase? database = null, TimeSpan? idleLimit = null) => Scope = Own(Build(new ServiceCollection()
+        .AddSingleton<ILoggerFactory>(Log)
+        .AddInMemoryLocking()
+        .AddDbContextFactory<ShopDb>((database ?? Database).Configure)
+        .AddFencing<ShopDb>(options => (options.GuardOwnTransactions, options.IdleLimit) = (guards, idleLimit))).CreateAsyncScope()).ServiceProvider;
+
+    protected Task LockedAsync(Func<Task> handler, object? message = null) =>
+        Scope.GetRequiredService<IMessageLocks>().RunAsync(message ?? new Sell(Id), Scope, _ => handler());
+
+    protected ShopDb NewContext() => Own(Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext());
+
+    protected async Task<bool> IsFreeAsync()
+    {
+        await using var lease = await Scope.GetRequiredService<ILockProvider>().Mutex($"product:{Id}").TryAcquireAsync();
+        return lease is not null;
+    }
+
+    [Locked("product:{Id}")]
+    protected sealed record Sell(int Id);
+
+    [Locked("product:{Id}", Mode = LockMode.Read)]
+    protected sealed record Look(int Id);
+
+    [Locked("product:{Id}"), Fenced<ShopDb>]
+    protected sealed record FencedSell(int Id);
+}

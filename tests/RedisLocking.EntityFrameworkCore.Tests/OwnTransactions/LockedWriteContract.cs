@@ -1,0 +1,208 @@
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>With <c>GuardOwnTransactions</c>, a write under a lock is committed as before, unless a later holder has come.</summary>
+public abstract class LockedWriteContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
+{
+    public static TheoryData<string, bool> Ways => new MatrixTheoryData<string, bool>(
+        ["save", "synchronous save", "save of two", "bulk", "sql", "transaction", "driver's commit", "Dapper"], [false, true]);
+
+    [Theory]
+    [MemberData(nameof(Ways))]
+    public async Task A_write_is_committed_at_once_and_refused_after_a_later_holder(string way, bool retries)
+    {
+        Start(database: Database with { Retries = retries });
+
+        await LockedAsync(async () =>
+        {
+            await WriteAsync(way);
+            await StockShouldBeAsync(99);
+            await BuyElsewhereAsync(Later);
+
+            var refusal = await Should.ThrowAsync<Exception>(() => WriteAsync(way));
+            (refusal is RetryLimitExceededException ? refusal.GetBaseException() : refusal).ShouldBeOfType<LockLostException>();
+        });
+
+        await StockShouldBeAsync(98);
+        Log.Count(typeof(Sell).FullName!).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_read_refuses_an_earlier_holder_even_if_its_transaction_is_rolled_back()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await using (await Db.Database.BeginTransactionAsync())
+                await Db.Products.CountAsync();
+
+            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(new FakeLease(Held.Name, Held.FencingToken.Value - 1)));
+        });
+    }
+
+    [Fact]
+    public async Task Work_that_does_not_use_the_context_claims_nothing()
+    {
+        Start();
+
+        await LockedAsync(() => Task.CompletedTask);
+
+        (await TestDatabase.ScalarAsync(Db, $"SELECT token FROM lock_fence WHERE resource = 'product:{Id}'")).ShouldBeNull();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_lock_inside_a_transaction_is_held_until_that_ends_and_serves_later_requests(bool commits)
+    {
+        Start();
+        await using (var transaction = await Db.Database.BeginTransactionAsync())
+        {
+            await LockedAsync(() => BuyAsync(Db));
+            (await IsFreeAsync()).ShouldBeFalse();
+            await LockedAsync(() => BuyAsync(Db));
+            (await IsFreeAsync()).ShouldBeFalse();
+            if (commits)
+                await transaction.CommitAsync();
+        }
+
+        (await IsFreeAsync()).ShouldBeTrue();
+        await StockShouldBeAsync(commits ? 98 : 100);
+    }
+
+    [Fact]
+    public async Task A_handler_that_only_adds_keeps_its_lock_until_the_context_is_disposed()
+    {
+        Start();
+        var db = NewContext();
+        await db.Database.BeginTransactionAsync();
+
+        await LockedAsync(() => db.AddAsync(new Product { Id = -Id }).AsTask());
+
+        (await IsFreeAsync()).ShouldBeFalse();
+        await db.DisposeAsync();
+        (await IsFreeAsync()).ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Changes_that_are_saved_after_the_lock_are_still_fenced(bool hasRival)
+    {
+        Start();
+        FakeLease? later = null;
+        for (var round = 0; round < 2; round++)
+        {
+            await LockedAsync(async () =>
+            {
+                (await Db.Products.SingleAsync(product => product.Id == Id)).Stock -= 10;
+                later = Later;
+            });
+        }
+
+        if (hasRival)
+            await BuyElsewhereAsync(later!);
+
+        await (hasRival ? Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync()) : (Task)Db.SaveChangesAsync());
+        await StockShouldBeAsync(hasRival ? 99 : 80);
+    }
+
+    [Fact]
+    public async Task The_lock_of_a_request_also_guards_a_fenced_request_inside_it()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await LockedAsync(() => BuyAsync(Db), new FencedSell(-Id));
+            await BuyElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => LockedAsync(() => BuyAsync(Db), new FencedSell(-Id)));
+        });
+
+        await StockShouldBeAsync(98);
+    }
+
+    [Fact]
+    public async Task A_locked_request_can_create_the_database()
+    {
+        Start(database: await Databases.NewAsync(Database.Provider));
+
+        await LockedAsync(async () =>
+        {
+            await Db.Database.EnsureCreatedAsync();
+            await Db.Database.ExecuteSqlRawAsync("CREATE INDEX by_stock ON products (stock)");
+            (await Db.Products.CountAsync()).ShouldBe(0);
+        });
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task Without_the_option_a_lock_that_ends_before_its_transaction_is_reported_once(bool isGuarded, int warnings)
+    {
+        Start(guards: false);
+
+        for (var round = 0; round < 2; round++)
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync();
+            await LockedAsync(() => isGuarded ? Db.GuardAsync(Held) : BuyAsync(Db));
+            (await IsFreeAsync()).ShouldBeTrue();
+        }
+
+        Log.Count("is released while a transaction of ShopDb is still open").ShouldBe(warnings);
+    }
+
+    [Fact]
+    public async Task What_the_fence_cannot_cover_is_reported()
+    {
+        Start();
+
+        await Db.Products.FindAsync(Id);
+        await LockedAsync(() => BuyAsync(Db));
+        await LockedAsync(() => BuyAsync(Db), new Look(Id));
+        await LockedAsync(() => Db.Database.ExecuteSqlAsync($"BEGIN; UPDATE products SET stock = stock - 1 WHERE id = {Id}; COMMIT"));
+
+        await StockShouldBeAsync(97);
+        Log.Count("saves a Product that was loaded before its lock").ShouldBe(1);
+        Log.Count("under a reader's lock").ShouldBe(1);
+        Log.Count("controls a transaction").ShouldBe(1);
+    }
+
+    private Task WriteAsync(string way)
+    {
+        Db.ChangeTracker.Clear();
+        return way switch
+        {
+            "save" => BuyAsync(Db),
+            "synchronous save" => Task.FromResult(BuyWith(Db.SaveChanges)),
+            "save of two" => BuyWith(() => Db.Add(new Product { Id = -NewId() })).Context.SaveChangesAsync(),
+            "bulk" => BuyInBulkAsync(Db),
+            "sql" => BuyInSqlAsync(Db),
+            _ => Db.Database.CreateExecutionStrategy().ExecuteAsync(() => WriteInTransactionAsync(way)),
+        };
+    }
+
+    private T BuyWith<T>(Func<T> then)
+    {
+        Db.Products.Single(product => product.Id == Id).Stock--;
+        return then();
+    }
+
+    private async Task WriteInTransactionAsync(string way)
+    {
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+        await (way == "Dapper" ? TestDatabase.ScalarAsync(Db, $"UPDATE products SET stock = stock - 1 WHERE id = {Id}") : BuyAsync(Db));
+        await (way == "driver's commit" ? transaction.GetDbTransaction().CommitAsync() : transaction.CommitAsync());
+    }
+}
+
+public sealed class PostgreSqlLockedWriteTests(Databases databases) : LockedWriteContract(databases, Provider.PostgreSql);
+
+public sealed class MySqlConnectorLockedWriteTests(Databases databases) : LockedWriteContract(databases, Provider.MySqlConnector);
+
+[Trait("Category", "Databases")]
+public sealed class MySqlDataLockedWriteTests(Databases databases) : LockedWriteContract(databases, Provider.MySqlData);
+
+public sealed class SqliteLockedWriteTests(Databases databases) : LockedWriteContract(databases, Provider.Sqlite);

@@ -1,0 +1,174 @@
+using System.Transactions;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>What needs several writers at once, or a <see cref="TransactionScope"/>.</summary>
+public abstract class ServerLockedWriteContract(Databases databases, Provider provider) : LockedShopTest(databases, provider)
+{
+    [Fact]
+    public async Task A_commit_is_refused_if_a_later_holder_has_read_since_the_writes()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync();
+            await BuyAsync(Db);
+            await ClaimElsewhereAsync(Later);
+
+            await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
+            await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
+        });
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_second_context_commits_beside_the_open_transaction_of_the_first(bool beginsBeforeLock)
+    {
+        Start();
+        if (beginsBeforeLock)
+            await Db.Database.BeginTransactionAsync();
+
+        await LockedAsync(async () =>
+        {
+            if (!beginsBeforeLock)
+                await Db.Database.BeginTransactionAsync(System.Data.IsolationLevel.RepeatableRead);
+            await Db.Database.ExecuteSqlAsync($"INSERT INTO products (id, stock) VALUES ({-Id}, 1)");
+            await BuyAsync(NewContext());
+            await StockShouldBeAsync(99);
+        });
+
+        await Db.Database.CommitTransactionAsync();
+        (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_scope_keeps_the_lock_that_is_taken_inside_it_or_that_is_reported(bool guards)
+    {
+        Start(guards);
+        using (var scope = NewTransactionScope())
+        {
+            await LockedAsync(() => BuyAsync(Db));
+            (await IsFreeAsync()).ShouldBe(!guards);
+            scope.Complete();
+        }
+
+        (await IsFreeAsync()).ShouldBeTrue();
+        await StockShouldBeAsync(99);
+        Log.Count("the transaction of a TransactionScope is still open").ShouldBe(guards ? 0 : 1);
+    }
+
+    [Fact]
+    public async Task A_scope_under_the_lock_loses_no_claim_and_is_refused_after_a_later_holder()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            using (NewTransactionScope())
+                await Db.Products.CountAsync();
+            await Should.ThrowAsync<LockLostException>(() => ClaimElsewhereAsync(new FakeLease(Held.Name, Held.FencingToken.Value - 1)));
+            await ClaimElsewhereAsync(Later);
+
+            using (NewTransactionScope())
+                await Should.ThrowAsync<LockLostException>(() => BuyAsync(Db));
+        });
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
+    public async Task A_loop_over_buffered_raw_SQL_can_save()
+    {
+        Start(database: Database with { Retries = true });
+
+        await LockedAsync(async () =>
+        {
+            await foreach (var product in Db.Products.FromSql($"SELECT * FROM products WHERE id = {Id}").AsAsyncEnumerable())
+            {
+                product.Stock--;
+                Db.Add(new Product { Id = -Id });
+                await Db.SaveChangesAsync();
+            }
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    private static TransactionScope NewTransactionScope() => new(
+        TransactionScopeOption.Required, new TransactionOptions { IsolationLevel = IsolationLevel.ReadCommitted }, TransactionScopeAsyncFlowOption.Enabled);
+
+    protected async Task ClaimElsewhereAsync(ILockLease lease)
+    {
+        await using var db = Database.NewShop();
+        await using var transaction = await db.Database.BeginTransactionAsync();
+        await db.GuardAsync(lease);
+        await transaction.CommitAsync();
+    }
+}
+
+public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : ServerLockedWriteContract(databases, Provider.PostgreSql)
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_function_in_a_query_is_fenced(bool retries)
+    {
+        await TestDatabase.ScalarAsync(
+            Db, "CREATE OR REPLACE FUNCTION buy(int) RETURNS int LANGUAGE sql AS 'UPDATE products SET stock = stock - 1 WHERE id = $1 RETURNING 1'");
+        Start(database: Database with { Retries = retries });
+
+        await LockedAsync(async () =>
+        {
+            await BuyInQueryAsync();
+            await StockShouldBeAsync(99);
+            await ClaimElsewhereAsync(Later);
+            (await Should.ThrowAsync<Exception>(BuyInQueryAsync)).GetBaseException().ShouldBeOfType<LockLostException>();
+        });
+
+        await StockShouldBeAsync(99);
+
+        Task BuyInQueryAsync() => Db.Database.SqlQuery<int>($"SELECT buy({Id}) AS \"Value\"").SingleAsync();
+    }
+
+    [Fact]
+    public async Task A_context_that_can_only_read_works_as_before()
+    {
+        Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c default_transaction_read_only=on" });
+
+        await LockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync();
+            (await Db.Products.FindAsync(Id))!.Stock.ShouldBe(100);
+            await transaction.CommitAsync();
+        });
+    }
+}
+
+public sealed class MySqlConnectorServerLockedWriteTests(Databases databases) : ServerLockedWriteContract(databases, Provider.MySqlConnector)
+{
+    [Fact]
+    public async Task A_write_after_an_implicit_commit_is_still_fenced()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync();
+            await Db.Database.ExecuteSqlRawAsync("CREATE TABLE IF NOT EXISTS scratch (id int)");
+            await ClaimElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(async () =>
+            {
+                await BuyInBulkAsync(Db);
+                await transaction.CommitAsync();
+            });
+        });
+
+        await StockShouldBeAsync(100);
+    }
+}
