@@ -1,0 +1,96 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>What is stored, sent and reported in every <see cref="Situation"/>. <c>UPDATE_ANSWER_TABLE=1</c> writes the table again.</summary>
+public sealed class AnswerTableTests
+{
+    private const string TablePath = "tests/RedisLocking.AspNetCore.Tests/Idempotency/Decisions/AnswerTable.txt";
+    private const string Nothing = RequestPlayer.Nothing;
+
+    private static readonly Lazy<Task<List<(Situation Situation, Outcome Outcome)>>> Played = new(() => Task.Run(PlayAllAsync));
+
+    [Fact]
+    public async Task Every_situation_ends_as_the_table_says()
+    {
+        var played = await Played.Value;
+        string[] names = ["start", "discards", "keeps with data", "transaction", "status", "body", "interruption", "store"];
+        string[] laterNames = [.. names, "awaits release"];
+
+        var table = string.Join(
+            '\n',
+            Section("What the transaction commits", names, outcome => outcome.InTransaction),
+            Section("Whether the client awaits the release. It does unless the answer is final", names, outcome => $"{outcome.AwaitsRelease}"),
+            Section("What is stored after the endpoint", laterNames, outcome => outcome.Stored),
+            Section("What the client gets", laterNames, outcome => outcome.Sent),
+            Section("What is counted and logged", laterNames, outcome => outcome.Reported));
+
+        if (Environment.GetEnvironmentVariable("UPDATE_ANSWER_TABLE") == "1")
+            await File.WriteAllTextAsync(Path.Combine(RepositoryRoot.Path, TablePath), table);
+        table.ShouldBe(RepositoryRoot.Read(TablePath));
+
+        string Section(string title, string[] columns, Func<Outcome, string> result) =>
+            $"# {title}{DecisionTree.Write(columns, [.. played.Select(row => (Facts(row.Situation, row.Outcome), result(row.Outcome)))])}\n";
+    }
+
+    [Fact]
+    public async Task A_success_whose_commit_failed_is_never_stored()
+    {
+        var failed = (await Played.Value)
+            .Where(row => row.Situation.Transaction is TransactionKind.CommitThrows or TransactionKind.CommitOutage or TransactionKind.CommitLost);
+
+        failed.ShouldAllBe(row => row.Outcome.InTransaction == Nothing && row.Outcome.Stored == Nothing);
+    }
+
+    // "At most once" keeps any answer of a handler that has begun, because the handler must not run again.
+    [Fact]
+    public async Task A_success_that_hides_a_failure_is_rolled_back_and_stored_only_for_at_most_once()
+    {
+        var hidden = (await Played.Value).Where(row => row.Situation.Transaction is TransactionKind.FilterHidesFailure);
+
+        hidden.ShouldAllBe(row => row.Outcome.InTransaction == Nothing && (row.Outcome.Stored == Nothing || row.Situation.IsAtMostOnce));
+    }
+
+    [Fact]
+    public async Task A_committed_answer_is_never_replaced_by_a_failure_and_never_loses_its_body()
+    {
+        var replaced = (await Played.Value)
+            .Where(row => row.Outcome.InTransaction.StartsWith("data and", StringComparison.Ordinal) && row.Outcome.Stored != Nothing).ToList();
+
+        replaced.ShouldNotBeEmpty();
+        replaced.ShouldAllBe(row => row.Situation.Status < 400);
+        replaced.ShouldAllBe(row => row.Outcome.Stored == "the answer" || row.Outcome.InTransaction == "data and the status");
+    }
+
+    [Fact]
+    public async Task No_client_gets_an_answer_that_is_cut_off_or_that_the_store_has_refused()
+    {
+        var answered = (await Played.Value).Where(row => row.Outcome.Sent.StartsWith("the answer", StringComparison.Ordinal));
+
+        answered.ShouldAllBe(row => row.Situation.Body == BodyKind.Whole && row.Situation.Store != StoreKind.Refuses);
+    }
+
+    private static async Task<List<(Situation, Outcome)>> PlayAllAsync()
+    {
+        using var player = new RequestPlayer();
+        List<(Situation, Outcome)> played = [];
+        foreach (var situation in Situation.All)
+        {
+            var outcome = await player.PlayAsync(situation);
+            played.Add((situation, outcome));
+            if (outcome.Stored == Nothing)
+                continue;
+
+            foreach (var failing in (Situation[])[situation with { Store = StoreKind.Refuses }, situation with { Store = StoreKind.Outage }])
+                played.Add((failing, await player.PlayAsync(failing)));
+        }
+
+        return played;
+    }
+
+    private static string[] Facts(Situation situation, Outcome outcome) =>
+    [
+        $"{situation.Start}", $"{situation.Discards}", $"{situation.KeepsWithData}", $"{situation.Transaction}", $"{situation.Status}", $"{situation.Body}",
+        $"{situation.Interruption}", $"{situation.Store}", $"{outcome.AwaitsRelease}",
+    ];
+}
