@@ -18,14 +18,14 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         var captured = CapturedResponse.Begin(context, policy.MaxAnswerBytes, lifetime.FollowClient);
         var commits = MessageCommits.Enter();
         KeptAnswer? answer;
-        bool isFinal, isLast;
+        var reply = StoreReply.NotAsked;
         try
         {
             answer = await RunEndpointAsync(context, next, pending, captured, lifetime).ConfigureAwait(false);
             if (answer is not null && HandlerStart.WasPrevented(context, endpoint.Endpoint, answer))
                 pending.Discard();
-            isFinal = answer is not null && pending.IsFinal(answer);
-            isLast = answer is not null && (!isFinal || await KeepAsync(pending, answer, tags).ConfigureAwait(false));
+            if (answer is not null && AnswerRules.ShouldStore(pending.State, policy, answer))
+                reply = await KeepAsync(pending, answer, tags).ConfigureAwait(false);
         }
         catch
         {
@@ -34,33 +34,44 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             throw;
         }
 
-        metrics.CountIdempotent(tags, isLast ? IdempotencyResults.Executed : answer is null ? ReportStop(pending, lifetime, tags) : IdempotencyResults.Lost);
+        var delivery = AnswerRules.Deliver(pending.State, policy, new RunEnd(answer, reply)
+        {
+            IsLost = lifetime.IsLost,
+            IsAborted = lifetime.IsAborted,
+            IsStopped = lifetime.IsStopped,
+            IsPassedOn = captured.IsPassedOn,
+            IsInnermost = isInnermost,
+            HasMessageCommitted = commits.First is not null,
+        });
+        metrics.CountIdempotent(tags, delivery.Result);
+        Log(delivery.Problem, pending, tags);
+        if (delivery.IsBesideCommit && endpoint.IsFirstReport())
+            logger.AnswerBesideCommit(tags.Route, commits.First!.Name);
 
-        // "At most once" repeats nothing, wherever its answer is.
-        if (isFinal && commits.First is { } message && !pending.IsKeptWithData && !policy.AtMostOnce && endpoint.IsFirstReport())
-            logger.AnswerBesideCommit(tags.Route, message.Name);
-
-        // A repeated request finds the stored answer also while the lock is held, so the client need not wait for the release.
         var release = ReleaseAsync(lease, tags);
-        if (!isFinal)
+        if (delivery.AwaitsRelease)
             await release.ConfigureAwait(false);
 
-        if (lifetime.IsAborted || (captured.IsPassedOn && lifetime.IsStopped))
+        switch (delivery.Reply)
         {
-            context.Abort(); // The client must not take a part of the answer for the whole.
-        }
-        else if (isLast && answer!.Body is { } body)
-        {
-            if (isInnermost && isFinal && !pending.IsKeptWithData && answer.Status < StatusCodes.Status400BadRequest)
+            case ClientReply.Answer:
+                await KeptAnswer.SendBodyAsync(context, answer!.Body!.Value).ConfigureAwait(false);
+                break;
+            case ClientReply.WithdrawableAnswer:
                 WithdrawOnLaterFailure(context.Response, pending, tags);
-            await KeptAnswer.SendBodyAsync(context, body).ConfigureAwait(false);
-        }
-        else if (!captured.IsPassedOn)
-        {
-            captured.Undo();
-            if (isLast)
-                logger.AnswerCutOff(tags.Route);
-            await (isLast && isFinal ? rejections.AnswerGoneAsync(context) : rejections.UnavailableAsync(context, policy.RetryAfter)).ConfigureAwait(false);
+                await KeptAnswer.SendBodyAsync(context, answer!.Body!.Value).ConfigureAwait(false);
+                break;
+            case ClientReply.Gone:
+                captured.Undo();
+                await rejections.AnswerGoneAsync(context).ConfigureAwait(false);
+                break;
+            case ClientReply.Unavailable:
+                captured.Undo();
+                await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
+                break;
+            case ClientReply.Abort:
+                context.Abort();
+                break;
         }
     }
 
@@ -89,8 +100,10 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             context.Response.OnStarting(() => Task.FromResult(cancelledBeforeStart = lifetime.WasCancelled));
             context.Features.Set(new IdempotencyFeature(pending.Caller, pending));
             await next(context).ConfigureAwait(false);
-            if ((lifetime.IsLost && !pending.IsCommitted) || lifetime.IsAborted || pending.IsHeldBack)
-                return lifetime is { IsAbortedByTimeout: true, IsLost: false } && !pending.IsHeldBack ? captured.WithoutBody : null;
+            if (pending.State.IsHeldBack || (lifetime.IsLost && !pending.State.IsCommitted))
+                return null;
+            if (lifetime.IsAborted)
+                return lifetime is { IsAbortedByTimeout: true, IsLost: false } ? captured.WithoutBody : null;
 
             var answer = await captured.EndAsync().ConfigureAwait(false);
             return CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, cancelledBeforeStart, lifetime.WasCancelled) ? captured.WithoutBody : answer;
@@ -125,44 +138,41 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
 
             isWithdrawn = true;
             logger.AnswerWithdrawn(tags.Route);
-            await KeepAsync(pending, KeptAnswer.OutcomeUnknown, tags).ConfigureAwait(false);
+            var reply = await KeepAsync(pending, KeptAnswer.OutcomeUnknown, tags).ConfigureAwait(false);
+            if (reply is StoreReply.Refused)
+                logger.AnswerOutdated(tags.Route);
         }
     }
 
-    /// <summary>Logs why the endpoint gave no answer, and returns the result for the metrics.</summary>
-    private string ReportStop(PendingAnswer pending, RunLifetime lifetime, RequestTags tags)
+    private void Log(AnswerProblem problem, PendingAnswer pending, RequestTags tags)
     {
-        if (pending.Outage is { } outage)
+        switch (problem)
         {
-            logger.RefusedUnavailable(tags.Route, outage);
-            return IdempotencyResults.Unavailable;
+            case AnswerProblem.Outage:
+                logger.RefusedUnavailable(tags.Route, pending.Outage!);
+                break;
+            case AnswerProblem.Outdated:
+                logger.AnswerOutdated(tags.Route);
+                break;
+            case AnswerProblem.Aborted:
+                logger.AnswerAborted(tags.Route);
+                break;
+            case AnswerProblem.CutOff:
+                logger.AnswerCutOff(tags.Route);
+                break;
         }
-
-        if (lifetime.IsLost || pending.IsHeldBack)
-        {
-            logger.AnswerOutdated(tags.Route);
-            return IdempotencyResults.Lost;
-        }
-
-        logger.AnswerAborted(tags.Route);
-        return IdempotencyResults.Executed;
     }
 
-    /// <summary>Stores a final answer. False if a later request with the key has begun, whose answer counts.</summary>
-    private async Task<bool> KeepAsync(PendingAnswer pending, KeptAnswer answer, RequestTags tags)
+    private async Task<StoreReply> KeepAsync(PendingAnswer pending, KeptAnswer answer, RequestTags tags)
     {
         try
         {
-            if (await pending.KeepAsync(answer).ConfigureAwait(false))
-                return true;
-            logger.AnswerOutdated(tags.Route);
-            return false;
+            return await pending.KeepAsync(answer).ConfigureAwait(false) ? StoreReply.Stored : StoreReply.Refused;
         }
         catch (LockUnavailableException failure)
         {
-            // The endpoint has done its work, so its client gets the answer.
             logger.AnswerNotKept(tags.Route, failure);
-            return true;
+            return StoreReply.Failed;
         }
     }
 }

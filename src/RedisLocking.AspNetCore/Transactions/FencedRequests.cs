@@ -28,8 +28,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
 
     private async Task RunFencedAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending)
     {
-        // The record is written on another connection. Inside the transaction, that would wait for itself in a database with one writer.
-        if (pending is { Policy.AtMostOnce: true } && !await pending.BeginHandlerAsync().ConfigureAwait(false))
+        if (pending is not null && !await pending.BeginTransactionAsync().ConfigureAwait(false))
             return;
 
         KeptAnswer answer;
@@ -84,7 +83,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             await endpoint.Run(context).ConfigureAwait(false);
             var answer = await captured.EndAsync().ConfigureAwait(false);
             ThrowIfCutOff(context, answer);
-            if (answer.Status >= StatusCodes.Status400BadRequest)
+            if (!answer.IsSuccess)
                 return answer;
 
             if (HandlerFailure.HasHappened(context))

@@ -1,5 +1,8 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
 using RedisLocking.AspNetCore.Tests.Idempotency;
 using RedisLocking.TestSupport;
 
@@ -153,6 +156,33 @@ public sealed class FencedAnswerTests
         ((int)second.StatusCode, second.Headers.Contains("Region"), app.Database().Steps).ShouldBe((201, !fails, steps));
     }
 
+    [Theory]
+    [InlineData(false, 201, $"{Committed}, rollback, {Committed}")]
+    [InlineData(true, 503, $"{Committed}, rollback")]
+    public async Task Middleware_that_repeats_the_endpoint_after_a_failed_commit_leaves_one_commit_with_its_answer(bool isOutage, int status, string steps)
+    {
+        await using var app = await FencedApp.StartAsync(
+            app =>
+            {
+                app.Use(async (context, next) =>
+                {
+                    if (await Record.ExceptionAsync(() => next(context)) is null && context.Response.StatusCode < 500)
+                        return;
+                    context.Response.Clear();
+                    await next(context);
+                });
+                app.MapControllers();
+            },
+            services => OneController.Add<UsersController>(services),
+            withMiddleware: true);
+        app.Database().FailOnce("commit", new RecordedDatabaseException(isTransient: isOutage));
+
+        (await app.Http.PostAsync("", ["k"]).StatusAsync(), app.Database().Steps).ShouldBe((status, steps));
+        using var second = await app.Http.PostAsync("", ["k"]);
+
+        ((int)second.StatusCode, second.IsReplay(), app.Database().Steps).ShouldBe((201, !isOutage, $"{Committed}, rollback, {Committed}"));
+    }
+
     [Fact]
     public async Task An_endpoint_whose_twin_has_answered_the_key_commits_to_its_own_record()
     {
@@ -170,4 +200,10 @@ public sealed class FencedAnswerTests
 
     private static RouteHandlerBuilder Map(WebApplication app, IdempotencyPolicy? policy = null) =>
         app.MapPost("/", FencedApp.CreateAsync).RequireIdempotency(policy ?? new IdempotencyPolicy()).WithMetadata(new FencedAttribute());
+
+    public sealed class UsersController : ControllerBase
+    {
+        [HttpPost("/"), Idempotent, Fenced]
+        public Task<IResult> CreateAsync() => FencedApp.CreateAsync(HttpContext.RequestServices.GetRequiredService<RecordedDatabase>());
+    }
 }

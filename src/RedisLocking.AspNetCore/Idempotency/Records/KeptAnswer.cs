@@ -20,6 +20,9 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
 
     public bool IsOutcomeUnknown => Status == OutcomeUnknown.Status;
 
+    /// <summary>Whether it is a success or a redirect.</summary>
+    public bool IsSuccess => Status < StatusCodes.Status400BadRequest;
+
     public AnswerOrigin? Origin { get; init; }
 
     public static bool HasBody(int status) =>
