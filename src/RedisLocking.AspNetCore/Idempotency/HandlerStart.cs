@@ -42,7 +42,7 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     public async Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
     {
         if (await BeginAsync(context.HttpContext).ConfigureAwait(false))
-            await next().ConfigureAwait(false);
+            HalfAnswers.OnEnd(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
     }
 
     public Task OnPageHandlerSelectionAsync(PageHandlerSelectedContext context) => Task.CompletedTask;
@@ -50,7 +50,7 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next)
     {
         if (await BeginAsync(context.HttpContext).ConfigureAwait(false))
-            await next().ConfigureAwait(false);
+            HalfAnswers.OnEnd(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
     }
 
     private static ValueTask<bool> BeginAsync(HttpContext context) => PendingAnswer.Of(context)?.BeginHandlerAsync() ?? new(true);

@@ -33,7 +33,7 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
 
         var callers = IdempotentEndpoints.Effective(endpoint.Metadata) is null ? null : services.GetService<Callers>();
         if (callers is not null)
-            run = HandlerStart.Watch(endpoint, run);
+            run = HandlerStart.Watch(endpoint, HalfAnswers.Watch(run));
         if (EffectiveLock.Of(endpoint.Metadata) is { } locked && services.GetService<LockedRun>() is not null)
             run = WithLock(endpoint, locked, run);
         return callers is null ? run : WithIdempotency(endpoint, callers, run);

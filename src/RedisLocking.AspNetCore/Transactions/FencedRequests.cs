@@ -63,7 +63,9 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         // The lease of the key needs no row in the fence table beside that of a lock, because the answer is refused by its token.
         var (guard, other) = lease is not null && endpoint.Lock!.Policy.CanGuard() ? (lease, pending?.Lease) : (pending?.Lease, lease);
         var run = new FencedRun(endpoint.Work, context.RequestServices);
-        var captured = CapturedResponse.Begin(context, MaxAnswerMiB * 1024 * 1024, RefuseStream);
+
+        // The status decides about the commit, so a filter that swallows a failure must not be able to put a success on half an answer.
+        var captured = CapturedResponse.Begin(context, MaxAnswerMiB * 1024 * 1024, RefuseStream, fixesHead: true);
         try
         {
             return await run.RunAsync(guard, other, AnswerAndCommitAsync, context.RequestAborted).ConfigureAwait(false);

@@ -73,6 +73,7 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
 
         BeginStream(); // It may refuse the stream.
         IsPassedOn = true;
+        head.FixIfStarted();
         await inner.Stream.WriteAsync(Held, cancellationToken).ConfigureAwait(false);
         _held.SetLength(0);
     }

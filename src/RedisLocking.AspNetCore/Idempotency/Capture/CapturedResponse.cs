@@ -46,10 +46,11 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
     /// <param name="context">The request.</param>
     /// <param name="maxBytes">The largest body that is held back.</param>
     /// <param name="onStream">Called when the answer turns out to be a stream, or larger. It can be called several times. If it throws, nothing is passed on.</param>
-    public static CapturedResponse Begin(HttpContext context, int maxBytes, Action? onStream = null)
+    /// <param name="fixesHead">Whether the first write fixes the status. Otherwise the status can change while the answer is held back.</param>
+    public static CapturedResponse Begin(HttpContext context, int maxBytes, Action? onStream = null, bool fixesHead = false)
     {
         var (body, innerHead) = (context.Features.GetRequiredFeature<IHttpResponseBodyFeature>(), context.Features.GetRequiredFeature<IHttpResponseFeature>());
-        var head = new CapturedHead(innerHead);
+        var head = new CapturedHead(innerHead, fixesHead);
         var captured = new CapturedResponse(context, body, innerHead, head, new CaptureStream(context.Response, body, head, maxBytes, onStream));
         context.Features.Set<IHttpResponseFeature>(head);
         context.Features.Set<IHttpResponseBodyFeature>(captured);

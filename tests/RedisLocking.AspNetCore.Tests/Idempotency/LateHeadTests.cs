@@ -1,0 +1,123 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Filters;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Transactions;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>While its answer is held back, an endpoint can set the status and the headers after its first write.</summary>
+public sealed class LateHeadTests
+{
+    private int _runs;
+
+    [Theory]
+    [InlineData(201, true)]
+    [InlineData(201, false)]
+    [InlineData(422, true)]
+    public async Task A_status_a_header_and_a_callback_after_the_first_write_are_sent_and_replayed(int status, bool withMiddleware)
+    {
+        await using var app = await FencedApp.StartAsync(
+            app => app.MapPost("/", [Idempotent, Locked("a")] async (HttpResponse response) =>
+            {
+                await response.WriteAsync($"Run {++_runs}");
+                await response.Body.FlushAsync();
+                response.StatusCode = status;
+                await response.WriteAsync(".");
+                response.Headers.Location = "/orders/1";
+                response.OnStarting(() => Task.FromResult(response.Headers["Region"] = "north"));
+            }),
+            withMiddleware: withMiddleware);
+
+        foreach (var isReplay in (bool[])[false, true])
+        {
+            using var answer = await app.Http.PostAsync("", ["a"]);
+
+            ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync(), answer.IsReplay()).ShouldBe((status, "Run 1.", isReplay));
+            ($"{answer.Headers.Location}", answer.Headers.GetValues("Region").Single()).ShouldBe(("/orders/1", "north"));
+        }
+    }
+
+    [Fact]
+    public async Task A_late_status_that_is_not_final_lets_the_request_run_again()
+    {
+        await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", [Idempotent] async (HttpResponse response) =>
+        {
+            await response.WriteAsync("text");
+            response.StatusCode = ++_runs == 1 ? 503 : 201;
+        }));
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync(), await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe((503, 201));
+    }
+
+    [Fact]
+    public async Task Middleware_can_set_the_status_after_the_endpoint_and_sees_that_the_response_has_started()
+    {
+        await using var app = await IdempotentApp.StartAsync(app =>
+        {
+            app.Use(async (context, next) =>
+            {
+                await next(context);
+                context.Response.StatusCode = context.Response.HasStarted ? 202 : 500;
+            });
+            app.MapPost("/", [Idempotent] () => $"Run {++_runs}");
+        });
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync(), await app.Http.PostAsync("", ["a"]).StatusAsync(), _runs).ShouldBe((202, 202, 1));
+    }
+
+    [Fact]
+    public async Task The_head_is_fixed_once_a_part_of_the_answer_was_sent()
+    {
+        await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", async (HttpResponse response) =>
+        {
+            await response.WriteAsync("large");
+            Should.Throw<InvalidOperationException>(() => response.StatusCode = 201);
+            Should.Throw<InvalidOperationException>(() => response.OnStarting(() => Task.CompletedTask));
+            await response.WriteAsync(" and whole");
+        }).RequireIdempotency(new IdempotencyPolicy { MaxAnswerBytes = 4 }));
+
+        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("large and whole");
+    }
+
+    [Fact]
+    public async Task An_exception_filter_does_not_write_into_half_an_answer()
+    {
+        await using var app = await IdempotentApp.StartAsync(
+            app => app.MapControllers(), services: services => OneController.Add<HalfAnswerController>(services), onKestrel: true);
+
+        (await app.Http.PostAsync("half?fails=true", ["a"]).StatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("half?fails=false", ["b"]).StatusAsync()).ShouldBe(201);
+    }
+
+    [Fact]
+    public async Task A_filter_cannot_turn_half_an_answer_of_a_fenced_endpoint_into_a_commit()
+    {
+        await using var app = await FencedApp.StartAsync(app => app
+            .MapPost("/", [Idempotent, Fenced] async Task<IResult> (HttpResponse response) =>
+            {
+                await response.WriteAsync("half");
+                throw new FormatException();
+            })
+            .AddEndpointFilter(async (call, next) => await Record.ExceptionAsync(() => next(call).AsTask()) is null ? null : Results.Ok()));
+
+        (await app.Http.PostAsync("", ["a"]).StatusAsync(), app.Database().Steps).ShouldBe((500, "begin, guard key, rollback"));
+    }
+
+    public sealed class HalfAnswerController : ControllerBase
+    {
+        [HttpPost("/half"), Idempotent, Refuse]
+        public async Task PostAsync(bool fails)
+        {
+            await Response.WriteAsync("half");
+            Response.StatusCode = fails ? throw new FormatException() : 201;
+        }
+    }
+
+    private sealed class RefuseAttribute : ExceptionFilterAttribute
+    {
+        public override void OnException(ExceptionContext context) => context.Result = new BadRequestObjectResult("bad row");
+    }
+}
