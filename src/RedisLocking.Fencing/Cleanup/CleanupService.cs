@@ -1,3 +1,4 @@
+using System.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -33,6 +34,8 @@ internal sealed partial class CleanupService(
     {
         try
         {
+            // The service inherits a TransactionScope in which its host was started.
+            using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
             var scope = scopes.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
             {

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Transactions;
 using RedisLocking.Sql;
 
 namespace RedisLocking;
@@ -7,7 +8,10 @@ namespace RedisLocking;
 /// Stores the answers of idempotent requests in a SQL database. An endpoint can write its answer in the transaction of its data.
 /// Then either both exist or neither, even if the process dies. Register it as <see cref="IAnswerStore"/>.
 /// </summary>
-/// <remarks>Records that have ended are not used. <see cref="RemoveOldRowsAsync"/> deletes them.</remarks>
+/// <remarks>
+/// Records that have ended are not used. <see cref="RemoveOldRowsAsync"/> deletes them. A method that takes no transaction commits by itself,
+/// and does not join a <see cref="TransactionScope"/>.
+/// </remarks>
 public sealed class SqlAnswerStore : IAnswerStore
 {
     /// <summary>The table used when none is named: <c>idempotent_answers</c>.</summary>
@@ -177,6 +181,9 @@ public sealed class SqlAnswerStore : IAnswerStore
     {
         if (_source is null)
             return await use(_borrowed!).ConfigureAwait(false);
+
+        // A record must be committed at once. In a scope around the request, that commit would also commit the application's writes.
+        using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
         var connection = await _source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         await using (connection.ConfigureAwait(false))
             return await use(connection).ConfigureAwait(false);

@@ -43,7 +43,7 @@ public sealed class SqlFence
     public string CreateTableScript => _table.Fill(_table.Dialect.CreateTable);
 
     /// <summary>Creates the fence table if it is missing. It may run at every start, also on several servers at the same time.</summary>
-    /// <param name="connection">An open connection.</param>
+    /// <param name="connection">An open connection. On MySQL, the statement commits a transaction that the connection is in.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="ArgumentException">The connection is not open.</exception>
     /// <exception cref="DbException">The database refused, for example because its user may not create tables.</exception>
@@ -138,7 +138,7 @@ public sealed class SqlFence
     }
 
     /// <summary>Removes the rows of locks that were not guarded for a long time, 1,000 a statement. It skips rows that a transaction has locked.</summary>
-    /// <param name="connection">An open connection without a transaction.</param>
+    /// <param name="connection">An open connection without a transaction, also without that of a scope. Each statement commits.</param>
     /// <param name="olderThan">2 to 3,650 days. A holder that was paused for longer than this may be able to write.</param>
     /// <param name="cancellationToken">Cancels the call. Rows that were removed stay removed.</param>
     /// <returns>The number of removed rows.</returns>

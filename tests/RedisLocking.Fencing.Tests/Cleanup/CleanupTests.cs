@@ -1,3 +1,4 @@
+using System.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -46,6 +47,23 @@ public sealed class CleanupTests
 
         await host.StopAsync();
         log.Count("timed out").ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task A_step_does_not_join_a_scope_in_which_the_host_was_started()
+    {
+        var isInScope = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var host = Build(services => services.AddFencingCleanup((_, _, _) =>
+        {
+            isInScope.SetResult(Transaction.Current is not null);
+            return Task.FromResult(0L);
+        }));
+        using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+
+        await host.StartAsync();
+
+        (await isInScope.Task.WithPatience()).ShouldBeFalse();
+        await host.StopAsync();
     }
 
     [Theory]

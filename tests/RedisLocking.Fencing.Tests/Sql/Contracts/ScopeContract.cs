@@ -132,6 +132,46 @@ public abstract class ScopeContract(Driver driver)
         await Should.ThrowAsync<InvalidOperationException>(() => database.Fence.GuardAsync(writer.Connection, Stale));
     }
 
+    [Theory]
+    [InlineData("begin")]
+    [InlineData("find")]
+    [InlineData("keep")]
+    [InlineData("remove old rows")]
+    [InlineData("create the table")]
+    public async Task The_answer_store_neither_commits_nor_breaks_a_scope_around_it(string call)
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        var store = database.Answers;
+        using (Begin())
+        {
+            await using (var connection = await database.OpenAsync())
+                await Writer.WriteAsync(connection, Latest);
+
+            await (call switch
+            {
+                "begin" => store.BeginAsync("key", new(1), new byte[1], TimeSpan.FromDays(1)).AsTask(),
+                "find" => store.FindAsync("key").AsTask(),
+                "keep" => store.KeepAsync(new AnswerToKeep("key", new(1), new byte[1], new byte[1], TimeSpan.FromDays(1))).AsTask(),
+                "remove old rows" => store.RemoveOldRowsAsync(),
+                _ => store.EnsureTableAsync(),
+            });
+            Transaction.Current.ShouldNotBeNull().TransactionInformation.Status.ShouldBe(TransactionStatus.Active);
+        }
+
+        (await database.TokensAsync()).ShouldBeEmpty();
+        (await database.CountAsync("idempotent_answers")).ShouldBe(call is "begin" or "keep" ? 1 : 0);
+    }
+
+    [Fact]
+    public async Task The_answer_store_works_in_a_scope_that_is_complete()
+    {
+        await using var database = await TestDatabase.CreateAsync(driver);
+        using var scope = Begin();
+        scope.Complete();
+
+        (await database.Answers.FindAsync("key")).ShouldBeNull();
+    }
+
     private static TransactionScope Begin() =>
         new(TransactionScopeOption.Required, new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted }, TransactionScopeAsyncFlowOption.Enabled);
 
