@@ -47,15 +47,18 @@ internal abstract class SqlDatabase
     public static SqlDatabase? Of(DbConnection connection)
     {
         using var command = connection.CreateCommand();
-        return command.CreateParameter().GetType().Namespace switch
-        {
-            "Npgsql" => PostgreSql,
-            "MySqlConnector" or "MySql.Data.MySqlClient" => MySql,
-            "Microsoft.Data.Sqlite" => Sqlite,
-            "Microsoft.Data.SqlClient" or "System.Data.SqlClient" => SqlServer,
-            _ => null,
-        };
+        return Of(command.CreateParameter());
     }
+
+    /// <inheritdoc cref="Of(DbConnection)"/>
+    public static SqlDatabase? Of(DbParameter parameter) => parameter.GetType().Namespace switch
+    {
+        "Npgsql" => PostgreSql,
+        "MySqlConnector" or "MySql.Data.MySqlClient" => MySql,
+        "Microsoft.Data.Sqlite" => Sqlite,
+        "Microsoft.Data.SqlClient" or "System.Data.SqlClient" => SqlServer,
+        _ => null,
+    };
 
     /// <summary>The script that creates a table. It is also a file of the package.</summary>
     public string ReadScript(string table)
@@ -76,6 +79,9 @@ internal abstract class SqlDatabase
 
     /// <summary>The value of the key column for an escaped name. Different names get different keys.</summary>
     public virtual object Key(string name) => name;
+
+    /// <summary>The size that a parameter with this value declares. Null leaves it to the driver.</summary>
+    public virtual int? ParameterSize(object value) => null;
 
     /// <summary>The statements, for a connection without a transaction.</summary>
     public virtual string Alone(string statements) => statements;

@@ -58,7 +58,7 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
             return await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private DbCommand CreateCommand(string text, IEnumerable<SqlValue> values)
+    public DbCommand CreateCommand(string text, IEnumerable<SqlValue> values)
     {
         var command = connection.CreateCommand();
         command.Transaction = transaction;
@@ -70,6 +70,8 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
             parameter.ParameterName = name;
             parameter.DbType = value switch { long => DbType.Int64, byte[] => DbType.Binary, _ => DbType.String };
             parameter.Value = value;
+            if (SqlDatabase.Of(parameter)?.ParameterSize(value) is { } size)
+                parameter.Size = size;
             command.Parameters.Add(parameter);
         }
 

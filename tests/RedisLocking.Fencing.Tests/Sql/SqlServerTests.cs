@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Microsoft.Data.SqlClient;
 using Microsoft.SqlServer.TransactSql.ScriptDom;
 using RedisLocking.Sql;
@@ -44,10 +45,46 @@ public sealed class SqlServerTests
     }
 
     [Fact]
+    public void A_deadlock_is_a_conflict_also_in_sp_getapplock_and_a_timeout_is_not()
+    {
+        var parsed = new TSql130Parser(initialQuotedIdentifiers: true).Parse(new StringReader(SqlServerDatabase.LockKey("@name")), out _);
+        var checks = ((TSqlScript)parsed).Batches.Single().Statements.OfType<IfStatement>().Select(check =>
+        {
+            var condition = parsed.ScriptTokenStream.Take(check.Predicate.FirstTokenIndex..(check.Predicate.LastTokenIndex + 1)).Select(token => token.Text);
+            var thrown = (ThrowStatement)check.ThenStatement;
+            return (string.Concat(condition), Database.IsConflict(new ServerError(((Literal)thrown.ErrorNumber).Value, ((Literal)thrown.Message).Value)));
+        });
+
+        checks.ShouldBe([("@status = -3", true), ("@status < 0", false)]);
+        Database.IsConflict(new ServerError("1205", "Deadlock victim")).ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData(0, 4000, 8000)]
+    [InlineData(4000, 4000, 8000)]
+    [InlineData(4001, -1, 8000)]
+    [InlineData(8000, -1, 8000)]
+    [InlineData(8001, -1, -1)]
+    public void A_parameter_has_one_of_two_sizes_and_neither_cuts_its_value(int length, int ofString, int ofBytes)
+    {
+        using var connection = new SqlConnection();
+
+        using var command = new SqlSession(connection).CreateCommand("", [new("@text", new string('x', length)), new("@bytes", new byte[length])]);
+
+        command.Parameters.Cast<DbParameter>().Select(parameter => parameter.Size).ShouldBe([ofString, ofBytes]);
+    }
+
+    [Fact]
     public void The_driver_is_recognized()
     {
         using var connection = new SqlConnection();
 
         SqlDatabase.Of(connection).ShouldBe(Database);
+    }
+
+    private sealed class ServerError : DbException
+    {
+        public ServerError(string number, string message)
+            : base(message) => Data["HelpLink.EvtID"] = number;
     }
 }

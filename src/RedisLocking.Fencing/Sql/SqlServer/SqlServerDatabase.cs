@@ -11,7 +11,13 @@ internal sealed class SqlServerDatabase : SqlDatabase
     // DATEADD takes an int, which holds only 24 days of milliseconds.
     public const string LaterTime = "DATEADD(millisecond, CAST(@milliseconds % 1000 AS int), DATEADD(second, CAST(@milliseconds / 1000 AS int), SYSUTCDATETIME()))";
 
-    private const string UnknownColumn = "207", UnknownTable = "208", Deadlock = "1205";
+    private const string UnknownColumn = "207", UnknownTable = "208", Deadlock = "1205", Thrown = "50000";
+
+    // sp_getapplock reports a deadlock by returning -3. THROW cannot raise 1205, so the text tells this error from others with its number.
+    private const string KeyDeadlock = "RedisLocking could not lock a row: the wait was part of a deadlock. Run the transaction again.";
+
+    // The largest nvarchar(n) and varbinary(n), and the size that stands for "max".
+    private const int LongestString = 4000, LongestBinary = 8000, Max = -1;
 
     // A clustered key has at most 900 bytes.
     private const int LongestKey = 450;
@@ -48,12 +54,22 @@ internal sealed class SqlServerDatabase : SqlDatabase
         $$"""
         DECLARE @status int, @lock nvarchar(255) = CONCAT(N'RedisLocking:', OBJECT_ID(N'{table}'), N':', CONVERT(char(64), HASHBYTES('SHA2_256', {{parameter}}), 2));
         EXEC @status = sp_getapplock @lock, 'Exclusive', 'Transaction';
-        IF @status < 0 THROW 50000, N'RedisLocking could not lock a row: the wait timed out, or was part of a deadlock. Run the transaction again.', 1;
+        IF @status = -3 THROW {{Thrown}}, N'{{KeyDeadlock}}', 1;
+        IF @status < 0 THROW {{Thrown}}, N'RedisLocking could not lock a row: the wait timed out or was cancelled. Run the transaction again.', 1;
         """;
 
     public override bool IsOtherTable(DbException failure) => Number(failure) is UnknownTable or UnknownColumn;
 
-    public override bool IsConflict(DbException failure) => Number(failure) is Deadlock;
+    public override bool IsConflict(DbException failure) =>
+        Number(failure) is Deadlock || (Number(failure) is Thrown && failure.Message.Contains(KeyDeadlock, StringComparison.Ordinal));
+
+    // Without a size, SqlClient declares the length of the value, and the server compiles a plan for each length. A size that is too small cuts the value.
+    public override int? ParameterSize(object value) => value switch
+    {
+        string text => text.Length <= LongestString ? LongestString : Max,
+        byte[] bytes => bytes.Length <= LongestBinary ? LongestBinary : Max,
+        _ => null,
+    };
 
     // Every collation ignores blanks at the end. An escaped name has no single backslash before '#' or at its end, so these keys are no other name's.
     public override object Key(string name)
