@@ -22,7 +22,10 @@ public static class FencedDocumentExtensions
     /// <param name="update">The update.</param>
     /// <param name="options">The driver's options, such as <see cref="UpdateOptions.IsUpsert"/>.</param>
     /// <param name="cancellationToken">Cancels the call. The document may be updated afterwards.</param>
-    /// <returns>The driver's result. <see cref="UpdateResult.MatchedCount"/> is 0 if no document matches the filter.</returns>
+    /// <returns>
+    /// The driver's result. <see cref="UpdateResult.MatchedCount"/> is 0 if no document matches the filter. <see cref="UpdateResult.ModifiedCount"/>
+    /// also counts the write of the fence, so it is 1 for the first write of a lease even if the update changes nothing.
+    /// </returns>
     /// <exception cref="LockLostException">The lease is lost, or the document has a later lease (or another one with the same token). Nothing was written.</exception>
     /// <exception cref="ArgumentException">The filter does not name one <c>_id</c>.</exception>
     /// <exception cref="InvalidOperationException">The class of the documents could not be read with the field <c>_fence</c>.</exception>
