@@ -28,8 +28,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
 
     private async Task RunFencedAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending)
     {
-        // The record is written on another connection. Inside the transaction, that would wait for itself in a database with one writer.
-        if (pending is { Policy.AtMostOnce: true } && !await pending.BeginHandlerAsync().ConfigureAwait(false))
+        if (pending is not null && !await pending.BeginTransactionAsync().ConfigureAwait(false))
             return;
 
         KeptAnswer answer;
@@ -64,7 +63,9 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         // The lease of the key needs no row in the fence table beside that of a lock, because the answer is refused by its token.
         var (guard, other) = lease is not null && endpoint.Lock!.Policy.CanGuard() ? (lease, pending?.Lease) : (pending?.Lease, lease);
         var run = new FencedRun(endpoint.Work, context.RequestServices);
-        var captured = CapturedResponse.Begin(context, MaxAnswerMiB * 1024 * 1024, RefuseStream);
+
+        // The status decides about the commit, so a filter that swallows a failure must not be able to put a success on half an answer.
+        var captured = CapturedResponse.Begin(context, MaxAnswerMiB * 1024 * 1024, RefuseStream, fixesHead: true);
         try
         {
             return await run.RunAsync(guard, other, AnswerAndCommitAsync, context.RequestAborted).ConfigureAwait(false);
@@ -84,7 +85,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             await endpoint.Run(context).ConfigureAwait(false);
             var answer = await captured.EndAsync().ConfigureAwait(false);
             ThrowIfCutOff(context, answer);
-            if (answer.Status >= StatusCodes.Status400BadRequest)
+            if (!answer.IsSuccess)
                 return answer;
 
             if (HandlerFailure.HasHappened(context))
