@@ -19,6 +19,9 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
     /// <summary>The failure behind <see cref="DiscardReason.Outage"/>, for the log.</summary>
     public LockUnavailableException? Outage { get; private set; }
 
+    /// <summary>What a fenced transaction holds until it has the answer. If it is committed too early, no repeated request runs.</summary>
+    public AnswerToKeep OutcomeUnknown => ToKeep(KeptAnswer.OutcomeUnknown);
+
     /// <summary>Returns null if the request has no key, or shows an error page.</summary>
     public static PendingAnswer? Of(HttpContext context) => IdempotentEndpoint.IsErrorPage(context) ? null : context.Features.Get<IdempotencyFeature>()?.Answer;
 

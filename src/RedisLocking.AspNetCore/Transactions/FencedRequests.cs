@@ -31,9 +31,12 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         if (pending is not null && !await pending.BeginTransactionAsync().ConfigureAwait(false))
             return;
 
+        // The middleware of the lock has entered a request that has one.
+        var request = lease is null ? new RunningRequest(endpoint.Route, logger) { IsFenced = true } : null;
         KeptAnswer answer;
         try
         {
+            request?.Enter();
             answer = await CaptureAsync(context, endpoint, lease, pending).ConfigureAwait(false);
         }
         catch (LockException failure) when (failure is LockLostException or LockUnavailableException)
@@ -50,6 +53,10 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         {
             context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
             return;
+        }
+        finally
+        {
+            request?.End();
         }
 
         await KeptAnswer.SendBodyAsync(context, answer.Body!.Value).ConfigureAwait(false);
@@ -82,6 +89,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
 
         async Task<KeptAnswer> AnswerAndCommitAsync()
         {
+            if (pending is not null)
+                await run.MarkAsync(pending.OutcomeUnknown, context.RequestAborted).ConfigureAwait(false);
             await endpoint.Run(context).ConfigureAwait(false);
             var answer = await captured.EndAsync().ConfigureAwait(false);
             ThrowIfCutOff(context, answer);

@@ -29,8 +29,9 @@ internal static class BegunRecord
         }
     }
 
+    /// <summary>Takes the answer out of the record again, unless the handler has stored another.</summary>
     public static Task ClearAsync(TransactionWatch watch, AnswerToKeep answer) =>
-        SendAsync(watch, $"UPDATE {{table}} SET answer = NULL WHERE {IsOwn}", answer, CancellationToken.None);
+        SendAsync(watch, $"UPDATE {{table}} SET answer = NULL WHERE {IsOwn} AND answer = @answer", answer, CancellationToken.None);
 
     private static Task<object[]?> SendAsync(TransactionWatch watch, string statements, AnswerToKeep answer, CancellationToken cancellationToken)
     {

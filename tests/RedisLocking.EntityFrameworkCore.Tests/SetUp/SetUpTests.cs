@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.Hosting;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
@@ -74,6 +75,25 @@ public sealed class SetUpTests
         Refusal<SelfMadeDb>(new ServiceCollection().AddFencing<SelfMadeDb>().AddDbContext<SelfMadeDb>()).ShouldContain("call UseFencing()");
 
     [Fact]
+    public async Task The_start_fails_if_GuardOwnTransactions_does_not_reach_the_context()
+    {
+        await using var services = new ServiceCollection().AddDbContext<SelfMadeDb>()
+            .AddFencing<SelfMadeDb>(options => options.GuardOwnTransactions = true).BuildServiceProvider();
+
+        (await Should.ThrowAsync<InvalidOperationException>(() => services.GetRequiredService<IHostedService>().StartAsync(CancellationToken.None)))
+            .Message.ShouldContain("Give it a constructor that takes DbContextOptions<SelfMadeDb>");
+    }
+
+    [Fact]
+    public void A_required_column_that_a_loop_has_added_is_named() =>
+        Refusal<AuditedDb>(new ServiceCollection().AddFencing<AuditedDb>().AddDbContext<AuditedDb>(options => options.UseSqlite()))
+            .ShouldContain("has the required column 'Revision'");
+
+    [Fact]
+    public void Another_transaction_manager_is_named() => Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()
+        .AddDbContext<ShopDb>(options => options.UseSqlite().ReplaceService<IDbContextTransactionManager, OtherManager>())).ShouldContain("put in OtherManager");
+
+    [Fact]
     public void A_context_that_needs_a_request_does_not_stop_the_start()
     {
         using var services = new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(_ => throw new InvalidOperationException("No tenant.")).BuildServiceProvider();
@@ -132,6 +152,36 @@ public sealed class SetUpTests
     {
         using var provider = services.BuildServiceProvider();
         return Should.Throw<InvalidOperationException>(() => ((IFencedWork)new FencedAttribute<TContext>()).CheckSetUp(provider)).Message;
+    }
+
+    private sealed class AuditedDb(DbContextOptions<AuditedDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder)
+        {
+            foreach (var type in modelBuilder.AddLockingTables().Model.GetEntityTypes())
+                type.AddProperty("Revision", typeof(int));
+        }
+    }
+
+    private sealed class OtherManager : IDbContextTransactionManager
+    {
+        public IDbContextTransaction? CurrentTransaction => null;
+
+        public IDbContextTransaction BeginTransaction() => throw new NotSupportedException();
+
+        public Task<IDbContextTransaction> BeginTransactionAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+        public void CommitTransaction() => throw new NotSupportedException();
+
+        public Task CommitTransactionAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+        public void RollbackTransaction() => throw new NotSupportedException();
+
+        public Task RollbackTransactionAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+        public void ResetState() => throw new NotSupportedException();
+
+        public Task ResetStateAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
     }
 
     private sealed class SelfMadeDb : DbContext

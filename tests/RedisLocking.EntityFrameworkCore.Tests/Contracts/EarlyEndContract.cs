@@ -1,0 +1,130 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
+
+/// <summary>A fenced endpoint whose handler ends its transaction, or relies on one of its own, is never silently wrong.</summary>
+public abstract class EarlyEndContract(Databases databases, Provider provider) : ShopTest(databases, provider)
+{
+    private readonly RecordedLog _log = new(LogLevel.Warning);
+
+    [Theory]
+    [InlineData("driver")]
+    [InlineData("COMMIT")]
+    [InlineData("COMMIT; BEGIN")]
+    public async Task After_a_commit_that_comes_too_early_nothing_more_is_written_and_no_repeat_runs(string how)
+    {
+        var statuses = await PostTwiceAsync(async db =>
+        {
+            await BuyAsync(db);
+            await (how == "driver" ? db.Database.CurrentTransaction!.GetDbTransaction().CommitAsync() : db.Database.ExecuteSqlRawAsync(how));
+            await BuyInBulkAsync(db);
+            return Results.Ok();
+        });
+
+        statuses.ShouldBe([HttpStatusCode.InternalServerError, HttpStatusCode.Gone]);
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task A_context_that_has_joined_cannot_commit()
+    {
+        var statuses = await PostTwiceAsync(async db =>
+        {
+            await using var second = new ShopDb(Database.Options<ShopDb>().UseFencing().Options);
+            second.Database.SetDbConnection(db.Database.GetDbConnection());
+            await second.Database.UseTransactionAsync(db.Database.CurrentTransaction!.GetDbTransaction());
+            await BuyAsync(second);
+            await second.Database.CommitTransactionAsync();
+            return Results.Ok();
+        });
+
+        statuses.ShouldAllBe(status => status == HttpStatusCode.InternalServerError);
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
+    public async Task A_success_that_is_not_kept_leaves_no_mark()
+    {
+        var statuses = await PostTwiceAsync(
+            async db =>
+            {
+                await BuyAsync(db);
+                return Results.Accepted();
+            },
+            new IdempotencyPolicy { KeepStatus = status => status == StatusCodes.Status200OK });
+
+        statuses.ShouldAllBe(status => status == HttpStatusCode.Accepted);
+        await StockShouldBeAsync(98);
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task An_error_that_discards_writes_is_reported_once(bool writes, int warnings)
+    {
+        await PostTwiceAsync(
+            async db =>
+            {
+                await (writes ? BuyAsync(db) : db.SaveChangesAsync());
+                return Results.Unauthorized();
+            },
+            new IdempotencyPolicy { KeepStatus = _ => false });
+
+        _log.Count("/buy has answered with an error, so its fenced transaction discards").ShouldBe(warnings);
+    }
+
+    [Fact]
+    public async Task Half_of_a_failed_save_is_not_committed()
+    {
+        await ShouldRefuseAsync(() => RunAsync(async _ =>
+        {
+            Db.Database.AutoSavepointsEnabled = false;
+            Db.AddRange(new Product { Id = -Id }, new Product { Id = Id });
+            await Should.ThrowAsync<DbUpdateException>(() => Db.SaveChangesAsync());
+        }), "EF has not undone its first part");
+
+        (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task With_a_retrying_strategy_a_loop_over_a_query_can_send_others()
+    {
+        Scope = NewScope(database: Database with { Retries = true });
+
+        await RunAsync(async _ =>
+        {
+            await foreach (var id in Db.Products.Where(product => product.Id == Id).Select(product => product.Id).AsAsyncEnumerable())
+                await BuyAsync(Db);
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    private async Task<List<HttpStatusCode>> PostTwiceAsync(Func<ShopDb, Task<IResult>> handler, IdempotencyPolicy? policy = null)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddSingleton<ILoggerFactory>(_log).AddDbContext<ShopDb>(Database.Configure);
+        builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>();
+        var app = Own(builder.Build());
+        app.MapPost("/buy", [Fenced<ShopDb>] (ShopDb db) => handler(db)).RequireIdempotency(policy ?? new IdempotencyPolicy());
+        await app.StartAsync();
+
+        using var http = new HttpClient { BaseAddress = new(app.Urls.Single()), DefaultRequestHeaders = { { "Idempotency-Key", Guid.NewGuid().ToString() } } };
+        using var first = await http.PostAsync("/buy", content: null);
+        using var repeat = await http.PostAsync("/buy", content: null);
+        return [first.StatusCode, repeat.StatusCode];
+    }
+}
+
+public sealed class PostgreSqlEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.PostgreSql);
+
+public sealed class MySqlConnectorEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.MySqlConnector);
+
+public sealed class SqliteEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.Sqlite);

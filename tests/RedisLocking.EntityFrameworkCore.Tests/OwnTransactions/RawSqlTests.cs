@@ -1,0 +1,55 @@
+using Microsoft.EntityFrameworkCore.Diagnostics;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>Raw SQL gets a transaction if it may write, and works as before if it cannot have one.</summary>
+public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
+{
+    [Theory]
+    [InlineData("UPDATE products SET stock = stock", true)]
+    [InlineData("-- commit; vacuum\n/* begin */ update products SET stock = stock WHERE 'x' <> '; COMMIT'", true)]
+    [InlineData("WITH old AS (SELECT 0 AS id) DELETE FROM products WHERE id IN old", true)]
+    [InlineData("SELECT 1; REPLACE INTO products SELECT * FROM products", true)]
+    [InlineData("SELECT 'update' AS \"delete\"", false)]
+    [InlineData("PRAGMA foreign_keys = ON", false)]
+    [InlineData("VACUUM", false)]
+    [InlineData("BEGIN; COMMIT", false)]
+    public async Task Only_a_write_gets_a_transaction(string sql, bool getsOne)
+    {
+        Start();
+        bool? hadOne = null;
+        var options = new DbContextOptionsBuilder<ShopDb>(Scope.GetRequiredService<DbContextOptions<ShopDb>>())
+            .LogTo((id, _) => id == RelationalEventId.CommandExecuted, sent => hadOne = ((CommandEventData)sent).Command.Transaction is not null);
+        await using var db = new ShopDb(options.Options);
+
+        await LockedAsync(() => db.Database.ExecuteSqlRawAsync(sql));
+
+        hadOne.ShouldBe(getsOne);
+    }
+
+    [Fact]
+    public void The_text_of_a_query_with_raw_SQL_is_unchanged()
+    {
+        Start();
+        using var plain = Database.NewShop();
+
+        foreach (var tag in new[] { null, "hint" })
+            Text(Db, tag).ShouldBe(Text(plain, tag));
+
+        static string Text(ShopDb db, string? tag) =>
+            db.Products.FromSqlRaw("SELECT * FROM products").Where(product => product.Stock > 0) is var query && tag is null
+                ? query.ToQueryString()
+                : query.TagWith(tag).ToQueryString();
+    }
+
+    [Fact]
+    public async Task Raw_SQL_of_a_second_context_beside_a_fenced_transaction_is_reported()
+    {
+        Start(guards: false);
+
+        await LockedAsync(() => NewContext().Products.CountAsync(), new FencedSell(Id));
+        Log.Count("sends raw SQL through a second ShopDb").ShouldBe(0);
+        await LockedAsync(() => NewContext().Database.SqlQuery<int>($"SELECT 1 AS Value").SingleAsync(), new FencedSell(Id));
+        Log.Count("sends raw SQL through a second ShopDb").ShouldBe(1);
+    }
+}
