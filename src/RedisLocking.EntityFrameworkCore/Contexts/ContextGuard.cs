@@ -16,10 +16,12 @@ internal static class ContextGuard
         watch.ThrowIfFailed();
         try
         {
+            var (context, isFirst) = (watch.Context, watch.Passed.IsEmpty);
             await PassAsync(watch, lease, cancellationToken).ConfigureAwait(false);
+            TrackingHistory.Of(context).NoteGuard(onRefusal: refusal => TransactionWatch.Find(context)?.Fail(refusal));
             await SaveEarlierChangesAsync(watch, $"the guard of lock '{lease.Name}'", cancellationToken).ConfigureAwait(false);
             watch.Passed.Add(lease);
-            await TrackedEntities.ReloadAsync(watch.Context, only: null, cancellationToken).ConfigureAwait(false);
+            await TrackedEntities.RefreshAsync(context, watch.Saves.Saved, isFirst, cancellationToken).ConfigureAwait(false);
             watch.Attached.Clear();
         }
         catch (Exception failure)

@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking.EntityFrameworkCore.Tables;
+using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
@@ -17,6 +18,7 @@ internal sealed class FencingOptionsExtension(TimeSpan? idleLimit) : IDbContextO
     public void ApplyServices(IServiceCollection services)
     {
         services.AddSingleton<IInterceptor, FencingInterceptor>();
+        services.AddSingleton<IInterceptor, TrackingInterceptor>();
         services.Replace(ServiceDescriptor.Scoped<IDbContextTransactionManager, FencingTransactionManager>());
     }
 

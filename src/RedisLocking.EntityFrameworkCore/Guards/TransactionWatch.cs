@@ -116,6 +116,7 @@ internal sealed class TransactionWatch
     public void End()
     {
         Watches.Remove(Context);
+        TrackingHistory.Find(Context)?.Lost.NoteEndOfTransaction();
         Context.SavingChanges -= OnSaving;
         Context.SavedChanges -= OnSaved;
         Context.SaveChangesFailed -= OnSaveFailed;

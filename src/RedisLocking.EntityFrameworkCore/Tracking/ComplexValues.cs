@@ -6,17 +6,18 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// <summary>Compares a complex property of several objects that have it.</summary>
 internal static class ComplexValues
 {
-    public static bool AreEqual(IComplexProperty complex, object left, object right) => AreEqual(complex, left, right, isCompared: _ => true);
-
-    /// <summary>Whether a compared column differs from <paramref name="original"/> in both <paramref name="current"/> and <paramref name="stored"/>.</summary>
+    /// <summary>Whether a compared column differs from the original object in both the current and the stored one.</summary>
     public static bool Conflict(IComplexProperty complex, object original, object current, object stored, Func<IPropertyBase, bool> isCompared)
     {
-        if (complex.ComplexType.IsMappedToJson() || (complex.ValueOf(original), complex.ValueOf(current), complex.ValueOf(stored)) is not ({ } before, { } mine, { } theirs))
+        if (complex.ComplexType.IsMappedToJson()
+            || (complex.ValueOf(original), complex.ValueOf(current), complex.ValueOf(stored)) is not ({ } before, { } mine, { } theirs))
             return !AreEqual(complex, original, current) && !AreEqual(complex, original, stored, isCompared);
 
         return complex.ComplexType.GetProperties().Any(property => isCompared(property) && !AreEqual(property, before, mine) && !AreEqual(property, before, theirs))
             || complex.ComplexType.GetComplexProperties().Any(inner => isCompared(inner) && Conflict(inner, before, mine, theirs, isCompared));
     }
+
+    private static bool AreEqual(IComplexProperty complex, object left, object right) => AreEqual(complex, left, right, isCompared: _ => true);
 
     private static bool AreEqual(IComplexProperty complex, object left, object right, Func<IPropertyBase, bool> isCompared)
     {
@@ -27,5 +28,5 @@ internal static class ComplexValues
     }
 
     private static bool AreEqual(IProperty property, object left, object right) =>
-        property.IsShadowProperty() || property.GetValueComparer().Equals(property.ValueOf(left), property.ValueOf(right));
+        property.IsShadowProperty() || ValueSnapshot.AreEqual(property, property.ValueOf(left), property.ValueOf(right));
 }

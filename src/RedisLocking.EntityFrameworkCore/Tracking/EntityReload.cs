@@ -5,30 +5,15 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Gives one entity, and the objects that it owns, the values of the database as current values. <see cref="EntityEntry.Reload"/> is not
-/// enough, because it leaves out owned types, JSON columns and query filters.
+/// Gives entities, and the objects that they own, the values of the database. <see cref="EntityEntry.Reload"/> is not enough, because it
+/// leaves out owned types, JSON columns and query filters, and makes a query for each entity.
 /// </summary>
-internal static class EntityReload
+/// <param name="context">The context. It must not detect changes by itself meanwhile.</param>
+/// <param name="guard">Null discards the changes that EF has not seen.</param>
+internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
 {
-    /// <summary>Returns the untracked copy that it has read, or null if the row is gone.</summary>
-    public static async Task<object?> RunAsync(EntityEntry entry, CancellationToken cancellationToken)
-    {
-        var query = RowQuery.Of(entry);
-        if (await query.ReadAsync(cancellationToken).ConfigureAwait(false) is not { } row)
-        {
-            Forget(entry);
-            return null;
-        }
-
-        foreach (var (property, value) in row.ShadowValues)
-            entry.Property(property).CurrentValue = value;
-        await CopyAsync(entry, row.Entity, cancellationToken).ConfigureAwait(false);
-
-        // Find would return an entity that was soft-deleted since. An unchanged row stays, because it may be loaded with IgnoreQueryFilters.
-        if (entry.State == EntityState.Modified && !await query.PassesFiltersAsync(cancellationToken).ConfigureAwait(false))
-            Forget(entry);
-        return row.Entity;
-    }
+    private readonly TrackingHistory _history = TrackingHistory.Of(context);
+    private readonly StoredRows _rows = new(context);
 
     /// <summary>Detaches an entity and what it owns. Only the way through <see cref="EntityState.Deleted"/> takes it out of navigations.</summary>
     public static void Forget(EntityEntry entry)
@@ -43,46 +28,161 @@ internal static class EntityReload
         entry.State = EntityState.Detached;
     }
 
-    private static Task CopyAsync(EntityEntry entry, object stored, CancellationToken cancellationToken)
+    public async Task RunAsync(List<EntityEntry> entries, CancellationToken cancellationToken)
     {
-        foreach (var property in entry.Metadata.GetProperties().Where(property => !property.IsShadowProperty() && !property.IsPrimaryKey()))
-            entry.Property(property).CurrentValue = property.ValueOf(stored);
-        foreach (var complex in entry.Metadata.GetComplexProperties().Where(complex => !ComplexValues.AreEqual(complex, entry.Entity, stored)))
-            entry.Member(complex).CurrentValue = complex.ValueOf(stored);
-        return CopyOwnedAsync(entry, stored, cancellationToken);
+        var navigations = new LoadedNavigations(context, entries);
+        await DetachRawResultsAsync(entries, cancellationToken).ConfigureAwait(false);
+        var roots = await CompareAsync(entries.FindAll(entry => entry.State != EntityState.Detached), cancellationToken).ConfigureAwait(false);
+        if (guard is not null)
+            ThrowIfChangesAreLost(roots);
+        Apply(roots);
+
+        // Tracking queries add the rows that are new.
+        roots.RemoveAll(root => root.Entry.State == EntityState.Detached);
+        foreach (var ofType in roots.Where(root => root.Differences.HasNewObjects).GroupBy(root => root.Entry.Metadata, root => RowKey.Of(root.Entry)))
+        {
+            var query = new RowQuery(context, ofType.Key) { Tracks = true, IgnoresFilters = true };
+            await query.ReadAsync(ofType.Key.FindPrimaryKey()!.Properties, ofType, further: [], cancellationToken).ConfigureAwait(false);
+        }
+
+        foreach (var root in roots.Where(root => root.Differences.Owners.Count > 0))
+            JsonArrays.Restore(root.Entry, _rows.Find(root.Entry)!.Entity);
+        await navigations.LoadAsync(_history.Sources, cancellationToken).ConfigureAwait(false);
+        Remember(entries);
     }
 
-    private static async Task CopyOwnedAsync(EntityEntry owner, object? storedOwner, CancellationToken cancellationToken)
+    // They cannot be read again. While they are tracked, the application's own SQL would return their old values.
+    private async Task DetachRawResultsAsync(List<EntityEntry> entries, CancellationToken cancellationToken)
     {
-        foreach (var navigation in owner.Ownerships())
+        foreach (var ofType in entries.Where(entry => !entry.Metadata.IsOwned()).GroupBy(entry => entry.Metadata))
         {
-            var stored = storedOwner is null ? null : navigation.ObjectsOf(storedOwner);
-            foreach (var owned in navigation.ObjectsOf(owner.Entity).Select(owner.Context.Entry))
+            if (await _history.Sources.ExistsAsync(ofType.Key, cancellationToken).ConfigureAwait(false))
+                continue;
+
+            foreach (var entry in ofType.SelectMany(entry => entry.WithOwned().Reverse()).ToList())
+                entry.State = EntityState.Detached;
+        }
+    }
+
+    private async Task<List<Root>> CompareAsync(List<EntityEntry> entries, CancellationToken cancellationToken)
+    {
+        var roots = entries.FindAll(entry => !entry.Metadata.IsOwned());
+        await _rows.ReadWithFiltersAsync(roots, cancellationToken).ConfigureAwait(false);
+        await _rows.ReadAsync(entries.Where(entry => RowDifferences.NeedsOwnRow(entry.Metadata)), cancellationToken).ConfigureAwait(false);
+
+        var loadedOwned = guard is { DetectsChanges: false } ? RowDifferences.ByOwner(entries) : null;
+        return roots.ConvertAll(entry =>
+        {
+            var differences = new RowDifferences(_rows, guard is null ? null : _history.Values, loadedOwned);
+            differences.Find(entry, _rows.Find(entry));
+
+            // The database may have rounded or reordered what the transaction has saved. That is no reason to give up a later change.
+            differences.Values.RemoveAll(value => IsSaved(value.Entry, value.Member) && IsChangedInside(value.Entry, value.Member));
+            return new Root(entry, differences, IsNewlyHidden(entry, differences));
+        });
+    }
+
+    // Find would return an entity that was soft-deleted since. A row that was hidden before, or that the application has hidden, stays.
+    private bool IsNewlyHidden(EntityEntry entry, RowDifferences differences) =>
+        _rows.PassesFilters(entry) == false && (guard is not null || !_history.Filters.WasHidden(entry))
+        && (_history.Filters.ShouldStillPass(entry) || differences.Values.Exists(IsChangeOfAnother));
+
+    private bool IsChangeOfAnother((EntityEntry Entry, IPropertyBase Member, object? Stored) value) =>
+        !IsSaved(value.Entry, value.Member) && value.Member.Scalars(value.Stored).All(scalar => ValueSnapshot.IsComparable(scalar.Property, scalar.Value));
+
+    private bool IsSaved(EntityEntry entry, IPropertyBase member) => guard?.Saved.Contains(entry, member) == true;
+
+    private bool IsChangedInside(EntityEntry entry, IPropertyBase member) =>
+        member.Scalars(entry.Member(member).CurrentValue).Any(scalar => _history.Values.IsChangedInside(scalar.Property, scalar.Value));
+
+    // A change that EF has not seen stays as it is, unless the database differs too. Then one of the two would be lost.
+    private void ThrowIfChangesAreLost(List<Root> roots)
+    {
+        var lost = roots.SelectMany(root => root.Differences.Values).Where(value => IsChangedInside(value.Entry, value.Member))
+            .Select(value => $"{value.Entry.Metadata.ShortName()}.{value.Member.Name}").Distinct(StringComparer.Ordinal).ToList();
+        if (!guard!.DetectsChanges)
+        {
+            DetectChanges(roots);
+            if (TrackedEntities.Unsaved(context) is [_, ..] unsaved)
+                lost.Add(TrackedEntities.Describe(unsaved));
+        }
+
+        if (lost.Count > 0)
+        {
+            throw new InvalidOperationException(
+                $"{context.GetType().Name} has changes from before the guard of a lock that EF has not detected: {string.Join(", ", lost)}. "
+                + "The database has changed too, so a reload would discard them. Make them after the guard, or mark and save them before it.");
+        }
+    }
+
+    private void Apply(List<Root> roots)
+    {
+        foreach (var (root, differences, isHidden) in roots)
+        {
+            foreach (var (entry, member, stored) in differences.Values)
             {
-                var copy = stored?.ElementAtOrDefault(JsonArrays.Includes(navigation) ? JsonArrays.PlaceOf(owned) : 0);
-                if (stored is not null && copy is null)
-                    Forget(owned);
-                else if (copy is not null && CanCopy(navigation))
-                    await CopyAsync(owned, copy, cancellationToken).ConfigureAwait(false);
-                else
-                    await ReadOwnedAsync(owned, cancellationToken).ConfigureAwait(false);
+                var isAcceptedAlone = guard is { DetectsChanges: false } && StandsAlone(entry, member);
+                entry.Member(member).CurrentValue = stored;
+                if (isAcceptedAlone)
+                    Accept(entry.Property((IProperty)member));
+                if (guard is not null && _history.IsAttached(entry) && !member.IsShadowProperty() && !IsSaved(entry, member))
+                    _history.Lost.NoteReplaced(entry, member, guard.IsFirst);
             }
+
+            differences.Gone.ForEach(Forget);
+            if (isHidden)
+                Forget(root);
         }
+
+        if (guard is { DetectsChanges: false })
+            DetectChanges(roots);
+        else
+            context.ChangeTracker.DetectChanges();
+        context.ChangeTracker.AcceptAllChanges();
     }
 
-    private static async Task ReadOwnedAsync(EntityEntry owned, CancellationToken cancellationToken)
+    private static void Accept(PropertyEntry property) => (property.OriginalValue, property.IsModified) = (property.CurrentValue, false);
+
+    // Such a property can be replaced without a look at the rest of its entity.
+    private static bool StandsAlone(EntityEntry entry, IPropertyBase member) =>
+        member is IProperty property && !property.IsForeignKey() && entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot
+        && property.GetValueComparer().Equals(entry.Property(property).OriginalValue, entry.Property(property).CurrentValue);
+
+    // The other entries keep their undetected changes.
+    private static void DetectChanges(List<Root> roots)
     {
-        if (await owned.GetDatabaseValuesAsync(cancellationToken).ConfigureAwait(false) is not { } values)
+        foreach (var (root, differences, isHidden) in roots)
         {
-            Forget(owned);
-            return;
+            var changed = differences.Values.Where(value => !StandsAlone(value.Entry, value.Member)).Select(value => value.Entry);
+            var entries = changed.Concat(differences.Gone).Concat(differences.Owners).Concat(isHidden ? [root] : []);
+            foreach (var entry in entries.Where(entry => entry.State != EntityState.Detached))
+                entry.DetectChanges();
         }
-
-        owned.CurrentValues.SetValues(values);
-        await CopyOwnedAsync(owned, storedOwner: null, cancellationToken).ConfigureAwait(false);
     }
 
-    // An untracked copy has no shadow values. The key of an element in a table is usually one.
-    private static bool CanCopy(INavigation owned) => owned.TargetEntityType.IsMappedToJson()
-        || (!owned.IsCollection && owned.TargetEntityType.GetProperties().All(property => !property.IsShadowProperty() || property.IsPrimaryKey()));
+    private void Remember(List<EntityEntry> entries)
+    {
+        foreach (var entry in entries)
+        {
+            if (entry.State == EntityState.Detached)
+            {
+                _history.Lost.NoteDetached(entry, _history.WasAdded(entry));
+                continue;
+            }
+
+            _history.NoteReloaded(entry, keepsChanges: guard is not null);
+            if (_rows.PassesFilters(entry) is { } passes && (!passes || _history.SeesCommands))
+                _history.Filters.Note(entry, passes);
+            else
+                _history.Filters.Forget(entry);
+        }
+    }
+
+    /// <summary>What the reload of a guard knows.</summary>
+    /// <param name="Saved">What the transaction has saved.</param>
+    /// <param name="IsFirst">Whether no lock has passed in the transaction before.</param>
+    /// <param name="DetectsChanges">The application's <see cref="ChangeTracker.AutoDetectChangesEnabled"/>.</param>
+    public sealed record Guard(SavedMembers Saved, bool IsFirst, bool DetectsChanges);
+
+    private sealed record Root(EntityEntry Entry, RowDifferences Differences, bool IsHidden);
 }

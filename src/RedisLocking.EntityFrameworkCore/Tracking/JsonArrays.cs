@@ -25,7 +25,8 @@ internal static class JsonArrays
             if (held.Count != stored.Count)
             {
                 throw new InvalidOperationException(
-                    $"{owner.Metadata.ShortName()}.{navigation.Name} cannot be reloaded, because this context has saved another version of that JSON. Call ChangeTracker.Clear() before the lock.");
+                    $"{owner.Metadata.ShortName()}.{navigation.Name} cannot be reloaded, because this context has saved another version of that JSON. "
+                    + "Call ChangeTracker.Clear() before the lock.");
             }
 
             if (navigation.IsCollection)

@@ -8,9 +8,10 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// The owned objects in JSON columns, as the context has loaded them. Navigations show only the current objects, so the loaded ones are
 /// found by their keys. Such a key is that of the owner, and for an element also its place.
 /// </summary>
-internal sealed class LoadedJson(DbContext context, SavedMembers saved)
+internal sealed class LoadedJson(DbContext context, SavedMembers saved, LoadedValues values)
 {
-    private readonly ILookup<IEntityType, EntityEntry> _loaded = context.ChangeTracker.Entries().Where(entry => entry.State != EntityState.Added).ToLookup(entry => entry.Metadata.GetRootType());
+    private readonly ILookup<IEntityType, EntityEntry> _loaded =
+        context.ChangeTracker.Entries().Where(entry => entry.State != EntityState.Added).ToLookup(entry => entry.Metadata.GetRootType());
 
     /// <summary>Returns the entity and its navigation whose column has this object. Null if the entity is new.</summary>
     public (EntityEntry Owner, INavigation Column)? ColumnOf(EntityEntry owned)
@@ -35,6 +36,7 @@ internal sealed class LoadedJson(DbContext context, SavedMembers saved)
     }
 
     private bool IsAsLoaded(EntityEntry owned, object stored) =>
-        owned.Properties.All(property => property.Metadata.IsShadowProperty() || saved.Contains(owned, property.Metadata) || property.WasLoadedAs(property.Metadata.ValueOf(stored)))
+        owned.Properties.All(property => property.Metadata.IsShadowProperty() || saved.Contains(owned, property.Metadata)
+            || values.WasLoadedAs(property, property.Metadata.ValueOf(stored)))
         && owned.Ownerships().All(inner => IsAsLoaded(owned, inner, stored));
 }

@@ -1,63 +1,131 @@
+using System.Collections;
 using System.Linq.Expressions;
+using System.Numerics;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>The queries for the row of one tracked entity.</summary>
-internal abstract class RowQuery
+/// <summary>Reads the rows of one entity type by many keys, with few queries.</summary>
+internal sealed class RowQuery(DbContext context, IEntityType type)
 {
-    public static RowQuery Of(EntityEntry entry) => (RowQuery)Activator.CreateInstance(typeof(Typed<>).MakeGenericType(entry.Metadata.ClrType), entry)!;
+    // SQL Server allows 2,100 parameters, and SQLite a chain of 1,000 operators.
+    private const int MostParameters = 2000, MostInList = 1000, MostAlternatives = 512;
 
-    /// <summary>Reads an untracked copy, whatever the query filters say. Returns null if the row is gone.</summary>
-    public abstract Task<StoredRow?> ReadAsync(CancellationToken cancellationToken);
+    private static readonly MethodInfo SetMethod = typeof(RowQuery).GetMethod(nameof(Set), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
-    public abstract Task<bool> PassesFiltersAsync(CancellationToken cancellationToken);
+    public bool Tracks { get; init; }
 
-    /// <summary>Adds the owned objects that the entity does not have yet.</summary>
-    public abstract Task TrackAsync(CancellationToken cancellationToken);
+    public bool IgnoresFilters { get; init; }
 
-    public sealed record StoredRow(object Entity, IEnumerable<(IProperty Property, object? Value)> ShadowValues)
+    public bool HasAutoIncludes { get; init; }
+
+    public ParameterExpression Row { get; } = Expression.Parameter(type.ClrType);
+
+    /// <summary>Reads a property as nullable, because an owned object may be missing.</summary>
+    public Expression Read(IProperty property) => Member(
+        Row, property, property.ClrType.IsValueType && Nullable.GetUnderlyingType(property.ClrType) is null
+            ? typeof(Nullable<>).MakeGenericType(property.ClrType)
+            : property.ClrType);
+
+    /// <summary>Returns an array for each row whose properties have one of the keys. It has the entity, and then the further values.</summary>
+    public Task<List<object?[]>> ReadAsync(
+        IReadOnlyList<IProperty> properties, IEnumerable<RowKey> keys, IEnumerable<Expression> further, CancellationToken cancellationToken)
     {
-        public object? ValueOf(IProperty property) => property.IsShadowProperty() ? ShadowValues.First(shadow => shadow.Property == property).Value : property.ValueOf(Entity);
+        var select = Expression.Lambda(ArrayOf([Row, .. further]), Row);
+        return RunAsync(properties, keys, rows => Call(nameof(Queryable.Select), [type.ClrType, typeof(object[])], rows, select), cancellationToken);
     }
 
-    private sealed class Typed<TEntity>(EntityEntry entry) : RowQuery
+    /// <summary>Reads rows of a join table, each with the entity at its other end.</summary>
+    public Task ReadLinksAsync(ISkipNavigation navigation, IEnumerable<RowKey> keys, CancellationToken cancellationToken)
+    {
+        var link = navigation.Inverse.ForeignKey;
+        var target = Expression.Parameter(navigation.TargetEntityType.ClrType);
+        var isLinked = link.PrincipalKey.Properties.Zip(link.Properties, (key, foreign) => AreEqual(Member(target, key), Member(Row, foreign)));
+        var all = Source(navigation.TargetEntityType).Expression;
+        var linked = Call(nameof(Queryable.Where), [target.Type], all, Expression.Lambda(isLinked.Aggregate(Expression.AndAlso), target));
+        var targets = Expression.Lambda(Expression.GetFuncType(Row.Type, typeof(IEnumerable<>).MakeGenericType(target.Type)), linked, Row);
+        var both = Expression.Lambda(ArrayOf([Row, target]), Row, target);
+        Type[] types = [Row.Type, target.Type, typeof(object[])];
+        return RunAsync(navigation.ForeignKey.Properties, keys, rows => Call(nameof(Queryable.SelectMany), types, rows, targets, both), cancellationToken);
+    }
+
+    private static MethodCallExpression Member(Expression owner, IPropertyBase member, Type? asType = null) =>
+        Expression.Call(typeof(EF), nameof(EF.Property), [asType ?? member.ClrType], AsObject(owner), Expression.Constant(member.Name));
+
+    private static Expression AsObject(Expression value) => value.Type.IsValueType ? Expression.Convert(value, typeof(object)) : value;
+
+    private static NewArrayExpression ArrayOf(IEnumerable<Expression> values) => Expression.NewArrayInit(typeof(object), values.Select(AsObject));
+
+    private static MethodCallExpression Call(string method, Type[] types, Expression source, params LambdaExpression[] lambdas) =>
+        Expression.Call(typeof(Queryable), method, types, [source, .. lambdas.Select(Expression.Quote)]);
+
+    // Equals also suits key types without an operator.
+    private static Expression AreEqual(Expression left, Expression right) =>
+        Expression.Call(typeof(object), nameof(Equals), [], Expression.Convert(left, typeof(object)), Expression.Convert(right, typeof(object)));
+
+    // A field of a box becomes a parameter, so EF compiles one query for all values.
+    private static MemberExpression Parameter(Type valueType, object? value) =>
+        Expression.Field(Expression.Constant(Activator.CreateInstance(typeof(StrongBox<>).MakeGenericType(valueType), [value])), nameof(StrongBox<>.Value));
+
+    // EF visits the tree by recursion, so it must be shallow.
+    private static Expression AnyOf(ReadOnlySpan<Expression> conditions) =>
+        conditions is [var single] ? single : Expression.OrElse(AnyOf(conditions[..(conditions.Length / 2)]), AnyOf(conditions[(conditions.Length / 2)..]));
+
+    private async Task<List<object?[]>> RunAsync(
+        IReadOnlyList<IProperty> properties, IEnumerable<RowKey> keys, Func<Expression, Expression> select, CancellationToken cancellationToken)
+    {
+        // A list needs a provider that translates collection parameters of every type. That is not known of Oracle's.
+        var usesList = properties.Count == 1 && context.Database.ProviderName != "MySql.EntityFrameworkCore";
+        var size = usesList ? MostInList : Math.Min(MostAlternatives, 1 << BitOperations.Log2((uint)(MostParameters / properties.Count)));
+        var source = Source(type);
+        List<object?[]> rows = [];
+        foreach (var batch in keys.Where(key => !key.Values.Contains(null)).Distinct().Chunk(size))
+        {
+            var hasKey = usesList && batch.Length > 1 ? IsInList(properties[0], batch) : IsOneOf(properties, batch);
+            var query = select(Call(nameof(Queryable.Where), [type.ClrType], source.Expression, Expression.Lambda(hasKey, Row)));
+            rows.AddRange(await source.Provider.CreateQuery<object?[]>(query).ToListAsync(cancellationToken).ConfigureAwait(false));
+        }
+
+        return rows;
+    }
+
+    private MethodCallExpression IsInList(IProperty property, RowKey[] keys)
+    {
+        var values = (IList)Activator.CreateInstance(typeof(List<>).MakeGenericType(property.ClrType))!;
+        foreach (var key in keys)
+            values.Add(key.Values[0]);
+        return Expression.Call(typeof(Enumerable), nameof(Enumerable.Contains), [property.ClrType], Parameter(values.GetType(), values), Member(Row, property));
+    }
+
+    // Keys are repeated up to a power of two, because EF compiles a query for each number of them.
+    private Expression IsOneOf(IReadOnlyList<IProperty> properties, RowKey[] keys) =>
+        AnyOf([.. Enumerable.Range(0, (int)BitOperations.RoundUpToPowerOf2((uint)keys.Length)).Select(index => HasKey(properties, keys[index % keys.Length]))]);
+
+    private Expression HasKey(IReadOnlyList<IProperty> properties, RowKey key) =>
+        properties.Zip(key.Values, (property, value) => AreEqual(Member(Row, property), Parameter(property.ClrType, value))).Aggregate(Expression.AndAlso);
+
+    // An owned type has no set, so it is reached from its owner.
+    private IQueryable Source(IEntityType of)
+    {
+        if (of.FindOwnership() is not { PrincipalToDependent: { } navigation } ownership)
+            return (IQueryable)SetMethod.MakeGenericMethod(of.ClrType).Invoke(this, BindingFlags.DoNotWrapExceptions, null, [of], null)!;
+
+        var owners = Source(ownership.PrincipalEntityType);
+        var owner = Expression.Parameter(owners.ElementType);
+        var owned = Member(owner, navigation, navigation.IsCollection ? typeof(IEnumerable<>).MakeGenericType(of.ClrType) : of.ClrType);
+        var method = navigation.IsCollection ? nameof(Queryable.SelectMany) : nameof(Queryable.Select);
+        return owners.Provider.CreateQuery(Call(method, [owner.Type, of.ClrType], owners.Expression, Expression.Lambda(owned, owner)));
+    }
+
+    private IQueryable<TEntity> Set<TEntity>(IEntityType of)
         where TEntity : class
     {
-        private readonly ParameterExpression _entity = Expression.Parameter(typeof(TEntity));
-
-        public override async Task<StoredRow?> ReadAsync(CancellationToken cancellationToken)
-        {
-            var shadows = entry.Metadata.GetProperties().Where(property => property.IsShadowProperty() && !property.IsPrimaryKey()).ToList();
-            var values = Expression.NewArrayInit(typeof(object), [_entity, .. shadows.Select(property => Expression.Convert(Read(property), typeof(object)))]);
-            var rows = await Row().IgnoreQueryFilters().AsNoTracking()
-                .Select(Expression.Lambda<Func<TEntity, object?[]>>(values, _entity)).ToListAsync(cancellationToken).ConfigureAwait(false);
-            return rows is [var row] ? new StoredRow(row[0]!, shadows.Zip(row.Skip(1))) : null;
-        }
-
-        public override async Task<bool> PassesFiltersAsync(CancellationToken cancellationToken) =>
-            entry.Metadata.GetRootType().GetDeclaredQueryFilters().Count == 0 || await Row().AnyAsync(cancellationToken).ConfigureAwait(false);
-
-        public override Task TrackAsync(CancellationToken cancellationToken) => Row().IgnoreQueryFilters().AsTracking().LoadAsync(cancellationToken);
-
-        private IQueryable<TEntity> Row()
-        {
-            var set = entry.Metadata.HasSharedClrType ? entry.Context.Set<TEntity>(entry.Metadata.Name) : entry.Context.Set<TEntity>();
-            var hasKey = entry.Metadata.FindPrimaryKey()!.Properties.Select(HasValue).Aggregate(Expression.AndAlso);
-            return set.IgnoreAutoIncludes().Where(Expression.Lambda<Func<TEntity, bool>>(hasKey, _entity));
-        }
-
-        // A field of a box becomes a parameter, so EF compiles one query for all keys. Equals also suits key types without an operator.
-        private Expression HasValue(IProperty key)
-        {
-            var box = Activator.CreateInstance(typeof(StrongBox<>).MakeGenericType(key.ClrType), entry.Property(key).CurrentValue);
-            var value = Expression.Field(Expression.Constant(box), nameof(StrongBox<>.Value));
-            return Expression.Call(typeof(object), nameof(Equals), [], Expression.Convert(Read(key), typeof(object)), Expression.Convert(value, typeof(object)));
-        }
-
-        private MethodCallExpression Read(IProperty property) => Expression.Call(typeof(EF), nameof(EF.Property), [property.ClrType], _entity, Expression.Constant(property.Name));
+        IQueryable<TEntity> set = of.HasSharedClrType ? context.Set<TEntity>(of.Name) : context.Set<TEntity>();
+        set = Tracks ? set.AsTracking() : set.AsNoTracking();
+        set = HasAutoIncludes ? set : set.IgnoreAutoIncludes();
+        return IgnoresFilters ? set.IgnoreQueryFilters() : set;
     }
 }

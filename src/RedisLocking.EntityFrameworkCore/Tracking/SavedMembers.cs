@@ -16,7 +16,8 @@ internal sealed class SavedMembers
     public void Add(SavedMembers other) => _members.UnionWith(other._members);
 
     /// <summary>Whether all columns of the property are saved.</summary>
-    public bool Contains(EntityEntry entry, IPropertyBase property) => _members.Contains(new(entry.Entity, null)) || _members.Contains(new(entry.Entity, property))
+    public bool Contains(EntityEntry entry, IPropertyBase property) =>
+        _members.Contains(new(entry.Entity, null)) || _members.Contains(new(entry.Entity, property))
         || (property is IComplexProperty complex && complex.ComplexType.Columns().All(column => _members.Contains(new(entry.Entity, column))));
 
     public SavedMembers Copy() => new() { _members = [.. _members] };

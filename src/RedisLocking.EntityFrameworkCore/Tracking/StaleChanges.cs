@@ -6,7 +6,7 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
 /// Finds unsaved changes that would overwrite what another transaction has committed since the entity was loaded. Only changed values count,
-/// not all that <c>Update</c> marks as modified, because a converted value without a comparer differs from every copy that is read again.
+/// not all that <c>Update</c> marks as modified, because the values of an attached entity were never read from the database.
 /// </summary>
 /// <param name="context">The context.</param>
 /// <param name="unsaved">Its entries with changes.</param>
@@ -14,69 +14,72 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// <param name="attached">The entities that were attached, and not loaded.</param>
 internal sealed class StaleChanges(DbContext context, List<EntityEntry> unsaved, SavedMembers saved, HashSet<object> attached)
 {
-    private readonly Lazy<LoadedJson> _json = new(() => new LoadedJson(context, saved));
+    private readonly LoadedValues _values = TrackingHistory.Of(context).Values;
+    private readonly StoredRows _rows = new(context);
     private readonly HashSet<(EntityEntry Owner, INavigation Column)> _checkedJson = [];
+
+    private LoadedJson Json => field ??= new LoadedJson(context, saved, _values);
 
     public async Task<List<EntityEntry>> FindAsync(CancellationToken cancellationToken)
     {
-        var addedOrRemoved = TrackedEntities.Objects(unsaved.Where(entry => entry.State != EntityState.Modified && !entry.Metadata.IsOwned()).SelectMany(WithOwned));
-        var stale = new List<EntityEntry>();
-        foreach (var entry in unsaved.Where(entry => !addedOrRemoved.Contains(entry.Entity)))
-        {
-            var isStale = !entry.Metadata.IsOwned() ? IsEntityStaleAsync(entry, cancellationToken)
-                : entry.Metadata.IsMappedToJson() ? IsJsonStaleAsync(entry, cancellationToken)
-                : IsOwnedStaleAsync(entry, cancellationToken);
-            if (await isStale.ConfigureAwait(false))
-                stale.Add(entry);
-        }
-
-        return stale;
+        var whole = unsaved.Where(entry => entry.State != EntityState.Modified && !entry.Metadata.IsOwned());
+        var addedOrRemoved = TrackedEntities.Objects(whole.SelectMany(Members.WithOwned));
+        var checks = unsaved.Where(entry => !addedOrRemoved.Contains(entry.Entity)).Select(CheckOf).OfType<Check>().ToList();
+        await _rows.ReadAsync(checks.Select(check => check.Row), cancellationToken).ConfigureAwait(false);
+        return [.. checks.Where(check => check.IsStale(_rows.Find(check.Row))).Select(check => check.Changed)];
     }
 
-    private static IEnumerable<EntityEntry> WithOwned(EntityEntry entry) =>
-        entry.Ownerships().SelectMany(navigation => navigation.ObjectsOf(entry.Entity)).Select(entry.Context.Entry).SelectMany(WithOwned).Append(entry);
+    private Check? CheckOf(EntityEntry entry) => !entry.Metadata.IsOwned() ? OfEntity(entry) : entry.Metadata.IsMappedToJson() ? OfJson(entry) : OfOwned(entry);
 
-    private bool IsChanged(PropertyEntry property) => !property.WasLoadedAs(property.CurrentValue) && !LacksOriginalValue(property);
+    private bool IsChanged(PropertyEntry property) =>
+        property.IsModified && !_values.WasLoadedAs(property, property.CurrentValue) && !LacksOriginalValue(property);
 
     private bool LacksOriginalValue(PropertyEntry property) =>
-        property.Metadata.IsShadowProperty() && attached.Contains(property.EntityEntry.Entity) && property.WasLoadedAs(property.Metadata.Sentinel);
+        property.Metadata.IsShadowProperty() && attached.Contains(property.EntityEntry.Entity) && _values.WasLoadedAs(property, property.Metadata.Sentinel);
+
+    private bool Differ(List<PropertyEntry> properties, StoredRow row) =>
+        properties.Exists(property => !_values.WasLoadedAs(property, row.ValueOf(property.Metadata)));
 
     private IEnumerable<PropertyEntry> NotSaved(EntityEntry entry) => entry.Properties.Where(property => !saved.Contains(entry, property.Metadata));
 
     // If the row is gone, the save fails by itself.
-    private async Task<bool> IsEntityStaleAsync(EntityEntry entry, CancellationToken cancellationToken)
+    private Check? OfEntity(EntityEntry entry)
     {
         var changed = NotSaved(entry).Where(IsChanged).ToList();
         var complexes = entry.Metadata.GetComplexProperties().Where(complex => !saved.Contains(entry, complex)).ToList();
-        if (changed.Count + complexes.Count == 0 || await RowQuery.Of(entry).ReadAsync(cancellationToken).ConfigureAwait(false) is not { } row)
-            return false;
+        if (changed.Count + complexes.Count == 0)
+            return null;
 
         var original = complexes.Count > 0 ? entry.OriginalValues.ToObject() : null;
-        return changed.Exists(property => !property.WasLoadedAs(row.ValueOf(property.Metadata)))
-            || complexes.Exists(complex => ComplexValues.Conflict(complex, original!, entry.Entity, row.Entity, member => !saved.Contains(entry, member)));
+        return new(entry, entry, row => row is not null && (Differ(changed, row)
+            || complexes.Exists(complex => ComplexValues.Conflict(complex, original!, entry.Entity, row.Entity, member => !saved.Contains(entry, member)))));
     }
 
     // A replaced object has two entries with one key. The deleted one has the values that were loaded.
-    private async Task<bool> IsOwnedStaleAsync(EntityEntry owned, CancellationToken cancellationToken)
+    private Check? OfOwned(EntityEntry owned)
     {
         if (owned.State == EntityState.Added)
         {
             var key = owned.Metadata.FindPrimaryKey()!;
-            return owned.Metadata.FindOwnership()!.IsUnique
-                && !unsaved.Exists(other => other.State == EntityState.Deleted && other.Metadata == owned.Metadata && other.HasKey(key, owned, key.Properties))
-                && await owned.GetDatabaseValuesAsync(cancellationToken).ConfigureAwait(false) is not null;
+            var isFirst = owned.Metadata.FindOwnership()!.IsUnique
+                && !unsaved.Exists(other => other.State == EntityState.Deleted && other.Metadata == owned.Metadata && other.HasKey(key, owned, key.Properties));
+            return isFirst ? new(owned, owned, row => row is not null) : null;
         }
 
         var overwritten = NotSaved(owned).Where(property => !property.Metadata.IsKey() && (owned.State == EntityState.Deleted || IsChanged(property))).ToList();
-        return overwritten.Count > 0
-            && (await owned.GetDatabaseValuesAsync(cancellationToken).ConfigureAwait(false) is not { } stored || overwritten.Exists(property => !property.WasLoadedAs(stored[property.Metadata])));
+        return overwritten.Count > 0 ? new(owned, owned, row => row is null || Differ(overwritten, row)) : null;
     }
 
     // A save may write the whole column, or find an element by its place. So the column counts as one value.
-    private async Task<bool> IsJsonStaleAsync(EntityEntry owned, CancellationToken cancellationToken) =>
-        (owned.State != EntityState.Modified || owned.Properties.Any(IsChanged))
-        && _json.Value.ColumnOf(owned) is var (owner, column)
-        && _checkedJson.Add((owner, column))
-        && await RowQuery.Of(owner).ReadAsync(cancellationToken).ConfigureAwait(false) is { } row
-        && !_json.Value.IsAsLoaded(owner, column, row.Entity);
+    private Check? OfJson(EntityEntry owned)
+    {
+        if ((owned.State == EntityState.Modified && !owned.Properties.Any(IsChanged)) || Json.ColumnOf(owned) is not var (owner, column))
+            return null;
+        return _checkedJson.Add((owner, column)) ? new(owned, owner, row => row is not null && !Json.IsAsLoaded(owner, column, row.Entity)) : null;
+    }
+
+    /// <param name="Changed">The entry with the change.</param>
+    /// <param name="Row">The entry whose row decides.</param>
+    /// <param name="IsStale">Gets that row, or null if it is gone.</param>
+    private sealed record Check(EntityEntry Changed, EntityEntry Row, Func<StoredRow?, bool> IsStale);
 }

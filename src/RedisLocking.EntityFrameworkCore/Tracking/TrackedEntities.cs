@@ -1,6 +1,5 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
-using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
@@ -10,7 +9,8 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// </summary>
 internal static class TrackedEntities
 {
-    public static List<EntityEntry> Unsaved(DbContext context) => [.. Entries(context).Where(entry => entry.State != EntityState.Unchanged)];
+    /// <summary>The entries that a save would write. If the application has turned off the detection of changes, none are detected here.</summary>
+    public static List<EntityEntry> Unsaved(DbContext context) => [.. context.ChangeTracker.Entries().Where(entry => entry.State != EntityState.Unchanged)];
 
     /// <summary>Names the changes for a message. It has no values, because they may be personal.</summary>
     public static string Describe(IEnumerable<EntityEntry> unsaved) =>
@@ -18,63 +18,48 @@ internal static class TrackedEntities
 
     public static HashSet<object> Objects(IEnumerable<EntityEntry> entries) => new(entries.Select(entry => entry.Entity), ReferenceEqualityComparer.Instance);
 
-    /// <summary>Reads every tracked entity again, with what it owns and the navigations that were loaded. Unsaved changes are lost, and added or removed entities are detached.</summary>
+    /// <summary>
+    /// Reads every tracked entity again, with what it owns and the navigations that were loaded. Unsaved changes are lost, and added or
+    /// removed entities are detached.
+    /// </summary>
     /// <param name="context">The context.</param>
     /// <param name="only">The entities that stay tracked. Null keeps all.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
-    public static async Task ReloadAsync(DbContext context, HashSet<object>? only, CancellationToken cancellationToken)
+    public static Task ReloadAsync(DbContext context, HashSet<object>? only, CancellationToken cancellationToken) =>
+        ReloadAsync(context, only, guard: null, cancellationToken);
+
+    /// <summary>Reloads for a guard, after the changes that EF sees are saved or refused. The changes that EF does not see are kept.</summary>
+    /// <param name="context">The context.</param>
+    /// <param name="saved">What the transaction has saved.</param>
+    /// <param name="isFirstGuard">Whether no lock has passed in the transaction before.</param>
+    /// <param name="cancellationToken">Cancels the queries.</param>
+    /// <exception cref="InvalidOperationException">The database has changed where such a change is.</exception>
+    public static Task RefreshAsync(DbContext context, SavedMembers saved, bool isFirstGuard, CancellationToken cancellationToken) =>
+        ReloadAsync(context, only: null, new(saved, isFirstGuard, context.ChangeTracker.AutoDetectChangesEnabled), cancellationToken);
+
+    private static async Task ReloadAsync(DbContext context, HashSet<object>? only, EntityReload.Guard? guard, CancellationToken cancellationToken)
     {
         var tracker = context.ChangeTracker;
         var timings = (tracker.CascadeDeleteTiming, tracker.DeleteOrphansTiming);
+        using var pause = new DetectionPause(tracker);
+        if (guard is not { DetectsChanges: false })
+            tracker.DetectChanges();
         tracker.CascadeChanges();
 
         // Only the database decides which dependents are gone.
         (tracker.CascadeDeleteTiming, tracker.DeleteOrphansTiming) = (CascadeTiming.Never, CascadeTiming.Never);
         try
         {
-            var entries = Entries(context);
+            List<EntityEntry> entries = [.. tracker.Entries()];
             foreach (var entry in entries.Where(entry => entry.State is EntityState.Added or EntityState.Deleted || only?.Contains(entry.Entity) == false))
                 EntityReload.Forget(entry);
 
-            await ReloadAsync(context, [.. entries.Where(entry => entry.State != EntityState.Detached)], cancellationToken).ConfigureAwait(false);
+            entries.RemoveAll(entry => entry.State == EntityState.Detached);
+            await new EntityReload(context, guard).RunAsync(entries, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
             (tracker.CascadeDeleteTiming, tracker.DeleteOrphansTiming) = timings;
         }
-    }
-
-    private static async Task ReloadAsync(DbContext context, List<EntityEntry> entries, CancellationToken cancellationToken)
-    {
-        // A changed foreign key resets IsLoaded, so the list is made first.
-        var loaded = entries.SelectMany(entry => entry.Navigations).Where(navigation => navigation.IsLoaded && !IsOwnership(navigation.Metadata)).ToList();
-        List<(EntityEntry Entry, object? Stored)> roots = [];
-        foreach (var entry in entries.Where(entry => !entry.Metadata.IsOwned()))
-            roots.Add((entry, await EntityReload.RunAsync(entry, cancellationToken).ConfigureAwait(false)));
-
-        context.ChangeTracker.DetectChanges();
-        context.ChangeTracker.AcceptAllChanges();
-
-        // Tracking queries add the rows that are new.
-        foreach (var (entry, stored) in roots.Where(root => root.Entry.State != EntityState.Detached && root.Entry.Ownerships().Any()))
-        {
-            await RowQuery.Of(entry).TrackAsync(cancellationToken).ConfigureAwait(false);
-            JsonArrays.Restore(entry, stored!);
-        }
-
-        foreach (var navigation in loaded.Where(navigation => navigation.EntityEntry.State != EntityState.Detached && navigation is not ReferenceEntry { CurrentValue: not null }))
-        {
-            navigation.IsLoaded = false;
-            await navigation.LoadAsync(cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    private static bool IsOwnership(INavigationBase navigation) => navigation is INavigation { ForeignKey.IsOwnership: true };
-
-    private static List<EntityEntry> Entries(DbContext context)
-    {
-        if (!context.ChangeTracker.AutoDetectChangesEnabled)
-            context.ChangeTracker.DetectChanges();
-        return [.. context.ChangeTracker.Entries()];
     }
 }

@@ -85,6 +85,38 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
 
     [Theory]
     [MemberData(nameof(Names))]
+    public async Task The_guard_shows_it_also_without_automatic_detection(string change)
+    {
+        _db.ChangeTracker.AutoDetectChangesEnabled = false;
+        await ChangeElsewhereAsync((_, order) => Changes[change](order));
+
+        await GuardAsync();
+
+        _db.ChangeTracker.AutoDetectChangesEnabled = true;
+        await ShouldBeAsStoredAsync();
+    }
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public async Task A_change_that_is_detected_only_after_the_guard_is_saved(string change)
+    {
+        _db.ChangeTracker.AutoDetectChangesEnabled = false;
+        Changes[change](_order);
+        var expected = JsonSerializer.Serialize(_order);
+
+        await GuardAsync();
+
+        JsonSerializer.Serialize(_order).ShouldBe(expected);
+        _db.ChangeTracker.HasChanges().ShouldBeFalse();
+        _db.ChangeTracker.AutoDetectChangesEnabled = true;
+
+        // EF does not detect a new order of JSON elements.
+        if (await _db.SaveChangesAsync() > 0 || change != "JSON elements are reordered")
+            await ShouldBeAsStoredAsync();
+    }
+
+    [Theory]
+    [MemberData(nameof(Names))]
     public async Task A_rollback_takes_back_what_the_handler_has_changed(string change)
     {
         await using var services = new ServiceCollection().AddSingleton(_db).AddFencing<OrdersDb>().BuildServiceProvider();

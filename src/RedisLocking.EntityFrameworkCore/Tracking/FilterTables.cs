@@ -1,0 +1,55 @@
+using System.Linq.Expressions;
+using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace RedisLocking.EntityFrameworkCore.Tracking;
+
+/// <summary>The tables that query filters read through navigations and subqueries. A write to them can hide a row that is itself unchanged.</summary>
+internal static class FilterTables
+{
+    private static readonly ConditionalWeakTable<IModel, Dictionary<IEntityType, string[]>> OfModel = [];
+
+    /// <summary>Returns the tables for each root of a hierarchy whose filters read other rows.</summary>
+    public static Dictionary<IEntityType, string[]> Of(IModel model) => OfModel.GetValue(model, static model => model.GetEntityTypes()
+        .Where(type => type.BaseType is null).Select(type => (Type: type, Tables: Of(type))).Where(filter => filter.Tables.Length > 0).ToDictionary());
+
+    private static string[] Of(IEntityType type)
+    {
+        var finder = new TypeFinder(type.Model);
+        finder.VisitFiltersOf(type);
+        var types = finder.Types.SelectMany(read => read.GetDerivedTypesInclusive());
+        return [.. types.Select(read => read.GetTableName() ?? read.GetViewName()).OfType<string>().Distinct()];
+    }
+
+    private sealed class TypeFinder(IModel model) : ExpressionVisitor
+    {
+        public HashSet<IEntityType> Types { get; } = [];
+
+        public void VisitFiltersOf(IEntityType type)
+        {
+            foreach (var filter in type.GetRootType().GetDeclaredQueryFilters())
+                Visit(filter.Expression?.Body);
+        }
+
+        public override Expression? Visit(Expression? node)
+        {
+            if (node is null or ParameterExpression or UnaryExpression or LambdaExpression)
+                return base.Visit(node);
+
+            var types = node.Type.GenericTypeArguments.Append(node.Type).SelectMany(clrType => model.FindEntityTypes(clrType));
+            foreach (var type in types.Where(type => !type.IsOwned()))
+                Add(type);
+            return node.NodeType == ExpressionType.Extension ? node : base.Visit(node);
+        }
+
+        private void Add(IEntityType type)
+        {
+            if (!Types.Add(type))
+                return;
+
+            Types.UnionWith(type.GetSkipNavigations().Select(navigation => navigation.JoinEntityType));
+            VisitFiltersOf(type);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace RedisLocking.EntityFrameworkCore.Tracking;
+
+/// <summary>
+/// The original values that EF does not keep: the content of an object without a value comparer, and all values of an entity with
+/// <see cref="ChangeTrackingStrategy.ChangingAndChangedNotifications"/>, which is the strategy of change-tracking proxies.
+/// </summary>
+internal sealed class LoadedValues
+{
+    private static readonly ConditionalWeakTable<IEntityType, IPropertyBase[]> MembersThatHideChanges = [];
+
+    private readonly ConditionalWeakTable<object, ValueSnapshot> _ofValue = [];
+    private readonly ConditionalWeakTable<object, Dictionary<IProperty, object?>> _ofEntity = [];
+    private List<(object Value, ValueSnapshot Snapshot)> _saving = [];
+
+    public static bool CanHideChanges(IEntityType type) => MembersOf(type).Length > 0;
+
+    /// <summary>Remembers the content of the values whose changes EF would miss.</summary>
+    public void RememberContents(EntityEntry entry, bool replaces)
+    {
+        if (!CanHideChanges(entry.Metadata))
+            return;
+
+        foreach (var (value, snapshot) in Contents(entry, MembersOf(entry.Metadata)))
+        {
+            if (replaces)
+                _ofValue.AddOrUpdate(value, snapshot);
+            else
+                _ofValue.TryAdd(value, snapshot);
+        }
+    }
+
+    public void RememberOriginals(EntityEntry entry)
+    {
+        if (LacksOriginals(entry))
+            _ofEntity.AddOrUpdate(entry.Entity, entry.Properties.ToDictionary(property => property.Metadata, SnapshotOf));
+    }
+
+    /// <summary>A change inside a value stays unsaved if the save writes only other columns.</summary>
+    public void NoteSaving(IEnumerable<EntityEntry> unsaved) => _saving = [.. unsaved.SelectMany(entry => Contents(entry, Written(entry)))];
+
+    public void NoteSaved()
+    {
+        foreach (var (value, snapshot) in _saving)
+            _ofValue.AddOrUpdate(value, snapshot);
+        _saving = [];
+    }
+
+    public bool WasLoadedAs(PropertyEntry property, object? value) => WasLoadedAs(property.Metadata, OriginalOf(property), value);
+
+    /// <summary>Compares a value with what another one was before any change inside it.</summary>
+    public bool WasLoadedAs(IProperty property, object? loaded, object? value) =>
+        Find(property, loaded)?.Matches(value) ?? ValueSnapshot.AreEqual(property, loaded, value);
+
+    public bool IsChangedInside(IProperty property, object? value) => Find(property, value)?.Matches(value) == false;
+
+    private static bool LacksOriginals(EntityEntry entry) =>
+        entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.ChangingAndChangedNotifications;
+
+    private static IEnumerable<IPropertyBase> Written(EntityEntry entry) =>
+        MembersOf(entry.Metadata).Where(member => entry.State == EntityState.Added || entry.Member(member).IsModified);
+
+    private static object? SnapshotOf(PropertyEntry property) => property.Metadata.GetValueComparer().Snapshot(property.CurrentValue);
+
+    private static IPropertyBase[] MembersOf(IEntityType type) =>
+        MembersThatHideChanges.GetValue(type, static type => [.. type.ValueMembers().Where(CanHideChanges)]);
+
+    private static bool CanHideChanges(IPropertyBase member) =>
+        member is IComplexProperty complex ? complex.ComplexType.ValueMembers().Any(CanHideChanges) : ValueSnapshot.CanHideChanges((IProperty)member);
+
+    private static IEnumerable<(object Value, ValueSnapshot Snapshot)> Contents(EntityEntry entry, IEnumerable<IPropertyBase> members)
+    {
+        foreach (var (property, value) in members.SelectMany(member => member.Scalars(entry.Member(member).CurrentValue)))
+        {
+            if (value is not null && ValueSnapshot.CanHideChanges(property) && new ValueSnapshot(property, value) is { HasFingerprint: true } snapshot)
+                yield return (value, snapshot);
+        }
+    }
+
+    private object? OriginalOf(PropertyEntry property) => !LacksOriginals(property.EntityEntry) ? property.OriginalValue
+        : _ofEntity.TryGetValue(property.EntityEntry.Entity, out var originals) ? originals[property.Metadata]
+        : property.CurrentValue;
+
+    private ValueSnapshot? Find(IProperty property, object? value) =>
+        value is not null && _ofValue.TryGetValue(value, out var snapshot) && snapshot.Property == property ? snapshot : null;
+}

@@ -1,0 +1,129 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace RedisLocking.EntityFrameworkCore.Tracking;
+
+/// <summary>
+/// Finds the writes that a save would leave out because of an earlier reload: changes of an entity that the reload has detached, and values
+/// of an attached entity that it has replaced. Neither is wrong until the application tries to save it.
+/// </summary>
+internal sealed class LostChanges(LoadedValues values)
+{
+    private readonly Dictionary<object, DetachedEntity> _detached = new(ReferenceEqualityComparer.Instance);
+    private readonly List<ReplacedValue> _replaced = [];
+
+    public bool IsEmpty => _detached.Count + _replaced.Count == 0;
+
+    public void NoteDetached(EntityEntry entry, bool wasAdded) => _detached[entry.Entity] = new(entry.Entity, entry.Metadata, wasAdded);
+
+    public void NoteReplaced(EntityEntry entry, IPropertyBase member, bool isFirstGuard) =>
+        _replaced.Add(new(entry.Entity, new(member, entry.Entity), isFirstGuard));
+
+    /// <summary>Changes that a transaction has not saved are given up, and must not stop the saves after it.</summary>
+    public void NoteEndOfTransaction()
+    {
+        foreach (var detached in _detached.Values.Where(detached => detached.IsChanged).ToList())
+            _detached.Remove(detached.Entity);
+    }
+
+    /// <summary>Describes what a save of these entries would lose. Each loss is reported once, so that the context stays usable.</summary>
+    public List<string> Take(List<EntityEntry> entries)
+    {
+        if (IsEmpty)
+            return [];
+
+        var tracked = entries.DistinctBy(entry => entry.Entity, ReferenceEqualityComparer.Instance)
+            .ToDictionary(entry => entry.Entity, ReferenceEqualityComparer.Instance);
+        return [.. TakeDetached(tracked).Concat(TakeReplaced(tracked)).Distinct(StringComparer.Ordinal)];
+    }
+
+    private static IEnumerable<INavigationBase> NavigationsOf(IEntityType type) =>
+        type.GetNavigations().Concat<INavigationBase>(type.GetSkipNavigations()).Where(navigation => !navigation.IsShadowProperty());
+
+    private List<string> TakeDetached(Dictionary<object, EntityEntry> tracked)
+    {
+        var used = _detached.Values.Where(detached => detached.IsChanged || tracked.ContainsKey(detached.Entity)).ToList();
+        var lost = used.FindAll(detached => !tracked.TryGetValue(detached.Entity, out var entry) || IsInsertedAgain(detached, entry, tracked.Values));
+        foreach (var detached in used)
+            _detached.Remove(detached.Entity);
+        return lost.ConvertAll(detached =>
+            $"The guard of a lock has detached an entity of type {detached.Type.ShortName()}, because its row is deleted, hidden by a query filter, "
+            + "or in no table. The application has changed or referenced it since. Load it after the guard, and handle a missing row.");
+    }
+
+    // Add also inserts each untracked entity that the new one refers to. A retry adds its own entities again on purpose.
+    private bool IsInsertedAgain(DetachedEntity detached, EntityEntry entry, IEnumerable<EntityEntry> entries) =>
+        entry.State == EntityState.Added && !detached.WasAdded && !entry.Metadata.IsOwned()
+        && entries.Where(other => other.State == EntityState.Added && !other.Metadata.IsOwned() && !_detached.ContainsKey(other.Entity))
+            .SelectMany(other => NavigationsOf(other.Metadata).SelectMany(navigation => navigation.ObjectsOf(other.Entity)))
+            .Contains(detached.Entity, ReferenceEqualityComparer.Instance);
+
+    private List<string> TakeReplaced(Dictionary<object, EntityEntry> tracked)
+    {
+        _replaced.RemoveAll(replaced => !tracked.ContainsKey(replaced.Entity) && !_detached.ContainsKey(replaced.Entity));
+        var marked = _replaced.Where(replaced => tracked.GetValueOrDefault(replaced.Entity)?.Member(replaced.Stored.Member).IsModified == true).ToHashSet();
+        _replaced.RemoveAll(marked.Contains);
+        return
+        [
+            .. from replaced in marked
+               let entry = tracked[replaced.Entity]
+               where replaced.Stored.Matches(replaced.Entity) && !(replaced.IsFirstGuard && IsUpdatedAfterChange(entry))
+               select $"{entry.Metadata.ShortName()}.{replaced.Stored.Member.Name} is marked as modified, but the guard of a lock has replaced the value "
+                   + "that it was attached with. Attach the entity after the guard, or mark and save it before the guard.",
+        ];
+    }
+
+    // An entity from a cache is attached before the lock, changed under it, and passed to Update. It needs the values of the database.
+    private bool IsUpdatedAfterChange(EntityEntry entry) =>
+        entry.Properties.All(property => property.IsModified || property.Metadata.GetAfterSaveBehavior() != PropertySaveBehavior.Save)
+        && entry.Properties.Any(property => !values.WasLoadedAs(property, property.CurrentValue));
+
+    private sealed class MemberSnapshot(IPropertyBase member, object entity)
+    {
+        private readonly List<ValueSnapshot> _values =
+            [.. member.Scalars(member.ValueOf(entity)).Select(scalar => new ValueSnapshot(scalar.Property, scalar.Value))];
+
+        public IPropertyBase Member => member;
+
+        public bool Matches(object current)
+        {
+            var scalars = member.Scalars(member.ValueOf(current)).ToList();
+            return scalars.Count == _values.Count
+                && scalars.Zip(_values).All(pair => pair.First.Property == pair.Second.Property && pair.Second.Matches(pair.First.Value));
+        }
+    }
+
+    // It is no record, because an entity may have an equality of its own.
+    private sealed class ReplacedValue(object entity, MemberSnapshot stored, bool isFirstGuard)
+    {
+        public object Entity => entity;
+
+        public MemberSnapshot Stored => stored;
+
+        public bool IsFirstGuard => isFirstGuard;
+    }
+
+    private sealed class DetachedEntity
+    {
+        private readonly List<MemberSnapshot> _members;
+        private readonly List<(INavigationBase Navigation, HashSet<object> Objects)> _related;
+
+        public DetachedEntity(object entity, IEntityType type, bool wasAdded)
+        {
+            (Entity, Type, WasAdded) = (entity, type, wasAdded);
+            _members = [.. type.ValueMembers().Where(member => !member.IsShadowProperty()).Select(member => new MemberSnapshot(member, entity))];
+            _related = [.. NavigationsOf(type).Select(navigation => (navigation, navigation.ObjectsOf(entity).ToHashSet(ReferenceEqualityComparer.Instance)))];
+        }
+
+        public object Entity { get; }
+
+        public IEntityType Type { get; }
+
+        public bool WasAdded { get; }
+
+        public bool IsChanged =>
+            !_members.TrueForAll(member => member.Matches(Entity))
+            || !_related.TrueForAll(related => related.Objects.SetEquals(related.Navigation.ObjectsOf(Entity)));
+    }
+}

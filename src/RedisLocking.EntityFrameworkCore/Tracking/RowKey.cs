@@ -1,0 +1,32 @@
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace RedisLocking.EntityFrameworkCore.Tracking;
+
+/// <summary>The values of a primary or foreign key. They are compared as EF compares them.</summary>
+internal readonly record struct RowKey(IReadOnlyList<IProperty> Properties, object?[] Values)
+{
+    public static RowKey Of(EntityEntry entry) => Of(entry, entry.Metadata.FindPrimaryKey()!.Properties);
+
+    public static RowKey Of(EntityEntry entry, IReadOnlyList<IProperty> properties) =>
+        new(properties, [.. properties.Select(property => entry.Property(property).CurrentValue)]);
+
+    public bool Equals(RowKey other)
+    {
+        for (var index = 0; index < Values.Length; index++)
+        {
+            if (!Properties[index].GetKeyValueComparer().Equals(Values[index], other.Values[index]))
+                return false;
+        }
+
+        return true;
+    }
+
+    public override int GetHashCode()
+    {
+        var hash = 0;
+        for (var index = 0; index < Values.Length; index++)
+            hash = HashCode.Combine(hash, Values[index] is { } value ? Properties[index].GetKeyValueComparer().GetHashCode(value) : 0);
+        return hash;
+    }
+}

@@ -1,0 +1,53 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RedisLocking.EntityFrameworkCore.Tracking;
+
+/// <summary>
+/// Finds the entity types that only describe the result of raw SQL. They are mapped to nothing, or to a view or table that does not exist.
+/// The catalog is asked, because a failed query would end the transaction on PostgreSQL.
+/// </summary>
+internal sealed class RowSources(DbContext context)
+{
+    private readonly HashSet<IEntityType> _fromSql = [];
+    private readonly HashSet<IEntityType> _found = [];
+
+    public void NoteFromSql(IEntityType type) => _fromSql.Add(type);
+
+    public async ValueTask<bool> ExistsAsync(IEntityType type, CancellationToken cancellationToken)
+    {
+        if (!_found.Contains(type) && await FindAsync(type, cancellationToken).ConfigureAwait(false))
+            _found.Add(type);
+        return _found.Contains(type);
+    }
+
+    private async Task<bool> FindAsync(IEntityType type, CancellationToken cancellationToken)
+    {
+        if (type.GetSqlQuery() is not null || type.GetFunctionName() is not null)
+            return true;
+        if (type.GetViewName() is { } view)
+            return await IsInCatalogAsync(view, type.GetViewSchema(), cancellationToken).ConfigureAwait(false);
+        if (type.GetTableName() is { } table)
+            return !_fromSql.Contains(type) || await IsInCatalogAsync(table, type.GetSchema(), cancellationToken).ConfigureAwait(false);
+
+        // An abstract type has no table if each derived type has its own.
+        return type.GetDerivedTypes().Any(derived => (derived.GetTableName() ?? derived.GetViewName()) is not null);
+    }
+
+    private async Task<bool> IsInCatalogAsync(string name, string? schema, CancellationToken cancellationToken)
+    {
+        var quoted = context.GetService<ISqlGenerationHelper>().DelimitIdentifier(name, schema);
+        FormattableString? count = context.Database.ProviderName switch
+        {
+            "Npgsql.EntityFrameworkCore.PostgreSQL" => $"SELECT count(to_regclass({quoted})) AS \"Value\"",
+            "Microsoft.EntityFrameworkCore.SqlServer" => $"SELECT COUNT_BIG(OBJECT_ID({quoted})) AS [Value]",
+            "Microsoft.EntityFrameworkCore.Sqlite" => $"SELECT count(*) AS \"Value\" FROM pragma_table_info({name})",
+            _ when schema is null =>
+                (FormattableString)$"SELECT count(*) AS `Value` FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = {name}",
+            _ => null, // The providers for MySQL differ in what they make of a schema.
+        };
+        return count is null || await context.Database.SqlQuery<long>(count).SingleAsync(cancellationToken).ConfigureAwait(false) > 0;
+    }
+}

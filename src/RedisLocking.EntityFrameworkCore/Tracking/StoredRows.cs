@@ -1,0 +1,85 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace RedisLocking.EntityFrameworkCore.Tracking;
+
+/// <summary>An untracked copy of a row. An untracked object has no shadow values, so they are read beside it.</summary>
+internal sealed record StoredRow(object Entity, Dictionary<IProperty, object?>? ShadowValues = null)
+{
+    public bool Has(IProperty property) => !property.IsShadowProperty() || ShadowValues is not null;
+
+    public object? ValueOf(IProperty property) => property.IsShadowProperty() ? ShadowValues![property] : property.ValueOf(Entity);
+}
+
+/// <summary>What the database has for tracked entities, and for owned objects outside of JSON. The rows of one type are read together.</summary>
+internal sealed class StoredRows(DbContext context)
+{
+    private readonly Dictionary<(IEntityType Type, RowKey Key), StoredRow> _rows = [];
+    private readonly Dictionary<object, bool> _passesFilters = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Returns null if the row is gone.</summary>
+    public StoredRow? Find(EntityEntry entry) => _rows.GetValueOrDefault((entry.Metadata, RowKey.Of(entry)));
+
+    /// <summary>Returns null if the filters were not asked.</summary>
+    public bool? PassesFilters(EntityEntry entry) => _passesFilters.TryGetValue(entry.Entity, out var passes) ? passes : null;
+
+    /// <summary>Reads the rows, whatever the query filters say.</summary>
+    public async Task ReadAsync(IEnumerable<EntityEntry> entries, CancellationToken cancellationToken)
+    {
+        foreach (var ofType in entries.Where(entry => Find(entry) is null).GroupBy(entry => entry.Metadata))
+            await ReadAsync(ofType.Key, [.. ofType], ignoresFilters: true, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads the rows, and notes which of them pass the query filters. Only hidden or deleted rows cost a second query.</summary>
+    public async Task ReadWithFiltersAsync(List<EntityEntry> entries, CancellationToken cancellationToken)
+    {
+        foreach (var ofType in entries.GroupBy(entry => entry.Metadata).Where(ofType => ofType.Key.GetRootType().GetDeclaredQueryFilters().Count > 0))
+        {
+            try
+            {
+                await ReadAsync(ofType.Key, [.. ofType], ignoresFilters: false, cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure.GetBaseException() is not (DbException or OperationCanceledException) && failure is not DbException)
+            {
+                // A filter may throw where the application ignores it, for example without a tenant. Any other failure repeats in the next query.
+                continue;
+            }
+
+            foreach (var entry in ofType)
+                _passesFilters[entry.Entity] = Find(entry) is not null;
+        }
+
+        await ReadAsync(entries, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task ReadAsync(IEntityType type, List<EntityEntry> entries, bool ignoresFilters, CancellationToken cancellationToken)
+    {
+        var key = type.FindPrimaryKey()!.Properties;
+        var rows = await QueryAsync(type, entries, ignoresFilters, cancellationToken).ConfigureAwait(false);
+        var keys = rows.ConvertAll(row => new RowKey(key, [.. key.Select(row.ValueOf)]));
+        foreach (var (row, ofRow) in rows.Zip(keys))
+            _rows[(type, ofRow)] = row;
+        if (type.IsOwned() || entries.Select(RowKey.Of).ToHashSet().IsSupersetOf(keys))
+            return;
+
+        // The database has matched a key that differs in .NET, for example by its case. Only a query for one key tells whose row that is.
+        foreach (var entry in entries.FindAll(entry => Find(entry) is null))
+        {
+            if (await QueryAsync(type, [entry], ignoresFilters, cancellationToken).ConfigureAwait(false) is [var row])
+                _rows[(type, RowKey.Of(entry))] = row;
+        }
+    }
+
+    // Owned objects are read by the key of their owner, which usually has one column.
+    private async Task<List<StoredRow>> QueryAsync(IEntityType type, List<EntityEntry> entries, bool ignoresFilters, CancellationToken cancellationToken)
+    {
+        var query = new RowQuery(context, type) { IgnoresFilters = ignoresFilters };
+        var by = type.FindOwnership()?.Properties ?? type.FindPrimaryKey()!.Properties;
+        var shadows = type.GetProperties().Where(property => property.IsShadowProperty()).ToList();
+        var keys = entries.Select(entry => RowKey.Of(entry, by));
+        var rows = await query.ReadAsync(by, keys, shadows.Select(query.Read), cancellationToken).ConfigureAwait(false);
+        return [.. rows.Where(row => row[0] is not null).Select(row => new StoredRow(row[0]!, shadows.Zip(row.Skip(1)).ToDictionary()))];
+    }
+}

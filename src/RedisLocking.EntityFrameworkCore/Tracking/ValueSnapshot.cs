@@ -1,0 +1,68 @@
+using System.Collections;
+using System.Security.Cryptography;
+using System.Text.Json;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace RedisLocking.EntityFrameworkCore.Tracking;
+
+/// <summary>
+/// The value of a property at one moment. EF compares an object without a value comparer by reference, so it misses a change inside, and two
+/// reads of one row differ. Such a value is compared by a fingerprint of what the database would get.
+/// </summary>
+internal sealed class ValueSnapshot
+{
+    private static readonly JsonSerializerOptions Json = new() { IncludeFields = true };
+
+    private readonly object? _copy;
+    private readonly object? _fingerprint;
+
+    public ValueSnapshot(IProperty property, object? value)
+    {
+        Property = property;
+        _copy = property.GetValueComparer().Snapshot(value);
+        _fingerprint = ReferenceEquals(_copy, value) && CanHideChanges(property) ? FingerprintOf(property, value) : null;
+    }
+
+    public IProperty Property { get; }
+
+    /// <summary>Whether EF would miss a change inside the value.</summary>
+    public bool HasFingerprint => _fingerprint is not null;
+
+    public static bool CanHideChanges(IProperty property) =>
+        !property.ClrType.IsValueType && property.ClrType != typeof(string) && !property.IsKey() && !property.IsConcurrencyToken
+        && (property.GetElementType() is null || property.GetValueConverter() is not null) && HasStoredForm(property);
+
+    public static bool AreEqual(IProperty property, object? left, object? right) => property.GetValueComparer().Equals(left, right)
+        || (HasStoredForm(property) && FingerprintOf(property, left) is { } fingerprint && AreSame(fingerprint, FingerprintOf(property, right)));
+
+    /// <summary>A converter that encrypts gives another result each time, so two reads of its value may always differ.</summary>
+    public static bool IsComparable(IProperty property, object? value) =>
+        !CanHideChanges(property) || AreSame(FingerprintOf(property, value), FingerprintOf(property, value));
+
+    public bool Matches(object? value) => _fingerprint is null
+        ? AreEqual(Property, _copy, value)
+        : AreSame(_fingerprint, FingerprintOf(Property, value)) || (!IsComparable(Property, value) && Property.GetValueComparer().Equals(_copy, value));
+
+    // Npgsql maps any class to JSON without a converter.
+    private static bool HasStoredForm(IProperty property) => property.ClrType == typeof(byte[])
+        || property.FindRelationalTypeMapping() is { Converter: not null } or { StoreType: "json" or "jsonb" };
+
+    private static bool AreSame(object? left, object? right) => StructuralComparisons.StructuralEqualityComparer.Equals(left, right);
+
+    private static object? FingerprintOf(IProperty property, object? value)
+    {
+        try
+        {
+            var stored = property.GetTypeMapping().Converter is { } converter ? converter.ConvertToProvider(value)
+                : value is null or byte[] or string ? value
+                : JsonSerializer.Serialize(value, Json);
+            return stored is byte[] bytes ? Convert.ToBase64String(SHA256.HashData(bytes)) : stored;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // An application that only reads a value needs no way to write it. The new object equals no other fingerprint.
+            return new object();
+        }
+    }
+}

@@ -1,0 +1,227 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
+
+// Rows that are deleted, hidden by a filter, or in no table.
+public abstract partial class MarketTests
+{
+    private static readonly Dictionary<string, Action<MarketDb, Offer>> Uses = new()
+    {
+        ["a property"] = (_, offer) => offer.Stock--,
+        ["inside a value"] = (_, offer) => offer.Words.Add("sale"),
+        ["a navigation"] = (_, offer) => offer.Tags.Add(new()),
+        ["a reference from a new entity"] = (db, offer) => db.Add(new Sale { Offer = offer }),
+    };
+
+    public static TheoryData<string> UseNames => [.. Uses.Keys];
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_row_that_was_loaded_while_it_was_hidden_can_be_restored(bool bySeller)
+    {
+        await ChangeElsewhereAsync(offer => (offer.Seller.IsBlocked, offer.DeletedAt) = (bySeller, bySeller ? null : DateTime.UtcNow));
+        var offer = await LoadHiddenAsync(_db);
+
+        await SaveGuardedAsync(() => (offer.Seller.IsBlocked, offer.DeletedAt) = (false, null));
+
+        (await _db.Offers.AnyAsync(stored => stored.Id == _id)).ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData("a time that the database rounds")]
+    [InlineData("its seller")]
+    [InlineData("its seller in bulk")]
+    public async Task A_row_that_the_handler_has_hidden_stays_tracked(string by)
+    {
+        await GuardedAsync(async () =>
+        {
+            var offer = await _db.Offers.Include(offer => offer.Seller).SingleAsync(offer => offer.Id == _id);
+            if (by == "its seller")
+                offer.Seller.IsBlocked = true;
+            else if (by == "its seller in bulk")
+                await _db.Sellers.Where(seller => seller.Id == _sellerId).ExecuteUpdateAsync(set => set.SetProperty(seller => seller.IsBlocked, true));
+            else
+                offer.DeletedAt = new DateTime(2020, 1, 1, 0, 0, 0, DateTimeKind.Utc).AddTicks(7);
+            await GuardAsync();
+            await GuardAsync();
+            offer.Refund = 5;
+            await _db.SaveChangesAsync();
+        });
+
+        (await StoredAsync()).Refund.ShouldBe(5);
+    }
+
+    [Fact]
+    public async Task A_row_that_was_hidden_stays_tracked_when_its_restore_is_rolled_back()
+    {
+        await ChangeElsewhereAsync(offer => offer.DeletedAt = DateTime.UtcNow);
+        var offer = await LoadHiddenAsync(_db);
+        await using var services = new ServiceCollection().AddSingleton(_db).AddFencing<MarketDb>().BuildServiceProvider();
+
+        await ((IFencedWork)new FencedAttribute<MarketDb>()).RunAsync(services, async transaction =>
+        {
+            await transaction.GuardAsync(FakeLease.New());
+            offer.DeletedAt = null;
+            return await _db.SaveChangesAsync();
+        });
+
+        offer.DeletedAt.ShouldNotBeNull();
+        _db.Entry(offer).State.ShouldBe(EntityState.Unchanged);
+    }
+
+    [Fact]
+    public async Task A_row_that_a_filter_over_a_navigation_now_hides_is_no_longer_found()
+    {
+        await _db.Sellers.IgnoreQueryFilters().CountAsync();
+        await LoadAsync();
+        await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = true);
+
+        await GuardedAsync(async () => (await _db.Offers.FindAsync(_id)).ShouldBeNull());
+    }
+
+    [Fact]
+    public Task A_nested_guard_sees_that_a_filter_over_a_navigation_now_hides_a_row() => GuardedAsync(async () =>
+    {
+        await LoadAsync();
+        _db.Add(new Sale());
+        await _db.SaveChangesAsync();
+        await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = true);
+
+        await GuardAsync();
+
+        (await _db.Offers.FindAsync(_id)).ShouldBeNull();
+    });
+
+    [Fact]
+    public async Task A_filter_that_throws_does_not_stop_an_application_that_ignores_it()
+    {
+        await ElsewhereAsync(db => db.Add(new Keyed<long> { Id = _id }));
+        var row = await _db.Set<Keyed<long>>().IgnoreQueryFilters().SingleAsync(row => row.Id == _id);
+
+        await SaveGuardedAsync(() => row.Number++);
+
+        _db.Entry(row).State.ShouldBe(EntityState.Unchanged);
+    }
+
+    [Theory]
+    [MemberData(nameof(UseNames))]
+    public async Task The_use_of_a_deleted_row_fails_the_transaction_even_if_it_is_caught(string use)
+    {
+        var (offer, sale) = (await LoadAsync(), new Sale { Id = -_id });
+        await DeleteElsewhereAsync();
+
+        await ShouldRefuseAsync(() => GuardedAsync(async () =>
+        {
+            _db.Add(sale);
+            await _db.SaveChangesAsync();
+            Uses[use](_db, offer);
+            await ShouldRefuseAsync(() => _db.SaveChangesAsync(), "detached an entity of type Offer");
+        }), "detached an entity of type Offer");
+
+        (await _db.Set<Sale>().AnyAsync(stored => stored.Id == sale.Id)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task The_change_of_an_owned_object_that_was_removed_is_refused()
+    {
+        var address = (await LoadAsync()).Address!;
+        await ChangeElsewhereAsync(offer => offer.Address = null);
+
+        await ShouldRefuseAsync(() => SaveGuardedAsync(() => address.Number++), "detached an entity of type Address");
+    }
+
+    [Fact]
+    public async Task The_change_of_a_hidden_row_is_refused_once_after_the_transaction()
+    {
+        var offer = await LoadAsync();
+        await ChangeElsewhereAsync(offer => offer.DeletedAt = DateTime.UtcNow);
+        await SaveGuardedAsync(() => _db.Add(new Sale()));
+
+        offer.Stock--;
+
+        await ShouldRefuseAsync(() => _db.SaveChangesAsync(), "detached an entity of type Offer");
+        await _db.SaveChangesAsync();
+    }
+
+    [Fact]
+    public async Task A_change_of_a_deleted_row_that_is_rolled_back_does_not_stop_later_saves()
+    {
+        var offer = await LoadAsync();
+        await DeleteElsewhereAsync();
+        await using (await _db.Database.BeginTransactionAsync())
+        {
+            await GuardAsync();
+            offer.Stock--;
+        }
+
+        _db.Add(new Sale());
+        (await _db.SaveChangesAsync()).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_retry_adds_again_what_was_rolled_back()
+    {
+        var offer = new Offer { Seller = await _db.Sellers.SingleAsync(seller => seller.Id == _sellerId) };
+        var seller = offer.Seller;
+        await using (await _db.Database.BeginTransactionAsync())
+        {
+            await GuardAsync();
+            _db.Add(new Sale { Offer = offer });
+            await _db.SaveChangesAsync();
+        }
+
+        await SaveGuardedAsync(() => (offer.Seller, _) = (seller, _db.Add(new Sale { Offer = offer })));
+
+        (await _db.Offers.CountAsync(stored => stored.Seller.Id == _sellerId)).ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task The_next_user_of_a_pooled_context_inherits_nothing()
+    {
+        var pool = new PooledDbContextFactory<MarketDb>(Options(_database).UseFencing().Options);
+        await _db.DisposeAsync();
+        var first = _db = pool.CreateDbContext();
+        var offer = await LoadAsync();
+        await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = true);
+        await GuardedAsync(() => Task.CompletedTask);
+        await _db.DisposeAsync();
+        offer.Stock--;
+
+        (_db = pool.CreateDbContext()).ShouldBeSameAs(first);
+        await _db.SaveChangesAsync();
+        await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = false);
+        await LoadAsync();
+        await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = true);
+        await GuardedAsync(async () => (await _db.Offers.FindAsync(_id)).ShouldBeNull());
+    }
+
+    [Theory]
+    [InlineData("MissingView")]
+    [InlineData("MissingTable")]
+    [InlineData("Unmapped")]
+    public async Task A_result_without_a_table_is_read_anew_after_the_guard(string type)
+    {
+        await ReadAsync(5);
+
+        await GuardedAsync(async () => (await ReadAsync(6)).Stock.ShouldBe(6));
+
+        async Task<Result> ReadAsync(int stock) =>
+            (await _db.Set<Result>(type).FromSqlRaw(Quoted("SELECT 1 AS \"Id\", {0} AS \"Stock\""), stock).ToListAsync()).Single();
+    }
+
+    [Fact]
+    public async Task Rows_of_a_view_and_of_raw_SQL_are_reloaded_if_their_source_exists()
+    {
+        await _db.Database.ExecuteSqlRawAsync(Quoted("CREATE VIEW offer_stocks AS SELECT \"Id\", \"Stock\" FROM \"Offers\""));
+        var row = await _db.Set<Result>("View").SingleAsync(row => row.Id == _id);
+        var sellers = await _db.Sellers.FromSqlRaw(Quoted("SELECT * FROM \"Sellers\" WHERE \"Id\" = {0}"), _sellerId).ToListAsync();
+        await ChangeElsewhereAsync(offer => (offer.Stock, offer.Seller.IsBlocked) = (7, true));
+
+        await GuardedAsync(() => Task.CompletedTask);
+
+        (row.Stock, sellers.Single().IsBlocked).ShouldBe((7, true));
+    }
+
+    private string Quoted(string sql) => _database.IsMySql ? sql.Replace('"', '`') : sql;
+}

@@ -1,0 +1,113 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
+
+// The rows of one type are read together. The counts leave out the statement of the fence, which EF does not send.
+public abstract partial class MarketTests
+{
+    [Fact]
+    public async Task A_guard_reads_a_thousand_entities_with_owned_types_and_navigations_in_a_few_queries()
+    {
+        await ElsewhereAsync(async db =>
+        {
+            var (seller, tag) = (await db.Sellers.FindAsync(_sellerId), new Tag());
+            db.AddRange(Enumerable.Range(1, 999).Select(_ => new Offer { Seller = seller!, Address = new(), Notes = { new() }, Tags = { tag } }));
+        });
+        var seller = await _db.Sellers.Include(seller => seller.Offers).ThenInclude(offer => offer.Tags).SingleAsync(seller => seller.Id == _sellerId);
+        await ChangeElsewhereAsync(offer =>
+        {
+            offer.Address!.Number = 7;
+            offer.Notes.Add(new());
+            offer.Tags.Add(new());
+            offer.Seller.Offers.Add(new());
+        });
+
+        // Four types of entities with two queries for the links, the notes, the new note, and two navigations.
+        (await CountAsync(() => GuardedAsync(() => Task.CompletedTask))).ShouldBe(9);
+
+        var changed = seller.Offers.Single(offer => offer.Id == _id);
+        (seller.Offers.Count, changed.Address!.Number, changed.Notes.Count, changed.Tags.Count).ShouldBe((1001, 7, 1, 1));
+    }
+
+    [Fact]
+    public async Task A_guard_reads_a_thousand_composite_keys_in_two_queries_and_compares_their_changes_in_two_more()
+    {
+        var row = Guid.NewGuid();
+        await ElsewhereAsync(db => db.AddRange(Enumerable.Range(1, 1000).Select(place => new Seat { Row = row, Place = place })));
+        var seats = await _db.Set<Seat>().Where(seat => seat.Row == row).ToListAsync();
+        await ElsewhereAsync(db => db.Set<Seat>().Where(seat => seat.Row == row)
+            .ExecuteUpdateAsync(set => set.SetProperty(seat => seat.Number, seat => seat.Place)));
+        await using var transaction = await _db.Database.BeginTransactionAsync();
+
+        (await CountAsync(GuardAsync)).ShouldBe(2);
+        seats.ShouldAllBe(seat => seat.Number == seat.Place);
+
+        seats.ForEach(seat => seat.Number++);
+        await ElsewhereAsync(db => db.Set<Seat>().Find(row, 1000)!.Number = 0);
+        (await CountAsync(() => ShouldRefuseAsync(GuardAsync, "Seat is Modified"))).ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData(true, 899)]
+    [InlineData(false, 1199)]
+    public async Task Three_hundred_nested_requests_make_at_most_twice_the_queries_of_the_unfenced_handler(bool eachSaves, int queries)
+    {
+        var sellers = Enumerable.Range(1, 300).Select(_ => new Seller()).ToList();
+        await ElsewhereAsync(db => db.AddRange(sellers));
+
+        var count = await CountAsync(() => GuardedAsync(async () =>
+        {
+            foreach (var seller in sellers)
+            {
+                await GuardAsync();
+                (await _db.Sellers.FindAsync(seller.Id))!.IsBlocked = true;
+                if (eachSaves || seller == sellers[^1])
+                    await _db.SaveChangesAsync();
+            }
+        }));
+
+        count.ShouldBeLessThanOrEqualTo(queries);
+    }
+
+    [Fact]
+    public async Task Keys_of_every_kind_are_read_together()
+    {
+        await ShouldReloadTogetherAsync(new OrderId(Guid.NewGuid()), new OrderId(Guid.NewGuid()));
+        await ShouldReloadTogetherAsync<byte[]>([1], [1, 2]);
+        await ShouldReloadTogetherAsync(DayOfWeek.Monday, DayOfWeek.Friday);
+        await ShouldReloadTogetherAsync("one", "it's two");
+    }
+
+    [Fact]
+    public async Task A_key_that_only_the_database_takes_for_equal_is_not_deleted()
+    {
+        if (provider == Provider.PostgreSql)
+            return; // Its default collation tells the cases apart.
+
+        await ElsewhereAsync(db => db.AddRange(new Keyed<string> { Id = "left", Number = 1 }, new Keyed<string> { Id = "right", Number = 2 }));
+        Keyed<string>[] rows = [new() { Id = "LEFT" }, new() { Id = "RIGHT" }];
+        _db.AttachRange(rows);
+
+        await GuardedAsync(() => Task.CompletedTask);
+
+        rows.Select(row => row.Number).ShouldBe([1, 2]);
+    }
+
+    private async Task ShouldReloadTogetherAsync<TKey>(params TKey[] keys)
+    {
+        var rows = keys.Select(key => new Keyed<TKey> { Id = key }).ToList();
+        _db.ChangeTracker.Clear();
+        _db.AddRange(rows);
+        await _db.SaveChangesAsync();
+        await ElsewhereAsync(db => db.UpdateRange(keys.Select(key => new Keyed<TKey> { Id = key, Number = 7 })));
+
+        (await CountAsync(() => GuardedAsync(() => Task.CompletedTask))).ShouldBe(1);
+
+        rows.ShouldAllBe(row => row.Number == 7);
+    }
+
+    private async Task<int> CountAsync(Func<Task> act)
+    {
+        _commands.Count = 0;
+        await act();
+        return _commands.Count;
+    }
+}

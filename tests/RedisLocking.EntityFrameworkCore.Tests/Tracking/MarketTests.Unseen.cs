@@ -1,0 +1,198 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
+
+// Changes that EF has not seen when a guard reloads.
+public abstract partial class MarketTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_change_inside_a_value_survives_guards_until_it_is_marked(bool beforeTheLock)
+    {
+        var offer = await LoadAsync();
+        if (beforeTheLock)
+            Change();
+
+        await GuardedAsync(async () =>
+        {
+            if (!beforeTheLock)
+                Change();
+            offer.Stock--;
+            await GuardAsync();
+            await ChangeElsewhereAsync(offer => offer.Refund = 3);
+            await GuardAsync();
+            _db.Update(offer);
+            await _db.SaveChangesAsync();
+        });
+
+        var stored = await StoredAsync();
+        (stored.Stock, stored.Refund, stored.Words[^1], stored.Picture[0]).ShouldBe((99, 3, "sale", (byte)2));
+        stored.Details!.Number.ShouldBe(provider == Provider.PostgreSql ? 4 : 0);
+
+        void Change()
+        {
+            offer.Words.Add("sale");
+            (offer.Picture[0], offer.Details!.Number) = (2, 4);
+        }
+    }
+
+    [Fact]
+    public async Task A_value_that_has_not_changed_stays_the_same_object()
+    {
+        var offer = await LoadAsync();
+        var words = offer.Words;
+
+        await GuardedAsync(() => Task.CompletedTask);
+
+        offer.Words.ShouldBeSameAs(words);
+    }
+
+    [Fact]
+    public async Task A_change_inside_a_value_that_another_holder_has_changed_is_refused()
+    {
+        (await LoadAsync()).Words.Add("mine");
+        await ChangeElsewhereAsync(offer => offer.Words = ["theirs"]);
+
+        await ShouldRefuseAsync(() => GuardedAsync(() => Task.CompletedTask), "EF has not detected: Offer.Words");
+    }
+
+    [Fact]
+    public async Task A_value_that_was_saved_gets_the_later_change_of_another_holder()
+    {
+        var offer = await LoadAsync();
+        offer.Words.Add("mine");
+        _db.Update(offer);
+        await _db.SaveChangesAsync();
+        await ChangeElsewhereAsync(offer => (offer.Words, offer.Secret) = (["theirs"], ["theirs"]));
+
+        await GuardedAsync(() => Task.CompletedTask);
+
+        (offer.Words.Single(), offer.Secret.Single()).ShouldBe(("theirs", "theirs"));
+    }
+
+    [Fact]
+    public async Task A_nested_guard_saves_a_converted_value_that_was_replaced()
+    {
+        await GuardedAsync(async () =>
+        {
+            (await LoadAsync()).Words = ["mine"];
+            await GuardAsync();
+        });
+
+        (await StoredAsync()).Words.ShouldBe(["mine"]);
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public async Task A_value_that_was_attached_cannot_be_marked_after_a_guard_has_replaced_it(bool beforeTheLock, bool byUpdate)
+    {
+        var seller = new Seller { Id = _sellerId, IsBlocked = true };
+        if (beforeTheLock)
+            _db.Attach(seller);
+
+        await ShouldRefuseAsync(() => GuardedAsync(async () =>
+        {
+            _db.Attach(seller);
+            await GuardAsync();
+            if (byUpdate)
+                _db.Update(seller);
+            else
+                _db.Entry(seller).Property(seller => seller.IsBlocked).IsModified = true;
+            await _db.SaveChangesAsync();
+        }), "Seller.IsBlocked is marked as modified");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_entity_from_a_cache_is_changed_from_its_current_values(bool byUpdate)
+    {
+        var offer = _db.Attach(await StoredAsync()).Entity;
+        await ChangeElsewhereAsync(offer => (offer.Stock, offer.Refund) = (50, 3));
+
+        await SaveGuardedAsync(() => _ = (offer.Stock--, byUpdate ? _db.Update(offer) : null));
+
+        var stored = await StoredAsync();
+        (stored.Stock, stored.Refund).ShouldBe((49, 3));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Without_automatic_detection_a_change_is_saved_only_if_the_application_detects_it(bool detects)
+    {
+        _db.ChangeTracker.AutoDetectChangesEnabled = false;
+
+        await GuardedAsync(async () =>
+        {
+            var offer = await LoadAsync();
+            (offer.Stock, offer.Address!.Number) = (10, 11);
+            _db.Add(new Sale());
+            await _db.SaveChangesAsync();
+            await ChangeElsewhereAsync(offer => offer.Refund = 3);
+            await GuardAsync();
+            (offer.Stock, offer.Refund, _db.ChangeTracker.AutoDetectChangesEnabled).ShouldBe((10, 3, false));
+            if (detects)
+                _db.ChangeTracker.DetectChanges();
+            await _db.SaveChangesAsync();
+        });
+
+        var stored = await StoredAsync();
+        (stored.Stock, stored.Address!.Number).ShouldBe(detects ? (10, 11) : (100, 0));
+    }
+
+    [Fact]
+    public async Task Without_automatic_detection_the_other_entities_are_reloaded()
+    {
+        _db.ChangeTracker.AutoDetectChangesEnabled = false;
+        var offer = await LoadHiddenAsync(_db);
+        offer.Seller.IsBlocked = true;
+        await ChangeElsewhereAsync(offer => (offer.Stock, offer.Address!.Number) = (7, 8));
+
+        await GuardedAsync(() => _db.SaveChangesAsync());
+
+        (offer.Stock, offer.Address!.Number, offer.Seller.IsBlocked, (await StoredAsync()).Seller.IsBlocked).ShouldBe((7, 8, true, false));
+    }
+
+    [Fact]
+    public async Task Without_automatic_detection_a_change_of_a_column_that_another_holder_has_changed_is_refused()
+    {
+        _db.ChangeTracker.AutoDetectChangesEnabled = false;
+        (await LoadAsync()).Stock--;
+        await ChangeElsewhereAsync(offer => offer.Stock = 7);
+
+        await ShouldRefuseAsync(() => GuardedAsync(() => Task.CompletedTask), "EF has not detected: Offer is Modified");
+    }
+
+    [Fact]
+    public async Task An_entity_with_notifications_is_reloaded_and_saved_by_a_nested_guard()
+    {
+        await ElsewhereAsync(db => db.Add(new Counter { Id = _id, Lines = { new() } }));
+        var counter = await _db.Set<Counter>().Include(counter => counter.Lines).SingleAsync(counter => counter.Id == _id);
+        await ElsewhereAsync(db =>
+        {
+            var other = db.Set<Counter>().Include(counter => counter.Lines).Single(counter => counter.Id == _id);
+            (other.Number, other.Lines[0]) = (5, new() { Number = 9 });
+        });
+
+        await GuardedAsync(async () =>
+        {
+            counter.Number++;
+            await GuardAsync();
+        });
+
+        counter.Lines.Single().Number.ShouldBe(9);
+        (await _db.Set<Counter>().AsNoTracking().SingleAsync(stored => stored.Id == _id)).Number.ShouldBe(6);
+    }
+
+    [Fact]
+    public Task A_nested_guard_refuses_a_stale_change_of_an_entity_with_notifications() => ShouldRefuseAsync(() => GuardedAsync(async () =>
+    {
+        await ElsewhereAsync(db => db.Add(new Counter { Id = _id }));
+        (await _db.Set<Counter>().FindAsync(_id))!.Number++;
+        await ElsewhereAsync(db => db.Set<Counter>().Find(_id)!.Number = 5);
+        await GuardAsync();
+    }), "Counter is Modified");
+}

@@ -1,0 +1,104 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
+
+/// <summary>A request that meets no other holder ends as on plain EF Core. No reload drops or hides a change in silence.</summary>
+public abstract partial class MarketTests(Databases databases, Provider provider) : IAsyncLifetime
+{
+    private readonly CommandCounter _commands = new();
+    private TestDatabase _database = null!;
+    private MarketDb _db = null!;
+    private int _id;
+    private int _sellerId;
+
+    public async ValueTask InitializeAsync()
+    {
+        _database = await databases.OfClassAsync(provider, GetType(), database => new MarketDb(Options(database).Options));
+        var offer = new Offer { Seller = new(), Address = new() };
+        await ElsewhereAsync(db => db.Add(offer));
+        (_id, _sellerId) = (offer.Id, offer.Seller.Id);
+        _db = new(Options(_database).UseFencing().AddInterceptors(_commands).Options);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        return _db.DisposeAsync();
+    }
+
+    private static DbContextOptionsBuilder<MarketDb> Options(TestDatabase database) => database.Provider == Provider.PostgreSql
+        ? database.Options<MarketDb>().UseNpgsql(npgsql => npgsql.ConfigureDataSource(source => source.EnableDynamicJson()))
+        : database.Options<MarketDb>();
+
+    private static async Task ShouldRefuseAsync(Func<Task> act, string reason) =>
+        (await Should.ThrowAsync<InvalidOperationException>(act)).Message.ShouldContain(reason);
+
+    private Task<Offer> LoadAsync() => _db.Offers.SingleAsync(offer => offer.Id == _id);
+
+    private Task<Offer> LoadHiddenAsync(MarketDb db) => db.Offers.IgnoreQueryFilters().Include(offer => offer.Seller).SingleAsync(offer => offer.Id == _id);
+
+    private Task GuardAsync() => _db.GuardAsync(FakeLease.New());
+
+    private async Task GuardedAsync(Func<Task> handler)
+    {
+        await using var transaction = await _db.Database.BeginTransactionAsync();
+        await GuardAsync();
+        await handler();
+        await transaction.CommitAsync();
+    }
+
+    private Task SaveGuardedAsync(Action change) => GuardedAsync(() =>
+    {
+        change();
+        return _db.SaveChangesAsync();
+    });
+
+    private async Task<Offer> StoredAsync()
+    {
+        await using var db = new MarketDb(Options(_database).Options);
+        return await LoadHiddenAsync(db);
+    }
+
+    private Task ChangeElsewhereAsync(Action<Offer> change) => ElsewhereAsync(async db => change(await LoadHiddenAsync(db)));
+
+    private Task DeleteElsewhereAsync() => ElsewhereAsync(async db => { db.Remove(await LoadHiddenAsync(db)); });
+
+    private Task ElsewhereAsync(Action<MarketDb> change) => ElsewhereAsync(db =>
+    {
+        change(db);
+        return Task.CompletedTask;
+    });
+
+    // SQLite has one writer at a time, so the change joins an open transaction. The first context cannot tell it from a commit of another one.
+    private async Task ElsewhereAsync(Func<MarketDb, Task> change)
+    {
+        await using var other = new MarketDb(Options(_database).Options);
+        if (_db?.Database.CurrentTransaction is { } open)
+        {
+            other.Database.SetDbConnection(_db.Database.GetDbConnection());
+            await other.Database.UseTransactionAsync(open.GetDbTransaction());
+        }
+
+        await change(other);
+        await other.SaveChangesAsync();
+    }
+
+    private sealed class CommandCounter : IDbCommandInterceptor
+    {
+        public int Count { get; set; }
+
+        public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
+        {
+            Count++;
+            return result;
+        }
+    }
+}
+
+public sealed class PostgreSqlMarketTests(Databases databases) : MarketTests(databases, Provider.PostgreSql);
+
+public sealed class MySqlConnectorMarketTests(Databases databases) : MarketTests(databases, Provider.MySqlConnector);
+
+public sealed class SqliteMarketTests(Databases databases) : MarketTests(databases, Provider.Sqlite);
