@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.EntityFrameworkCore.Tables;
+using RedisLocking.EntityFrameworkCore.Tracking;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
@@ -29,6 +30,7 @@ internal sealed class FencingOptionsExtension(TimeSpan? idleLimit, bool guardsOw
     public void ApplyServices(IServiceCollection services)
     {
         services.AddSingleton<IInterceptor, FencingInterceptor>();
+        services.AddSingleton<IInterceptor, TrackingInterceptor>();
         services.AddSingleton<IInterceptor, RawSqlTags>();
         if (guardsOwnTransactions)
             services.AddSingleton<IInterceptor, OwnTransactionInterceptor>();
