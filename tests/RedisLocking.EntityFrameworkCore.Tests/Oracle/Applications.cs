@@ -1,0 +1,70 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.Testing;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>The applications of one process. Each is built when it is first needed, and all have the same locks.</summary>
+/// <param name="database">The default database.</param>
+/// <param name="now">The time of the process, which stands still. The process with the later time gets the greater tokens.</param>
+internal sealed class Applications(TestDatabase database, DateTimeOffset now) : IAsyncDisposable
+{
+    private readonly Dictionary<(Fencing, Mapping, Settings), ServiceProvider> _built = [];
+
+    public TestLocks Locks { get; } = new(new ManualTime(now));
+
+    public static void Configure(DbContextOptionsBuilder options, TestDatabase database, ShopModel model, bool retries)
+    {
+        database.Configure(options);
+        options.UseSnakeCaseNamingConvention().ReplaceService<IModelCacheKeyFactory, OracleDb.ModelKeys>().AddInterceptors(new CommandWatcher(model));
+        if (model.Mapping == Mapping.LazyLoadingProxies)
+            options.UseLazyLoadingProxies();
+        if (model.Mapping == Mapping.ChangeTrackingProxies)
+            options.UseChangeTrackingProxies();
+        if (retries)
+        {
+            var relational = RelationalOptionsExtension.Extract(options.Options).WithExecutionStrategyFactory(dependencies => new RetryFaults(dependencies));
+            ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension((dynamic)relational);
+        }
+    }
+
+    public IServiceProvider Get(Fencing fencing, Mapping mapping, Settings settings)
+    {
+        var key = (fencing, mapping, settings & (Settings.RetryingStrategy | Settings.PooledContexts));
+        return _built.TryGetValue(key, out var services) ? services : _built[key] = Build(fencing, mapping, settings);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var services in _built.Values)
+            await services.DisposeAsync();
+        await Locks.DisposeAsync();
+    }
+
+    private ServiceProvider Build(Fencing fencing, Mapping mapping, Settings settings)
+    {
+        var services = new ServiceCollection().AddLogging().AddTestLocking(Locks);
+        if (settings.HasFlag(Settings.PooledContexts))
+            services.AddDbContextPool<OracleDb>(Options);
+        else
+            services.AddDbContext<OracleDb>(Options, optionsLifetime: ServiceLifetime.Singleton);
+
+        if (fencing != Fencing.None)
+            services.AddFencing<OracleDb>(options => options.GetType().GetProperty("GuardOwnTransactions")?.SetValue(options, fencing == Fencing.OwnTransactions));
+        return services.BuildServiceProvider(validateScopes: true);
+
+        void Options(DbContextOptionsBuilder options) =>
+            Configure(options, database, new ShopModel(mapping, HasLockingTables: fencing != Fencing.None), settings.HasFlag(Settings.RetryingStrategy));
+    }
+
+    private sealed class RetryFaults(ExecutionStrategyDependencies dependencies) : ExecutionStrategy(dependencies, maxRetryCount: 5, TimeSpan.Zero)
+    {
+        protected override bool ShouldRetryOn(Exception exception) => exception is InjectedFault { IsRetried: true };
+    }
+}
+
+internal sealed class InjectedFault(bool isRetried) : Exception("The test has failed a command.")
+{
+    public bool IsRetried => isRetried;
+}

@@ -1,0 +1,103 @@
+using System.Transactions;
+using Microsoft.EntityFrameworkCore.Storage;
+using IsolationLevel = System.Data.IsolationLevel;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>The steps that have a body.</summary>
+internal static class Blocks
+{
+    public static Operation Lock { get; } = Operation.Block("Send([Locked(\"lock#\")] request) =>", "}", call => call.Request.LockAsync(call));
+
+    /// <summary>The same, but it is never <c>[Fenced]</c> itself if it is nested in another request.</summary>
+    public static Operation LockOnly { get; } = Lock with { Code = "Send([Locked(\"lock#\") /* not [Fenced] if nested */] request) =>" };
+
+    public static Operation Catch { get; } = Operation.Block("try", "} catch { }", async call =>
+    {
+        try
+        {
+            await call.RunBodyAsync();
+        }
+        catch (Exception) when (!call.Request.IsCut)
+        {
+            // The step that has thrown has recorded the exception.
+        }
+    });
+
+    public static Operation Commit { get; } = Transaction("} transaction.Commit~();", CommitAsync);
+
+    public static Operation CommitWithoutEf { get; } = Transaction("} transaction.GetDbTransaction().Commit~();", (call, transaction) =>
+        call.DoAsync(transaction.GetDbTransaction().Commit, transaction.GetDbTransaction().CommitAsync));
+
+    public static Operation Rollback { get; } =
+        Transaction("} transaction.Rollback~();", (call, transaction) => call.DoAsync(transaction.Rollback, transaction.RollbackAsync));
+
+    public static Operation NoCommit { get; } = Transaction("} // no commit", (_, _) => Task.CompletedTask);
+
+    public static Operation[] Transactions { get; } =
+    [
+        Commit,
+        CommitWithoutEf,
+        Transaction("} db.Database.CommitTransaction~();", (call, transaction) => transaction is DescribedSavepoint
+            ? CommitAsync(call, transaction)
+            : call.DoAsync(call.Db.Database.CommitTransaction, call.Db.Database.CommitTransactionAsync)),
+        Transaction("} transaction.Commit~();", CommitAsync, IsolationLevel.RepeatableRead),
+        Rollback,
+        NoCommit,
+    ];
+
+    public static Operation[] Savepoints { get; } = [Savepoint(keeps: true), Savepoint(keeps: false)];
+
+    /// <summary>SQLite has none.</summary>
+    public static Operation[] Scopes { get; } = [Scope(completes: true), Scope(completes: false)];
+
+    public static bool RollsBack(Step step) => step.Operation == Rollback || step.Operation == NoCommit || step.Operation == Savepoints[1];
+
+    private static Task CommitAsync(Call call, IDbContextTransaction transaction) => call.DoAsync(transaction.Commit, transaction.CommitAsync);
+
+    private static Operation Transaction(string end, Func<Call, IDbContextTransaction, Task> endAsync, IsolationLevel level = IsolationLevel.Unspecified) =>
+        InStrategy($"using (var transaction = db.Database.BeginTransaction~({(level == IsolationLevel.Unspecified ? "" : level)}))", end, async call =>
+        {
+            var (request, around) = (call.Request, call.Request.Transaction);
+            var transaction = request.Transaction = await request.Way.BeginAsync(call, level);
+            try
+            {
+                await call.RunBodyAsync();
+                await endAsync(call, transaction);
+            }
+            finally
+            {
+                request.Transaction = around;
+                await call.DoAsync(transaction.Dispose, _ => transaction.DisposeAsync().AsTask());
+            }
+        });
+
+    private static Operation Scope(bool completes) => InStrategy("using (var scope = new TransactionScope())", completes ? "} scope.Complete();" : "}", async call =>
+    {
+        var options = new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted };
+        using var scope = new TransactionScope(TransactionScopeOption.Required, options, TransactionScopeAsyncFlowOption.Enabled);
+        await call.RunBodyAsync();
+        if (completes)
+            scope.Complete();
+    });
+
+    // A retrying strategy allows a transaction only inside its delegate, which it runs again after a transient error.
+    private static Operation InStrategy(string code, string end, Func<Call, Task> runAsync) => Operation.Block(code, end, call =>
+        call.Db.Database.CreateExecutionStrategy().ExecuteAsync(() => call.Request.Pause.InTransactionAsync(() => runAsync(call))));
+
+    private static Operation Savepoint(bool keeps) => Operation.Block(
+        "transaction?.CreateSavepoint~(name);",
+        keeps ? "} transaction?.ReleaseSavepoint~(name);" : "} transaction?.RollbackToSavepoint~(name);",
+        async call =>
+        {
+            var (transaction, name) = (call.Request.Transaction, call.Request.NewSavepointName());
+            if (transaction is not null)
+                await call.DoAsync(() => transaction.CreateSavepoint(name), token => transaction.CreateSavepointAsync(name, token));
+
+            await call.RunBodyAsync();
+            if (transaction is not null && keeps)
+                await call.DoAsync(() => transaction.ReleaseSavepoint(name), token => transaction.ReleaseSavepointAsync(name, token));
+            else if (transaction is not null)
+                await call.DoAsync(() => transaction.RollbackToSavepoint(name), token => transaction.RollbackToSavepointAsync(name, token));
+        });
+}

@@ -1,0 +1,38 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>A step that runs in a request. It chooses between the synchronous and the asynchronous methods of EF Core.</summary>
+internal sealed record Call(Request Request, Step Step)
+{
+    public OracleDb Db => Request.Db;
+
+    public int Number => Step.Number;
+
+    public async Task<object?> EitherAsync<T>(Func<T> run, Func<Task<T>> runAsync) => Step.IsAsync ? await runAsync() : run();
+
+    public async Task DoAsync(Action run, Func<CancellationToken, Task> runAsync)
+    {
+        if (Step.IsAsync)
+            await runAsync(CancellationToken.None);
+        else
+            run();
+    }
+
+    public async Task<List<T>> ListAsync<T>(IQueryable<T> query) => Step.IsAsync ? await query.ToListAsync() : [.. query];
+
+    public Task<object?> SaveAsync(DbContext db) => EitherAsync(db.SaveChanges, () => db.SaveChangesAsync());
+
+    /// <summary>Narrows a query to the item of the step.</summary>
+    public IQueryable<Item> Row(IQueryable<Item> items)
+    {
+        var id = Number;
+        return items.Where(item => item.Id == id);
+    }
+
+    /// <summary>Sets the variable of the step's item.</summary>
+    public async Task<Item?> LoadAsync(IQueryable<Item> items) => Request.Variables[Number] = (await ListAsync(Row(items))).SingleOrDefault();
+
+    /// <summary>Returns the variable of the step's item. If it is not set, it is loaded without filters.</summary>
+    public async Task<Item?> ItemAsync() => Request.Variables.GetValueOrDefault(Number) ?? await LoadAsync(Db.Items.IgnoreQueryFilters());
+
+    public Task RunBodyAsync() => Request.RunBodyAsync(Step);
+}

@@ -1,0 +1,66 @@
+using System.Data.Common;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>Lets a request pause or fail inside a step: before each command, begin and commit of EF Core.</summary>
+internal sealed class CommandWatcher(ShopModel model) : IDbCommandInterceptor, IDbTransactionInterceptor, IDbConnectionInterceptor
+{
+    /// <summary>The model of the contexts that have this interceptor. A pooled context can get nothing but its options.</summary>
+    public ShopModel Model => model;
+
+    public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
+        BeforeCommand(eventData, result);
+
+    public ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
+        DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result, CancellationToken cancellationToken = default) =>
+        new(BeforeCommand(eventData, result));
+
+    public InterceptionResult<int> NonQueryExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<int> result) =>
+        BeforeCommand(eventData, result);
+
+    public ValueTask<InterceptionResult<int>> NonQueryExecutingAsync(
+        DbCommand command, CommandEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
+        new(BeforeCommand(eventData, result));
+
+    public InterceptionResult<DbTransaction> TransactionStarting(
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result) => Reach(eventData, "a begin", result);
+
+    public ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result, CancellationToken cancellationToken = default) =>
+        new(Reach(eventData, "a begin", result));
+
+    public InterceptionResult TransactionCommitting(DbTransaction transaction, TransactionEventData eventData, InterceptionResult result) =>
+        Reach(eventData, "a commit", result);
+
+    public ValueTask<InterceptionResult> TransactionCommittingAsync(
+        DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
+        new(Reach(eventData, "a commit", result));
+
+    // SQLite has no option in the connection string that keeps a commit from waiting for the disk.
+    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData)
+    {
+        if (connection is SqliteConnection sqlite)
+            _ = SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "PRAGMA synchronous = OFF");
+    }
+
+    public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default)
+    {
+        ConnectionOpened(connection, eventData);
+        return Task.CompletedTask;
+    }
+
+    private static T BeforeCommand<T>(CommandEventData eventData, T result)
+    {
+        if (eventData.Context is OracleDb { Request: { } request })
+            request.BeforeCommand(isQuery: eventData.CommandSource == CommandSource.LinqQuery);
+        return result;
+    }
+
+    private static T Reach<T>(DbContextEventData eventData, string what, T result)
+    {
+        (eventData.Context as OracleDb)?.Request?.Pause.Reach($"before {what}");
+        return result;
+    }
+}

@@ -1,0 +1,68 @@
+using System.Text;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>The options of the application, and the state in which a request finds it.</summary>
+[Flags]
+internal enum Settings
+{
+    None = 0,
+    RetryingStrategy = 1,
+    PooledContexts = 2,
+    DatabaseOfTenant = 4,
+    NoAutoSavepoints = 8,
+    NoAutoDetectChanges = 16,
+    AutoTransactionsNever = 32,
+    AutoTransactionsAlways = 64,
+    ConnectionKeptOpen = 128,
+    FenceRowsExist = 256,
+}
+
+/// <summary>What one request does before its lock, under it and after it.</summary>
+internal sealed record Handler(Mapping Mapping, Settings Settings, IReadOnlyList<Step> Steps)
+{
+    public bool Has(Settings setting) => Settings.HasFlag(setting);
+
+    public override string ToString()
+    {
+        var text = new StringBuilder().AppendLine($"// Mapping: {Mapping}. Settings: {Settings}.");
+        Print(Steps, "");
+        return text.ToString();
+
+        void Print(IReadOnlyList<Step> steps, string indent)
+        {
+            foreach (var step in steps)
+            {
+                text.Append(indent).AppendLine(step.Operation.End is null ? $"{step};" : $"{step} {{");
+                Print(step.Body, indent + "    ");
+                if (step.Operation.End is { } end)
+                    text.Append(indent).AppendLine(step.Fill(end));
+            }
+        }
+    }
+}
+
+/// <param name="Operation">What the step does.</param>
+/// <param name="Number">The item or the lock that it uses.</param>
+/// <param name="IsAsync">Whether it calls the asynchronous methods of EF Core.</param>
+/// <param name="Body">The steps inside it, if it is a block.</param>
+internal sealed record Step(Operation Operation, int Number, bool IsAsync, IReadOnlyList<Step> Body)
+{
+    public string Fill(string code) => code.Replace("#", $"{Number}", StringComparison.Ordinal).Replace("~", IsAsync ? "Async" : "", StringComparison.Ordinal);
+
+    public override string ToString() => Fill(Operation.Code);
+}
+
+/// <param name="Code">How it is printed. <c>#</c> stands for the number of the step, and <c>~</c> for the suffix of an asynchronous method.</param>
+/// <param name="RunAsync">Runs it, and returns what the application would see.</param>
+/// <param name="End">The last line of a block. Null for a single statement.</param>
+internal sealed record Operation(string Code, Func<Call, Task<object?>> RunAsync, string? End = null)
+{
+    public static Operation Statement(string code, Func<Call, Task> runAsync) => new(code, async call =>
+    {
+        await runAsync(call);
+        return null;
+    });
+
+    public static Operation Block(string code, string end, Func<Call, Task> runAsync) => Statement(code, runAsync) with { End = end };
+}

@@ -1,0 +1,85 @@
+using CsCheck;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>Makes the handler of a seed. Most changes are saved and most failures are caught, so that most handlers get to their end.</summary>
+internal sealed class HandlerGenerator
+{
+    private static readonly Gen<Step[]> Nothing = Gen.Const<Step[]>([]);
+
+    // Steps must often meet on one item.
+    private static readonly Gen<int> Items = Gen.Frequency((6, 1), (2, 2), (2, 3));
+
+    private static readonly Gen<Step[]> Save = One(Writes.Save), Change = Gen.Frequency((1, One(Changes.Buy)), (4, One(Changes.All)));
+
+    private static readonly Gen<Settings> AnySettings = Gen.Int[0, 4].Array[Enum.GetValues<Settings>().Length - 1]
+        .Select(dice => (Settings)dice.Select((die, bit) => die == 0 ? 1 << bit : 0).Sum());
+
+    private readonly Gen<Operation> _transactions;
+    private readonly Gen<Handler> _handlers;
+
+    public HandlerGenerator(bool hasScopes)
+    {
+        _transactions = Gen.Frequency(
+            (2, Gen.Const(Blocks.Commit)), (6, Gen.OneOf(Blocks.Transactions)), (hasScopes ? 2 : 0, Gen.Const(Blocks.Scopes[0])),
+            (hasScopes ? 1 : 0, Gen.Const(Blocks.Scopes[1])));
+
+        var locked = Block(Gen.Const(Blocks.Lock), Gen.Const(1), Body(depth: 2, 1, 5));
+        var request = Then(Maybe(Around()), Gen.Frequency((3, locked), (1, Caught(locked)), (1, Then(locked, Lock(depth: 1)))), Maybe(Around()));
+        var inTransaction = Then(Maybe(Around()), Block(_transactions, Items, request), Maybe(Around()));
+        _handlers = Gen.Select(Gen.Enum<Mapping>(), AnySettings, Gen.Frequency((3, request), (1, inTransaction)), (mapping, settings, steps) =>
+            new Handler(mapping, settings, steps));
+    }
+
+    public Handler Generate(int seed) => _handlers.Generate(new PCG(1, Scatter(seed)), null, out _);
+
+    // The first numbers of neighbouring states are alike.
+    private static ulong Scatter(int seed) => unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15);
+
+    private static Gen<Step[]> Around() => Gen.Frequency(
+        (3, One(Reads.Load)), (2, One(Reads.All)), (1, One(Changes.Attach)), (1, Change), (2, Then(Change, Save)), (1, Save), (2, One(Writes.Direct)))
+        .Array[1, 3].Select(Join);
+
+    private static Gen<Step[]> Statement() => Gen.Frequency(
+        (5, One(Reads.All)),
+        (8, Then(Change, Save)),
+        (2, Then(Change, Change, Save)),
+        (3, Change),
+        (2, Save),
+        (5, One(Writes.Direct)),
+        (1, Then(Maybe(Change), One(Writes.Failing))),
+        (1, Then(Maybe(Change), Caught(One(Writes.Failing)))),
+        (2, Then(Change, One(Changes.AddDuplicate), Caught(Save), Maybe(One(Changes.Clear)))));
+
+    private Gen<Step[]> Body(int depth, int least, int most) => (depth == 0 ? Statement() : StatementOrBlock(depth - 1)).Array[least, most].Select(Join);
+
+    private Gen<Step[]> StatementOrBlock(int depth)
+    {
+        var body = Body(depth, 1, 2);
+        var savepoint = Block(Gen.OneOf(Blocks.Savepoints), Items, body);
+        return Gen.Frequency(
+            (14, Statement()),
+            (3, Lock(depth)),
+            (1, Then(Change, Lock(depth), Change, Save)),
+            (3, Block(_transactions, Items, body)),
+            (1, Block(_transactions, Items, Then(Maybe(body), savepoint, Maybe(body)))),
+            (1, savepoint),
+            (2, Caught(body)));
+    }
+
+    private Gen<Step[]> Lock(int depth) =>
+        Block(Gen.OneOf(Blocks.Lock, Blocks.LockOnly), Gen.Frequency((1, 1), (3, 2), (1, 3)), Body(depth, 0, 2));
+
+    private static Gen<Step[]> One(params Operation[] operations) => Block(Gen.OneOf(operations), Items, Nothing);
+
+    private static Gen<Step[]> Caught(Gen<Step[]> body) => Block(Gen.Const(Blocks.Catch), Items, body);
+
+    private static Gen<Step[]> Maybe(Gen<Step[]> steps) => Gen.OneOf(steps, Nothing);
+
+    private static Gen<Step[]> Then(params Gen<Step[]>[] parts) => parts.Aggregate((first, second) => Gen.Select(first, second, (one, other) => Join([one, other])));
+
+    private static Gen<Step[]> Block(Gen<Operation> operations, Gen<int> numbers, Gen<Step[]> bodies) =>
+        Gen.Select(operations, numbers, Gen.Bool, bodies, (operation, number, isAsync, body) => new Step[] { new(operation, number, isAsync, body) });
+
+    private static Step[] Join(Step[][] parts) => [.. parts.SelectMany(part => part)];
+}

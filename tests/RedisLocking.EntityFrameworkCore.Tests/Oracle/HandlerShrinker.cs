@@ -1,0 +1,49 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>
+/// Takes away from a failing handler as long as it fails. CsCheck's own shrinking draws new handlers at random, which needs far more runs
+/// than a database allows, and gives another result each time.
+/// </summary>
+internal static class HandlerShrinker
+{
+    public static async Task<Finding> ShrinkAsync(Finding finding, Func<Handler, Task<Finding?>> check)
+    {
+        foreach (var smaller in Smaller(finding.Handler))
+        {
+            if (await check(smaller) is { } found && found.Rule == finding.Rule)
+                return await ShrinkAsync(found, check);
+        }
+
+        return finding;
+    }
+
+    private static IEnumerable<Handler> Smaller(Handler handler)
+    {
+        foreach (var steps in Smaller(handler.Steps))
+            yield return handler with { Steps = steps };
+        foreach (var setting in Enum.GetValues<Settings>().Where(setting => setting != Settings.None && handler.Has(setting)))
+            yield return handler with { Settings = handler.Settings & ~setting };
+        if (handler.Mapping != Mapping.Simple)
+            yield return handler with { Mapping = Mapping.Simple };
+    }
+
+    private static IEnumerable<Step[]> Smaller(IReadOnlyList<Step> steps) =>
+        steps.Select((_, index) => Replace(steps, index, []))
+            .Concat(steps.SelectMany((step, index) => Replacements(step).Select(others => Replace(steps, index, others))));
+
+    private static IEnumerable<IReadOnlyList<Step>> Replacements(Step step)
+    {
+        if (step.Body.Count > 0)
+            yield return step.Body;
+        foreach (var body in Smaller(step.Body))
+            yield return [step with { Body = body }];
+        if (step.Operation != Blocks.Commit && Blocks.Transactions.Contains(step.Operation))
+            yield return [step with { Operation = Blocks.Commit }];
+        if (step.Operation == Blocks.LockOnly)
+            yield return [step with { Operation = Blocks.Lock }];
+        if (step.IsAsync)
+            yield return [step with { IsAsync = false }];
+    }
+
+    private static Step[] Replace(IReadOnlyList<Step> steps, int index, IReadOnlyList<Step> others) => [.. steps.Take(index), .. others, .. steps.Skip(index + 1)];
+}

@@ -1,0 +1,79 @@
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata.Builders;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>The ways to map the same tables. The list is short, because EF Core compiles each query once for each model.</summary>
+internal enum Mapping
+{
+    Simple,
+    SoftDeleteAndNoComparer,
+    FilterOverNavigationAndComplexType,
+    JsonAndConcurrencyToken,
+    LazyLoadingProxies,
+    ChangeTrackingProxies,
+}
+
+internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(options)
+{
+    private readonly ShopModel _shop = options.FindExtension<CoreOptionsExtension>()!.Interceptors!.OfType<CommandWatcher>().Single().Model;
+
+    public DbSet<Item> Items => Set<Item>();
+
+    public DbSet<Seller> Sellers => Set<Seller>();
+
+    public DbSet<Sale> Sales => Set<Sale>();
+
+    /// <summary>Null in the second holder, and while the tables are created.</summary>
+    public Request? Request { get; set; }
+
+    public T New<T>(Action<T> fill)
+        where T : class, new()
+    {
+        var entity = _shop.Mapping == Mapping.ChangeTrackingProxies ? this.CreateProxy<T>() : new T();
+        fill(entity);
+        return entity;
+    }
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
+        if (_shop.HasLockingTables)
+            modelBuilder.AddLockingTables();
+        modelBuilder.Entity<Seller>().Property(seller => seller.Id).ValueGeneratedNever();
+        modelBuilder.Entity<StockLine>().ToTable((string?)null);
+        Map(modelBuilder.Entity<Item>(), _shop.Mapping);
+    }
+
+    private void Map(EntityTypeBuilder<Item> items, Mapping mapping)
+    {
+        var comparer = new ValueComparer<List<string>>((one, other) => one!.SequenceEqual(other!), tags => tags.Count, tags => tags.ToList());
+        items.Property(item => item.Id).ValueGeneratedNever();
+        items.Property(item => item.Stock).IsConcurrencyToken(mapping == Mapping.JsonAndConcurrencyToken);
+        items.Property(item => item.Tags).HasConversion(
+            tags => string.Join(' ', tags),
+            text => text.Split(' ', StringSplitOptions.RemoveEmptyEntries).ToList(),
+            mapping == Mapping.SoftDeleteAndNoComparer ? null : comparer);
+
+        if (mapping is Mapping.SoftDeleteAndNoComparer or Mapping.LazyLoadingProxies)
+            items.HasQueryFilter(item => item.DeletedAt == null);
+
+        if (mapping == Mapping.FilterOverNavigationAndComplexType)
+            items.HasQueryFilter(item => !item.Seller.IsBlocked).ComplexProperty(item => item.Box).Property(box => box.Width).HasColumnName("width");
+        else
+            items.OwnsOne(item => item.Box).Property(box => box.Width).HasColumnName("width");
+
+        if (mapping == Mapping.JsonAndConcurrencyToken && (Database.IsSqlite() || Database.IsNpgsql()))
+            items.OwnsOne(item => item.Label).ToJson("label");
+        else
+            items.Ignore(item => item.Label);
+    }
+
+    /// <summary>Gives each <see cref="ShopModel"/> its own entry in the cache of models.</summary>
+    public sealed class ModelKeys : IModelCacheKeyFactory
+    {
+        public object Create(DbContext context, bool designTime) => (((OracleDb)context)._shop, designTime);
+    }
+}
+
+internal sealed record ShopModel(Mapping Mapping, bool HasLockingTables);

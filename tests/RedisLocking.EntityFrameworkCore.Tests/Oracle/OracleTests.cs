@@ -1,0 +1,50 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>
+/// Runs generated handlers with plain EF Core and with each way of fencing, alone and with a second holder. A seed repeats its handler.
+/// For a long run, set <c>ORACLE_HANDLERS</c> to their number and <c>ORACLE_SEED</c> to the first seed.
+/// </summary>
+public abstract class OracleTests(Databases databases, Provider provider, int usualHandlers)
+{
+    private static readonly Fencing[] Ways = Environment.GetEnvironmentVariable("ORACLE_WAY") is { } way ? [Enum.Parse<Fencing>(way)] : [Fencing.FencedAttribute, Fencing.OwnTransactions];
+
+    [Fact]
+    public async Task Generated_handlers_behave_as_with_plain_EF_Core_and_write_nothing_behind_a_second_holder()
+    {
+        var (count, mostFindings) = (Number("ORACLE_HANDLERS", usualHandlers), Number("ORACLE_FINDINGS", 3));
+        var generator = new HandlerGenerator(hasScopes: provider != Provider.Sqlite);
+        await using var runner = await Runner.StartAsync(databases, provider);
+        var rules = new Rules(runner);
+        List<string> findings = [];
+        foreach (var seed in Enumerable.Range(Number("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < mostFindings))
+        {
+            if (seed % 500 == 0) File.AppendAllText("/tmp/oracle-progress", $"{provider} {seed} {Environment.CpuUsage.TotalTime.TotalSeconds:F1} gc {GC.GetTotalPauseDuration().TotalSeconds:F1} jit {System.Runtime.JitInfo.GetCompilationTime().TotalSeconds:F1} {System.Runtime.JitInfo.GetCompiledMethodCount()} mem {GC.GetTotalMemory(false) >> 20} c {rules.FencedCommits}\n"); // TEMP
+            var handler = generator.Generate(seed);
+            if (Environment.GetEnvironmentVariable("SKIP") is { } skip && System.Text.RegularExpressions.Regex.IsMatch(handler.ToString(), skip)) continue; // TEMP
+            var plain = await runner.RunAsync(handler, new Way(Fencing.None));
+            foreach (var fencing in Ways)
+            {
+                if (await rules.CheckAsync(plain, handler, fencing, seed) is { } finding)
+                    findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1, shrunk. {await HandlerShrinker.ShrinkAsync(finding, smaller => CheckAsync(smaller, fencing))}");
+            }
+        }
+
+        TestContext.Current.TestOutputHelper!.WriteLine($"{count} handlers: {rules.FencedCommits} commits with [Fenced], {rules.Refusals} paused holders refused.");
+        Assert.True(findings.Count == 0, string.Join('\n', findings));
+
+        // These shares keep the rules from passing because nothing happens.
+        rules.FencedCommits.ShouldBeGreaterThanOrEqualTo(count / 4);
+        rules.Refusals.ShouldBeGreaterThanOrEqualTo(count / 5);
+
+        async Task<Finding?> CheckAsync(Handler handler, Fencing fencing) =>
+            await rules.CheckAsync(await runner.RunAsync(handler, new Way(Fencing.None)), handler, fencing, seed: null);
+    }
+
+    private static int Number(string variable, int usual) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : usual;
+}
+
+public sealed class SqliteOracleTests(Databases databases) : OracleTests(databases, Provider.Sqlite, usualHandlers: 1_000);
+
+public sealed class PostgreSqlOracleTests(Databases databases) : OracleTests(databases, Provider.PostgreSql, usualHandlers: 50);
+
+public sealed class MySqlOracleTests(Databases databases) : OracleTests(databases, Provider.MySqlConnector, usualHandlers: 50);

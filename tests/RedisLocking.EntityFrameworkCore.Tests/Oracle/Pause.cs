@@ -1,0 +1,130 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>
+/// Pauses a request at one moment under a lock, and lets a second holder of that lock read. If the second holder would have to wait, the
+/// request goes on, and the second holder tries again after each step. So no result depends on time.
+/// </summary>
+/// <remarks>
+/// A lock protects the writes up to the end of its request, or of the transaction around that. The rows at that end must be those that the
+/// second holder has read.
+/// </remarks>
+/// <param name="at">The chance that is taken. Each moment has one chance for each lock that protects it. Null only counts the chances.</param>
+/// <param name="secondHolder">The holder in the other process.</param>
+internal sealed class Pause(int? at, SecondHolder secondHolder)
+{
+    private readonly List<Hold> _holds = [];
+    private int _transactions;
+    private Hold? _taken;
+    private string? _seen;
+
+    public int Chances { get; private set; }
+
+    /// <summary>The moment and the lock, in words.</summary>
+    public string? Moment { get; private set; }
+
+    /// <summary>Whether the second holder has read while the request was still under the lock.</summary>
+    public bool HasOvertaken { get; private set; }
+
+    public string? Violation { get; private set; }
+
+    private string LastStep { get; set; } = "the start";
+
+    public async Task UnderLockAsync(int number, bool ownsTransaction, Func<Task> run)
+    {
+        var hold = _holds.Find(held => held.Number == number) ?? new Hold(number);
+        if (!_holds.Contains(hold))
+            _holds.Add(hold);
+
+        hold.Requests++;
+        try
+        {
+            Reach($"when lock{number} is granted");
+            await (ownsTransaction ? InTransactionAsync(run) : run());
+        }
+        catch when (ownsTransaction && _transactions > 0)
+        {
+            // The savepoint of the handler takes its guards with it, and the earlier writes of the transaction may still be committed.
+            _holds.Clear();
+            _taken = null;
+            throw;
+        }
+        finally
+        {
+            hold.Requests--;
+            EndHolds();
+        }
+    }
+
+    public async Task InTransactionAsync(Func<Task> run)
+    {
+        _transactions++;
+        try
+        {
+            await run();
+        }
+        finally
+        {
+            _transactions--;
+            EndHolds();
+        }
+    }
+
+    public void NoteCommand() => _holds.ForEach(hold => hold.HasSentCommand = true);
+
+    public void AfterStep(Step step)
+    {
+        if (at is not null)
+            LastStep = $"`{step}`{(step.Operation.End is null ? "" : " and its body")}";
+        if (_taken is not null && _seen is null)
+            Read(mayWait: false);
+        Reach("between two steps");
+    }
+
+    public void Reach(string moment)
+    {
+        foreach (var hold in _holds.Where(_ => Chances++ == at))
+        {
+            (_taken, Moment) = (hold, $"The holder of lock{hold.Number} is paused {moment}, after {LastStep}.");
+            Read(mayWait: false);
+        }
+    }
+
+    private void Read(bool mayWait)
+    {
+        try
+        {
+            _seen = secondHolder.TryRead(_taken!.Number, mayWait);
+            HasOvertaken = _seen is not null && !mayWait;
+        }
+        catch (Exception failure)
+        {
+            (Violation, _taken) = ($"The second holder has failed: {Outcome.Describe(failure)}", null);
+        }
+    }
+
+    private void EndHolds()
+    {
+        if (_transactions > 0)
+            return;
+
+        _holds.RemoveAll(hold => hold.Requests == 0);
+        if (_taken is not { Requests: 0 } ended)
+            return;
+
+        if (_seen is null)
+            Read(mayWait: true);
+        else if (ended.HasSentCommand)
+            Violation = Run.CompareRows(_seen, secondHolder.Shop.ReadRows());
+        _taken = null;
+    }
+
+    private sealed class Hold(int number)
+    {
+        public int Number => number;
+
+        public int Requests { get; set; }
+
+        /// <summary>Without a command under the lock, a commit has only writes from before it.</summary>
+        public bool HasSentCommand { get; set; }
+    }
+}

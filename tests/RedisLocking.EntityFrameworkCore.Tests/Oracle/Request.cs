@@ -1,0 +1,129 @@
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>Runs the steps of a handler in one scope, and records the outcome of each.</summary>
+internal sealed class Request(Handler handler, Way way, IServiceProvider scope, string connectionString, Pause pause)
+{
+    private readonly HashSet<Step> _failedOnce = new(ReferenceEqualityComparer.Instance);
+    private int _savepoints;
+    private int _lockDepth;
+
+    public Way Way => way;
+
+    public IServiceProvider Scope => scope;
+
+    public Pause Pause => pause;
+
+    public OracleDb Db { get; private set; } = null!;
+
+    public List<Outcome> Outcomes { get; } = [];
+
+    public Dictionary<int, Item?> Variables { get; } = [];
+
+    /// <summary>The innermost transaction that the handler has begun itself.</summary>
+    public IDbContextTransaction? Transaction { get; set; }
+
+    public bool IsInScope => System.Transactions.Transaction.Current is not null;
+
+    /// <summary>The step whose next write fails, unless one has failed before.</summary>
+    public Step? FailingStep { get; set; }
+
+    /// <summary>The outermost locks that were requested so far.</summary>
+    public int OuterLocks { get; private set; }
+
+    /// <summary>The exception of a <c>[Fenced]</c> request that is not nested.</summary>
+    public Exception? FencedFailure { get; private set; }
+
+    /// <summary>Whether the remaining steps are left out. The open blocks still end, so a transaction around the lock tries to commit.</summary>
+    public bool IsCut { get; set; }
+
+    public async Task RunAsync()
+    {
+        Db = Prepare(scope.GetRequiredService<OracleDb>());
+        if (handler.Has(Settings.ConnectionKeptOpen))
+            await Db.Database.OpenConnectionAsync();
+        await RunAsync(handler.Steps);
+    }
+
+    public async Task RunBodyAsync(Step block)
+    {
+        await RunAsync(block.Body);
+        way.AfterBody(new Call(this, block));
+    }
+
+    public async Task LockAsync(Call call)
+    {
+        var isNested = _lockDepth++ > 0;
+        var ownsTransaction = way.OwnsTransaction && !isNested;
+        OuterLocks += isNested ? 0 : 1;
+        try
+        {
+            await pause.UnderLockAsync(call.Number, ownsTransaction, () => way.LockAsync(call, isNested));
+        }
+        catch (Exception failure) when (ownsTransaction)
+        {
+            (FencedFailure, IsCut) = (failure, true);
+        }
+        finally
+        {
+            _lockDepth--;
+        }
+    }
+
+    public void BeforeCommand(bool isQuery)
+    {
+        pause.Reach("before a command");
+        pause.NoteCommand();
+        if (!isQuery && FailingStep is { } step && _failedOnce.Add(step))
+            throw new InjectedFault(way.RetriesFaults);
+    }
+
+    public OracleDb NewContext()
+    {
+        var second = Prepare(new OracleDb(scope.GetRequiredService<DbContextOptions<OracleDb>>()));
+        second.ChangeTracker.AutoDetectChangesEnabled = true;
+        return second;
+    }
+
+    public string NewSavepointName() => $"own{++_savepoints}";
+
+    public void Clear()
+    {
+        Db.ChangeTracker.Clear();
+        Variables.Clear();
+    }
+
+    private async Task RunAsync(IReadOnlyList<Step> steps)
+    {
+        foreach (var step in steps.TakeWhile(_ => !IsCut))
+        {
+            try
+            {
+                Outcomes.Add(new Outcome(step, (await way.RunAsync(new Call(this, step)))?.ToString(), null));
+            }
+            catch (Exception failure)
+            {
+                Outcomes.Add(new Outcome(step, null, failure));
+                throw;
+            }
+            finally
+            {
+                pause.AfterStep(step);
+            }
+        }
+    }
+
+    private OracleDb Prepare(OracleDb db)
+    {
+        db.Request = this;
+        if (handler.Has(Settings.DatabaseOfTenant) || handler.Has(Settings.PooledContexts))
+            db.Database.SetConnectionString(connectionString);
+        db.ChangeTracker.AutoDetectChangesEnabled = !handler.Has(Settings.NoAutoDetectChanges);
+        db.Database.AutoSavepointsEnabled = !handler.Has(Settings.NoAutoSavepoints);
+        db.Database.AutoTransactionBehavior = handler.Has(Settings.AutoTransactionsNever) ? AutoTransactionBehavior.Never
+            : handler.Has(Settings.AutoTransactionsAlways) ? AutoTransactionBehavior.Always
+            : AutoTransactionBehavior.WhenNeeded;
+        return db;
+    }
+}

@@ -1,0 +1,58 @@
+using System.Data.Common;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>What must hold for every handler, alone and with a second holder.</summary>
+internal sealed class Rules(Runner runner)
+{
+    /// <summary>How many <c>[Fenced]</c> handlers have committed. A product that refuses everything would pass the rules.</summary>
+    public int FencedCommits { get; private set; }
+
+    /// <summary>How many paused holders have failed because a second holder had read.</summary>
+    public int Refusals { get; private set; }
+
+    /// <param name="plain">The run of the handler with plain EF Core.</param>
+    /// <param name="handler">The handler.</param>
+    /// <param name="fencing">The way that is checked.</param>
+    /// <param name="seed">Chooses the moment of the pause. Null tries every moment.</param>
+    public async Task<Finding?> CheckAsync(Run plain, Handler handler, Fencing fencing, int? seed)
+    {
+        var alone = await runner.RunAsync(handler, new Way(fencing));
+        var difference = fencing == Fencing.FencedAttribute ? await AllowedDifferences.FindOtherAsync(runner, handler, alone, plain) : alone.Compare(plain);
+        if (difference is not null)
+            return new Finding(handler, fencing, "Alone, it differs from plain EF Core.", difference);
+        if (alone.HeldLocks.Count > 0)
+            return new Finding(handler, fencing, "Alone, it leaves a lock held.", string.Join(", ", alone.HeldLocks));
+
+        FencedCommits += fencing == Fencing.FencedAttribute && alone.Request is { OuterLocks: > 0, FencedFailure: null } ? 1 : 0;
+        var chances = Enumerable.Range(0, alone.Request.Pause.Chances);
+        foreach (var chance in seed is { } chosen ? chances.Where(chance => chance == chosen % alone.Request.Pause.Chances) : chances)
+        {
+            if (await CheckPausedAsync(alone, handler, fencing, chance) is { } finding)
+                return finding;
+        }
+
+        return null;
+    }
+
+    // A snapshot that is older than the second holder fails with SQLSTATE 40001, as docs/fencing.md says under "Isolation levels".
+    private static bool ReportsLoss(Exception? failure) =>
+        failure is LockLostException || Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
+
+    private async Task<Finding?> CheckPausedAsync(Run alone, Handler handler, Fencing fencing, int chance)
+    {
+        var paused = await runner.RunAsync(handler, new Way(fencing), chance);
+        var moment = paused.Request.Pause.Moment;
+        if (paused.Request.Pause.Violation is { } violation)
+            return new Finding(handler, fencing, "The second holder has not seen the last write of the first.", $"{moment}\n{violation}");
+        if (paused.HeldLocks.Count > 0)
+            return new Finding(handler, fencing, "Paused, it leaves a lock held.", $"{moment}\n{string.Join(", ", paused.HeldLocks)}");
+
+        var failures = paused.Outcomes.Select(outcome => outcome.Failure).Append(paused.Request.FencedFailure);
+        if (failures.Any(ReportsLoss))
+            Refusals++;
+        else if (paused.Compare(alone) is { } difference)
+            return new Finding(handler, fencing, "Paused, it differs from its run alone without a LockLostException.", $"{moment}\n{difference}");
+        return null;
+    }
+}

@@ -1,0 +1,52 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>What a request has seen and left.</summary>
+/// <param name="Request">The request, whose scope has ended.</param>
+/// <param name="Failure">The exception that has ended it.</param>
+/// <param name="Rows">The committed rows after it.</param>
+/// <param name="HeldLocks">The locks that it has not released.</param>
+internal sealed record Run(Request Request, Exception? Failure, string Rows, IReadOnlyList<LockName> HeldLocks)
+{
+    public List<Outcome> Outcomes => Request.Outcomes;
+
+    /// <summary>The first outcome that is not the expected one. It is null if there is none, or if either run is the start of the other.</summary>
+    public (Outcome Actual, Outcome Expected)? FirstDifference(Run expected, Func<Step, bool>? mayDiffer = null) => Outcomes.Zip(expected.Outcomes)
+        .Where(pair => !pair.First.IsLike(pair.Second, comparesValues: mayDiffer?.Invoke(pair.First.Step) != true))
+        .Select(pair => ((Outcome, Outcome)?)pair)
+        .FirstOrDefault();
+
+    /// <summary>Describes the first difference in the outcomes or the rows. Returns null if there is none.</summary>
+    public string? Compare(Run expected, Func<Step, bool>? mayDiffer = null)
+    {
+        if (FirstDifference(expected, mayDiffer) is var (actual, wanted))
+            return $"expected: {wanted}\nactual:   {actual}";
+        if (Outcomes.Count != expected.Outcomes.Count)
+            return $"It has run {Outcomes.Count} steps, and not {expected.Outcomes.Count}: {Failure}";
+        return CompareRows(expected.Rows, Rows);
+    }
+
+    public static string? CompareRows(string expected, string actual) => expected == actual ? null : $"expected rows: {expected}\nactual rows:   {actual}";
+}
+
+/// <summary>How a step has ended. A block ends after its body.</summary>
+internal sealed record Outcome(Step Step, string? Value, Exception? Failure)
+{
+    public static IEnumerable<Exception> Causes(Exception? failure)
+    {
+        for (; failure is not null; failure = failure.InnerException)
+            yield return failure;
+    }
+
+    public static string Describe(Exception failure) => string.Join(" <- ", Causes(failure).Select(cause => $"{cause.GetType().Name}: {cause.Message}"));
+
+    public bool IsLike(Outcome other, bool comparesValues) =>
+        ReferenceEquals(Step, other.Step) && Failure?.GetType() == other.Failure?.GetType() && (!comparesValues || Value == other.Value);
+
+    public override string ToString() => $"{Step} {(Failure is null ? $"gives {Value ?? "nothing"}" : $"throws {Describe(Failure)}")}";
+}
+
+/// <summary>A handler that breaks a rule.</summary>
+internal sealed record Finding(Handler Handler, Fencing Fencing, string Rule, string Evidence)
+{
+    public override string ToString() => $"{Fencing}: {Rule}\n{Handler}{Evidence}\n";
+}

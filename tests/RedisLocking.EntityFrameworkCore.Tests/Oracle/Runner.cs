@@ -1,0 +1,41 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>Runs handlers one after the other, each from the same rows.</summary>
+internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
+{
+    private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private readonly Applications _first = new(main.Database, Start), _second = new(main.Database, Start.AddDays(1));
+
+    public static async Task<Runner> StartAsync(Databases databases, Provider provider) =>
+        new(await Shop.CreateAsync(databases, provider), await Shop.CreateAsync(databases, provider));
+
+    /// <param name="handler">The handler.</param>
+    /// <param name="way">How it runs.</param>
+    /// <param name="pauseAt">The chance at which a second holder comes. Null runs it alone.</param>
+    public async Task<Run> RunAsync(Handler handler, Way way, int? pauseAt = null)
+    {
+        var shop = handler.Has(Settings.DatabaseOfTenant) ? tenant : main;
+        shop.Reset(handler.Has(Settings.FenceRowsExist));
+        var secondHolder = new SecondHolder(() => _second.Get(way.Fencing, Mapping.Simple, Settings.PooledContexts), way.Fencing, shop);
+
+        var scope = _first.Get(way.Fencing, handler.Mapping, handler.Settings).CreateAsyncScope();
+        var request = new Request(handler, way, scope.ServiceProvider, shop.Database.ConnectionString, new Pause(pauseAt, secondHolder));
+        var failure = await Record.ExceptionAsync(async () =>
+        {
+            await using (scope)
+                await request.RunAsync();
+        });
+
+        var held = _first.Locks.Held;
+        foreach (var name in held)
+            _first.Locks.Lose(name);
+        return new Run(request, failure, shop.ReadRows(), held);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var owned in (IAsyncDisposable[])[_first, _second, main, tenant])
+            await owned.DisposeAsync();
+    }
+}

@@ -1,0 +1,57 @@
+using MySqlConnector;
+using Npgsql;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>The next holder of a lock. It has other locks with greater tokens, so the first holder never learns of its loss.</summary>
+/// <param name="application">The services of its process.</param>
+/// <param name="fencing">How it is fenced.</param>
+/// <param name="shop">The database of the first holder.</param>
+internal sealed class SecondHolder(Func<IServiceProvider> application, Fencing fencing, Shop shop)
+{
+    // The leases and the TransactionScope of the first holder must not flow into it.
+    private readonly ExecutionContext _outside = ExecutionContext.Capture()!;
+
+    public Shop Shop => shop;
+
+    /// <summary>Returns the rows that it has seen under the lock, or null if it would have to wait.</summary>
+    public string? TryRead(int number, bool mayWait)
+    {
+        if (!mayWait && shop.HasSqliteWriter())
+            return null;
+
+        Task<string?> reading = null!;
+        ExecutionContext.Run(_outside, _ => reading = TryReadAsync(number, mayWait), null);
+        return reading.GetAwaiter().GetResult();
+    }
+
+    private static bool IsLockTimeout(Exception failure) =>
+        failure is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } or MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout };
+
+    private async Task<string?> TryReadAsync(int number, bool mayWait)
+    {
+        await using var scope = application().CreateAsyncScope();
+        var db = scope.ServiceProvider.GetRequiredService<OracleDb>();
+        db.Database.SetConnectionString(shop.Database.ConnectionString);
+        if (!mayWait && shop.Database.Provider != Provider.Sqlite)
+        {
+            await db.Database.OpenConnectionAsync();
+            await TestDatabase.ScalarAsync(db, shop.Database.IsMySql ? "SET innodb_lock_wait_timeout = 0" : "SET lock_timeout = 1");
+        }
+
+        string? rows = null;
+        try
+        {
+            await Way.SendAsync(scope.ServiceProvider, fencing == Fencing.FencedAttribute, number, async () =>
+            {
+                await db.Sales.CountAsync();
+                rows = shop.ReadRows();
+            });
+            return rows;
+        }
+        catch (Exception failure) when (!mayWait && Outcome.Causes(failure).Any(IsLockTimeout))
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,99 @@
+using System.Data.Common;
+using System.Text;
+using Microsoft.Data.Sqlite;
+using MySqlConnector;
+using Npgsql;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
+
+/// <summary>A database with the oracle's tables, and a connection to it that no request knows.</summary>
+internal sealed class Shop : IAsyncDisposable
+{
+    private const string Start = """
+        DELETE FROM sales; DELETE FROM items; DELETE FROM sellers; DELETE FROM lock_fence;
+        INSERT INTO sellers (id, is_blocked) VALUES (1, false), (2, true);
+        INSERT INTO items (id, stock, deleted_at, tags, width, seller_id)
+        VALUES (1, 100, NULL, 'new', 1, 1), (2, 100, NULL, 'new', 1, 1), (3, 100, '2020-01-01', 'old', 1, 2), (9, 100, NULL, '', 1, 1);
+        INSERT INTO sales (item_id, amount) VALUES (1, 1);
+        """;
+
+    private const string OldFences = """
+        INSERT INTO lock_fence (resource, token, lease_id, guarded_at)
+        VALUES ('lock1', 1, 'old', '2020-01-01'), ('lock2', 1, 'old', '2020-01-01'), ('lock3', 1, 'old', '2020-01-01');
+        """;
+
+    // The keys of sales are left out, because a sequence is not rolled back.
+    private const string Rows = "SELECT * FROM items ORDER BY id; SELECT item_id, amount FROM sales ORDER BY 1, 2; SELECT * FROM sellers ORDER BY id";
+
+    private readonly DbConnection _connection;
+    private readonly DbCommand _start, _startWithFences, _rows;
+
+    private Shop(TestDatabase database)
+    {
+        Database = database;
+        _connection = database.Provider switch
+        {
+            Provider.Sqlite => new SqliteConnection(database.ConnectionString),
+            Provider.PostgreSql => new NpgsqlConnection(database.ConnectionString),
+            _ => new MySqlConnection(database.ConnectionString),
+        };
+        (_start, _startWithFences, _rows) = (Command($"BEGIN; {Start} COMMIT"), Command($"BEGIN; {Start} {OldFences} COMMIT"), Command(Rows));
+    }
+
+    public TestDatabase Database { get; }
+
+    public static async Task<Shop> CreateAsync(Databases databases, Provider provider)
+    {
+        // Nothing else runs during a request, so a request that finds SQLite locked waits for itself. One second is the least timeout.
+        var database = await databases.NewAsync(provider);
+        var shop = new Shop(provider == Provider.Sqlite ? database with { ConnectionString = $"{database.ConnectionString};Default Timeout=1" } : database);
+        var options = new DbContextOptionsBuilder<OracleDb>();
+        Applications.Configure(options, shop.Database, new ShopModel(Mapping.JsonAndConcurrencyToken, HasLockingTables: true), retries: false);
+        await using var db = new OracleDb(options.Options);
+        await db.Database.EnsureCreatedAsync();
+
+        await shop._connection.OpenAsync();
+        if (shop._connection is SqliteConnection sqlite)
+            _ = SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "PRAGMA synchronous = OFF");
+        return shop;
+    }
+
+    public void Reset(bool withFences) => (withFences ? _startWithFences : _start).ExecuteNonQuery();
+
+    /// <summary>The committed rows, as text.</summary>
+    public string ReadRows()
+    {
+        var text = new StringBuilder();
+        using var reader = _rows.ExecuteReader();
+        foreach (var table in (string[])["items", "sales", "sellers"])
+        {
+            text.Append(table).Append(':');
+            var values = new object[reader.FieldCount];
+            while (reader.Read())
+            {
+                reader.GetValues(values);
+                text.Append(" (").AppendJoin(", ", values).Append(')');
+            }
+
+            text.Append(reader.NextResult() ? "; " : "");
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>Whether SQLite has an open transaction that writes. Its driver would wait for that, so the library is asked directly.</summary>
+    public bool HasSqliteWriter() => _connection is SqliteConnection sqlite && SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "BEGIN IMMEDIATE; ROLLBACK") != 0;
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var owned in (IAsyncDisposable[])[_start, _startWithFences, _rows, _connection])
+            await owned.DisposeAsync();
+    }
+
+    private DbCommand Command(string sql)
+    {
+        var command = _connection.CreateCommand();
+        command.CommandText = sql;
+        return command;
+    }
+}
