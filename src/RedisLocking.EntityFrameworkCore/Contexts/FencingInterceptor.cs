@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
@@ -13,7 +14,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     // EF calls this for every kind of command, and before it opens a closed connection.
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
     {
-        var hasRawSql = RawSqlTags.Remove(result);
+        var hasRawSql = QueryTags.Remove(result, QueryTags.RawSql);
         if (eventData.Context is not { } context)
             return result;
 

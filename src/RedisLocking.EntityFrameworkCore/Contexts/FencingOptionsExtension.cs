@@ -31,7 +31,7 @@ internal sealed class FencingOptionsExtension(TimeSpan? idleLimit, bool guardsOw
     {
         services.AddSingleton<IInterceptor, FencingInterceptor>();
         services.AddSingleton<IInterceptor, TrackingInterceptor>();
-        services.AddSingleton<IInterceptor, RawSqlTags>();
+        services.AddSingleton<IInterceptor, QueryTags>();
         if (guardsOwnTransactions)
             services.AddSingleton<IInterceptor, OwnTransactionInterceptor>();
         if (services.FirstOrDefault(service => service.ServiceType == typeof(IDbContextTransactionManager)) is { } other && IsForeign(other))
