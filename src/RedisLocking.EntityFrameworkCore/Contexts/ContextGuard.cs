@@ -8,9 +8,6 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 /// <summary>Guards the transaction of a context, and makes what the context tracks as current as what it reads from then on.</summary>
 internal static class ContextGuard
 {
-    // A shorter limit would end the transactions of a process that is merely busy.
-    private static readonly TimeSpan LeastDefaultLimit = TimeSpan.FromSeconds(1);
-
     public static async Task RunAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
@@ -23,6 +20,7 @@ internal static class ContextGuard
             watch.Passed.Add(lease);
             await TrackedEntities.RefreshAsync(context, watch.Saves.Saved, isFirst, cancellationToken).ConfigureAwait(false);
             watch.Attached.Clear();
+            await watch.Joined.RefreshAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -30,14 +28,6 @@ internal static class ContextGuard
             watch.Scope?.Rollback();
             throw;
         }
-    }
-
-    /// <summary>Makes what another context tracks current, when it joins the fenced transaction.</summary>
-    public static async Task JoinAsync(TransactionWatch watch, DbContext joined, CancellationToken cancellationToken)
-    {
-        watch.ThrowIfFailed();
-        if (TrackedEntities.Unsaved(joined).Count == 0)
-            await TrackedEntities.ReloadAsync(joined, only: null, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Saves the changes that were made under an earlier lock of the transaction, because a reload would lose them.</summary>
@@ -79,21 +69,14 @@ internal static class ContextGuard
         }
     }
 
-    private static TimeSpan? LimitFor(TransactionWatch watch, ILockLease lease)
-    {
-        var idleLimit = watch.IdleLimit ?? watch.Context.GetService<IDbContextOptions>().FindExtension<FencingOptionsExtension>()?.IdleLimit;
-        if (idleLimit is not null)
-            return idleLimit == Timeout.InfiniteTimeSpan ? null : idleLimit;
-        return lease.Ttl is { } ttl ? TimeSpan.FromTicks(Math.Clamp(ttl.Ticks, LeastDefaultLimit.Ticks, LeaseOptions.MaxTtl.Ticks)) : LeaseOptions.DefaultTtl;
-    }
-
     private static async Task PassAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
         var fence = watch.Tables.Fence;
         var outer = FencingTransactionManager.Of(watch.Context)?.Outer;
+        var option = watch.IdleLimit ?? watch.Context.GetService<IDbContextOptions>().FindExtension<FencingOptionsExtension>()?.IdleLimit;
 
         // A limit that cannot be taken off again would end the next user of the pooled connection.
-        var idleLimit = outer is null && watch.Tables.Provider.HasSessionIdleLimit ? null : LimitFor(watch, lease);
+        var idleLimit = outer is null && watch.Tables.Provider.HasSessionIdleLimit ? null : DbContextFencingOptions.LimitFor(lease, option);
         if (watch.Local is null)
         {
             await PassInScopeAsync(watch, lease, idleLimit, cancellationToken).ConfigureAwait(false);

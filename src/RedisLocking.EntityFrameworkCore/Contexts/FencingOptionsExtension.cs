@@ -34,9 +34,9 @@ internal sealed class FencingOptionsExtension(TimeSpan? idleLimit, bool guardsOw
         services.AddSingleton<IInterceptor, QueryTags>();
         if (guardsOwnTransactions)
             services.AddSingleton<IInterceptor, OwnTransactionInterceptor>();
-        if (services.FirstOrDefault(service => service.ServiceType == typeof(IDbContextTransactionManager)) is { } other && IsForeign(other))
+        if (services.LastOrDefault(service => service.ServiceType == typeof(IDbContextTransactionManager) && IsForeign(service)) is { } other)
             services.AddSingleton(new ReplacedManager($"{other.ImplementationType ?? other.ImplementationFactory?.Method.DeclaringType}"));
-        services.Replace(ServiceDescriptor.Scoped<IDbContextTransactionManager, FencingTransactionManager>());
+        services.RemoveAll<IDbContextTransactionManager>().AddScoped<IDbContextTransactionManager, FencingTransactionManager>();
     }
 
     public void Validate(IDbContextOptions options)

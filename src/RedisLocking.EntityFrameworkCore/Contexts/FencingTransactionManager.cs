@@ -74,42 +74,6 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         Fence?.NoteUse();
     }
 
-    /// <summary>Claims the locks of the flow, and keeps the connection open for what comes next.</summary>
-    public T ClaimAround<T>(Func<T> next)
-    {
-        if (connection.CurrentTransaction is not null || ApplicationTransactions.Ambient is not null || Fence is not { LacksClaim: true })
-            return next();
-
-        connection.Open();
-        try
-        {
-            Fence.ClaimAloneAsync(CancellationToken.None).GetAwaiter().GetResult();
-            return next();
-        }
-        finally
-        {
-            connection.Close();
-        }
-    }
-
-    /// <inheritdoc cref="ClaimAround"/>
-    public async Task<T> ClaimAroundAsync<T>(Func<Task<T>> next, CancellationToken cancellationToken)
-    {
-        if (connection.CurrentTransaction is not null || ApplicationTransactions.Ambient is not null || Fence is not { LacksClaim: true })
-            return await next().ConfigureAwait(false);
-
-        await connection.OpenAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            await Fence.ClaimAloneAsync(cancellationToken).ConfigureAwait(false);
-            return await next().ConfigureAwait(false);
-        }
-        finally
-        {
-            await connection.CloseAsync().ConfigureAwait(false);
-        }
-    }
-
     public IDbContextTransaction BeginTransaction() => BeginTransaction(IsolationLevel.Unspecified);
 
     public Task<IDbContextTransaction> BeginTransactionAsync(CancellationToken cancellationToken = default) => BeginTransactionAsync(IsolationLevel.Unspecified, cancellationToken);
@@ -117,7 +81,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     public IDbContextTransaction BeginTransaction(IsolationLevel isolationLevel)
     {
         if (Nested(isolationLevel) is not { } nested)
-            return Begun(ClaimAround(() => connection.BeginTransaction(isolationLevel)));
+            return Begun(Fence.ClaimBefore(() => connection.BeginTransaction(isolationLevel)));
 
         nested.Begin();
         return nested;
@@ -127,7 +91,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     {
         if (Nested(isolationLevel) is not { } nested)
         {
-            return Begun(await ClaimAroundAsync(() => connection.BeginTransactionAsync(isolationLevel, cancellationToken), cancellationToken)
+            return Begun(await Fence.ClaimBeforeAsync(() => connection.BeginTransactionAsync(isolationLevel, cancellationToken), cancellationToken)
                 .ConfigureAwait(false));
         }
 
@@ -211,7 +175,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         outer.IsHandedOut = true;
         NoteUse();
         if (FencedFlow.SharedBy(connection.Context, transaction!.GetDbTransaction()) is { } fenced)
-            await ContextGuard.JoinAsync(fenced, connection.Context, cancellationToken).ConfigureAwait(false);
+            await fenced.Joined.JoinAsync(connection.Context, cancellationToken).ConfigureAwait(false);
         return outer;
     }
 

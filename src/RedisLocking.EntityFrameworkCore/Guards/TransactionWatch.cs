@@ -8,6 +8,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Sql;
@@ -78,6 +79,8 @@ internal sealed class TransactionWatch
     public TransactionSaves Saves { get; } = new();
 
     public HandlerWrites Writes => field ??= new HandlerWrites(this);
+
+    public JoinedContexts Joined => field ??= new JoinedContexts(this);
 
     private string Name => Context.GetType().Name;
 

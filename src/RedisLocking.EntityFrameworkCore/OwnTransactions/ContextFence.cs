@@ -25,6 +25,8 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
     /// <summary>Whether a lock of the flow lacks a claim that is committed. A fenced handler has guarded its locks itself.</summary>
     public bool LacksClaim => !FencedFlow.Covers(Context) && HeldLock.OfFlow().Exists(held => !_claims.IsClaimed(held, transaction: null));
 
+    public IRelationalConnection Connection => connection;
+
     private DbContext Context => connection.Context;
 
     /// <summary>Whether a <c>TransactionScope</c> was begun under the locks, and the context has not used it yet. Then their claims can precede it.</summary>

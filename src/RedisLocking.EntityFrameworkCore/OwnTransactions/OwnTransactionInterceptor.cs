@@ -106,10 +106,10 @@ internal sealed class OwnTransactionInterceptor : IDbCommandInterceptor, IDbTran
     // A connection joins a TransactionScope when it opens. So it is opened once before, outside of the scope, for a claim that commits by itself.
     public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
     {
-        if (ToClaimBeforeScope(eventData.Context) is { } manager)
+        if (ToClaimBeforeScope(eventData.Context) is { } fence)
         {
             using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
-            manager.ClaimAround(static () => true);
+            fence.ClaimBefore(static () => true);
         }
 
         return result;
@@ -118,10 +118,10 @@ internal sealed class OwnTransactionInterceptor : IDbCommandInterceptor, IDbTran
     public async ValueTask<InterceptionResult> ConnectionOpeningAsync(
         DbConnection connection, ConnectionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default)
     {
-        if (ToClaimBeforeScope(eventData.Context) is { } manager)
+        if (ToClaimBeforeScope(eventData.Context) is { } fence)
         {
             using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
-            await manager.ClaimAroundAsync(static () => Task.FromResult(true), cancellationToken).ConfigureAwait(false);
+            await fence.ClaimBeforeAsync(static () => Task.FromResult(true), cancellationToken).ConfigureAwait(false);
         }
 
         return result;
@@ -129,9 +129,9 @@ internal sealed class OwnTransactionInterceptor : IDbCommandInterceptor, IDbTran
 
     private static ContextFence? FenceOf(DbContext? context) => context is null ? null : FencingTransactionManager.Of(context)?.Fence;
 
-    private static FencingTransactionManager? ToClaimBeforeScope(DbContext? context) =>
-        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && FenceOf(context)?.CanClaimBefore(scope) == true
-            ? FencingTransactionManager.Of(context!)
+    private static ContextFence? ToClaimBeforeScope(DbContext? context) =>
+        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && FenceOf(context) is { } fence && fence.CanClaimBefore(scope)
+            ? fence
             : null;
 
     private static T Wait<T>(Task? step, T result)

@@ -1,6 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
+using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
@@ -66,11 +67,7 @@ internal sealed class TrackedUnderLocks(DbContext context)
     // A query or a save is running, which a search for changes would disturb.
     private List<EntityEntry> EntriesAsTheyAre()
     {
-        var tracker = context.ChangeTracker;
-        var detects = tracker.AutoDetectChangesEnabled;
-        tracker.AutoDetectChangesEnabled = false;
-        List<EntityEntry> entries = [.. tracker.Entries()];
-        tracker.AutoDetectChangesEnabled = detects;
-        return entries;
+        using var pause = new DetectionPause(context.ChangeTracker);
+        return [.. context.ChangeTracker.Entries()];
     }
 }

@@ -51,6 +51,23 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
         Remember(entries);
     }
 
+    public async Task<List<EntityEntry>> FindOutdatedAsync(IEnumerable<EntityEntry> entries, CancellationToken cancellationToken)
+    {
+        List<EntityEntry> loaded = [];
+        foreach (var root in entries.Where(entry => !entry.Metadata.IsOwned() && !_history.IsAttached(entry)).ToList())
+        {
+            if (root.WithOwned().All(entry => entry.State == EntityState.Unchanged)
+                && await _history.Sources.ExistsAsync(root.Metadata, cancellationToken).ConfigureAwait(false))
+            {
+                loaded.AddRange(root.WithOwned());
+            }
+        }
+
+        var roots = await CompareAsync(loaded, cancellationToken).ConfigureAwait(false);
+        return [.. roots.Where(root => root.IsHidden || root.Differences.Gone.Count > 0 || root.Differences.Values.Exists(IsChangeOfAnother))
+            .Select(root => root.Entry)];
+    }
+
     // They cannot be read again. While they are tracked, the application's own SQL would return their old values.
     private async Task DetachRawResultsAsync(List<EntityEntry> entries, CancellationToken cancellationToken)
     {

@@ -19,7 +19,7 @@ internal static class FilterTables
         var finder = new TypeFinder(type.Model);
         finder.VisitFiltersOf(type);
         var types = finder.Types.SelectMany(read => read.GetDerivedTypesInclusive());
-        return [.. types.Select(read => read.GetTableName() ?? read.GetViewName()).OfType<string>().Distinct()];
+        return [.. types.Select(read => read.GetTableName() ?? read.GetViewName()).OfType<string>().Distinct(StringComparer.Ordinal)];
     }
 
     private sealed class TypeFinder(IModel model) : ExpressionVisitor

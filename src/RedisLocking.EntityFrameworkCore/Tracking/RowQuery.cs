@@ -45,7 +45,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         var target = Expression.Parameter(navigation.TargetEntityType.ClrType);
         var isLinked = link.PrincipalKey.Properties.Zip(link.Properties, (key, foreign) => AreEqual(Member(target, key), Member(Row, foreign)));
         var all = Source(navigation.TargetEntityType).Expression;
-        var linked = Call(nameof(Queryable.Where), [target.Type], all, Expression.Lambda(isLinked.Aggregate(Expression.AndAlso), target));
+        var linked = Call(nameof(Queryable.Where), [target.Type], all, Expression.Lambda(isLinked.Aggregate<Expression>(Expression.AndAlso), target));
         var targets = Expression.Lambda(Expression.GetFuncType(Row.Type, typeof(IEnumerable<>).MakeGenericType(target.Type)), linked, Row);
         var both = Expression.Lambda(ArrayOf([Row, target]), Row, target);
         Type[] types = [Row.Type, target.Type, typeof(object[])];
@@ -63,7 +63,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         Expression.Call(typeof(Queryable), method, types, [source, .. lambdas.Select(Expression.Quote)]);
 
     // Equals also suits key types without an operator.
-    private static Expression AreEqual(Expression left, Expression right) =>
+    private static MethodCallExpression AreEqual(Expression left, Expression right) =>
         Expression.Call(typeof(object), nameof(Equals), [], Expression.Convert(left, typeof(object)), Expression.Convert(right, typeof(object)));
 
     // A field of a box becomes a parameter, so EF compiles one query for all values.
@@ -105,7 +105,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         AnyOf([.. Enumerable.Range(0, (int)BitOperations.RoundUpToPowerOf2((uint)keys.Length)).Select(index => HasKey(properties, keys[index % keys.Length]))]);
 
     private Expression HasKey(IReadOnlyList<IProperty> properties, RowKey key) =>
-        properties.Zip(key.Values, (property, value) => AreEqual(Member(Row, property), Parameter(property.ClrType, value))).Aggregate(Expression.AndAlso);
+        properties.Zip(key.Values, (property, value) => AreEqual(Member(Row, property), Parameter(property.ClrType, value))).Aggregate<Expression>(Expression.AndAlso);
 
     // An owned type has no set, so it is reached from its owner.
     private IQueryable Source(IEntityType of)

@@ -37,6 +37,14 @@ internal static class TrackedEntities
     public static Task RefreshAsync(DbContext context, SavedMembers saved, bool isFirstGuard, CancellationToken cancellationToken) =>
         ReloadAsync(context, only: null, new(saved, isFirstGuard, context.ChangeTracker.AutoDetectChangesEnabled), cancellationToken);
 
+    /// <summary>The loaded entities without changes that a reload would change or detach. It changes none of them.</summary>
+    public static async Task<List<EntityEntry>> FindOutdatedAsync(DbContext context, CancellationToken cancellationToken)
+    {
+        using var pause = new DetectionPause(context.ChangeTracker);
+        var reload = new EntityReload(context, new(new SavedMembers(), IsFirst: true, DetectsChanges: true));
+        return await reload.FindOutdatedAsync(context.ChangeTracker.Entries(), cancellationToken).ConfigureAwait(false);
+    }
+
     private static async Task ReloadAsync(DbContext context, HashSet<object>? only, EntityReload.Guard? guard, CancellationToken cancellationToken)
     {
         var tracker = context.ChangeTracker;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using Microsoft.AspNetCore.Mvc.Testing;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
@@ -31,7 +32,8 @@ public sealed class SampleTests(Databases databases)
             .UseSetting("ConnectionStrings:Redis", "")
             .UseSetting("ConnectionStrings:Postgres", "")
             .UseSetting($"ConnectionStrings:{setting}", database.ConnectionString)
-            .UseSetting("Logging:LogLevel:Default", "None")).CreateClient();
+            .UseSetting("Logging:LogLevel:Default", "None")
+            .ConfigureServices(services => services.AddSingleton(typeof(IDbContextOptionsConfiguration<>), typeof(AmongMany<>)))).CreateClient();
     }
 
     private static async Task<(HttpStatusCode Status, string Body)> RegisterAsync(HttpClient http, int key)
@@ -39,5 +41,12 @@ public sealed class SampleTests(Databases databases)
         using var request = new HttpRequestMessage(HttpMethod.Post, "/users") { Content = JsonContent.Create(new { email = " Ann@example.com" }), Headers = { { "Idempotency-Key", $"key-{key}" } } };
         using var response = await http.SendAsync(request);
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+
+    // The context of the sample is internal.
+    private sealed class AmongMany<TContext> : IDbContextOptionsConfiguration<TContext>
+        where TContext : DbContext
+    {
+        public void Configure(IServiceProvider serviceProvider, DbContextOptionsBuilder optionsBuilder) => optionsBuilder.AmongMany();
     }
 }

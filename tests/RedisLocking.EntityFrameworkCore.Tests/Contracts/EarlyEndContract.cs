@@ -80,6 +80,20 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     }
 
     [Fact]
+    public async Task A_request_whose_tenant_has_other_tables_than_the_answers_fails_before_its_handler()
+    {
+        var tenant = await Databases.NewAsync(Database.Provider);
+        await using (var tables = tenant.NewShop())
+            await tables.Database.EnsureCreatedAsync();
+        var runs = 0;
+
+        var statuses = await PostTwiceAsync(_ => Task.FromResult(Results.Ok(++runs)), tenant: tenant);
+
+        statuses.ShouldAllBe(status => status == HttpStatusCode.InternalServerError);
+        runs.ShouldBe(0);
+    }
+
+    [Fact]
     public async Task Half_of_a_failed_save_is_not_committed()
     {
         await ShouldRefuseAsync(() => RunAsync(async _ =>
@@ -106,13 +120,19 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
         await StockShouldBeAsync(99);
     }
 
-    private async Task<List<HttpStatusCode>> PostTwiceAsync(Func<ShopDb, Task<IResult>> handler, IdempotencyPolicy? policy = null)
+    private async Task<List<HttpStatusCode>> PostTwiceAsync(Func<ShopDb, Task<IResult>> handler, IdempotencyPolicy? policy = null, TestDatabase? tenant = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton<ILoggerFactory>(_log).AddDbContext<ShopDb>(Database.Configure);
         builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>();
         var app = Own(builder.Build());
+        app.Use((context, next) =>
+        {
+            if (tenant is not null)
+                context.RequestServices.GetRequiredService<ShopDb>().Database.SetConnectionString(tenant.ConnectionString);
+            return next(context);
+        });
         app.MapPost("/buy", [Fenced<ShopDb>] (ShopDb db) => handler(db)).RequireIdempotency(policy ?? new IdempotencyPolicy());
         await app.StartAsync();
 
@@ -125,6 +145,20 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
 
 public sealed class PostgreSqlEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.PostgreSql);
 
-public sealed class MySqlConnectorEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.MySqlConnector);
+public sealed class MySqlConnectorEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.MySqlConnector)
+{
+    // A deadlock inside a reader ends the transaction in the same way, because EF reports no failed command.
+    [Fact]
+    public async Task After_a_rollback_that_EF_has_not_seen_no_write_commits_by_itself()
+    {
+        await ShouldRefuseAsync(() => RunAsync(async _ =>
+        {
+            await TestDatabase.ScalarAsync(Db, "ROLLBACK");
+            await BuyAsync(Db);
+        }), "has ended early");
+
+        await StockShouldBeAsync(100);
+    }
+}
 
 public sealed class SqliteEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.Sqlite);

@@ -51,7 +51,7 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
             services.AddDbContext<OracleDb>(Options, optionsLifetime: ServiceLifetime.Singleton);
 
         if (fencing != Fencing.None)
-            services.AddFencing<OracleDb>(options => options.GetType().GetProperty("GuardOwnTransactions")?.SetValue(options, fencing == Fencing.OwnTransactions));
+            services.AddFencing<OracleDb>(options => options.GuardOwnTransactions = fencing == Fencing.OwnTransactions);
         return services.BuildServiceProvider(validateScopes: true);
 
         void Options(DbContextOptionsBuilder options) =>

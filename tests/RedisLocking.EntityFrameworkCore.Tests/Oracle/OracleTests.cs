@@ -18,9 +18,7 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
         List<string> findings = [];
         foreach (var seed in Enumerable.Range(Number("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < mostFindings))
         {
-            if (seed % 500 == 0) File.AppendAllText("/tmp/oracle-progress", $"{provider} {seed} {Environment.CpuUsage.TotalTime.TotalSeconds:F1} gc {GC.GetTotalPauseDuration().TotalSeconds:F1} jit {System.Runtime.JitInfo.GetCompilationTime().TotalSeconds:F1} {System.Runtime.JitInfo.GetCompiledMethodCount()} mem {GC.GetTotalMemory(false) >> 20} c {rules.FencedCommits}\n"); // TEMP
             var handler = generator.Generate(seed);
-            if (Environment.GetEnvironmentVariable("SKIP") is { } skip && System.Text.RegularExpressions.Regex.IsMatch(handler.ToString(), skip)) continue; // TEMP
             var plain = await runner.RunAsync(handler, new Way(Fencing.None));
             foreach (var fencing in Ways)
             {

@@ -24,7 +24,7 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
     /// <summary>The innermost transaction that the handler has begun itself.</summary>
     public IDbContextTransaction? Transaction { get; set; }
 
-    public bool IsInScope => System.Transactions.Transaction.Current is not null;
+    public static bool IsInScope => System.Transactions.Transaction.Current is not null;
 
     /// <summary>The step whose next write fails, unless one has failed before.</summary>
     public Step? FailingStep { get; set; }

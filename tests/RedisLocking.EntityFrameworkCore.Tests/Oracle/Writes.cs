@@ -81,7 +81,7 @@ internal static class Writes
     // Beside an open transaction, plain EF Core would wait for that transaction.
     private static async Task<object?> BuyBesideAsync(Call call)
     {
-        if (call.Request.Transaction is not null || call.Request.IsInScope)
+        if (call.Request.Transaction is not null || Request.IsInScope)
             return "skipped";
 
         await using var second = call.Request.NewContext();

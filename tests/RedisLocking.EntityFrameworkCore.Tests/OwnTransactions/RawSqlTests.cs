@@ -27,19 +27,24 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
         hadOne.ShouldBe(getsOne);
     }
 
-    [Fact]
-    public void The_text_of_a_query_with_raw_SQL_is_unchanged()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("hint")]
+    public async Task The_command_of_a_query_with_raw_SQL_is_unchanged(string? tag)
     {
         Start();
-        using var plain = Database.NewShop();
 
-        foreach (var tag in new[] { null, "hint" })
-            Text(Db, tag).ShouldBe(Text(plain, tag));
+        (await TextAsync(Scope.GetRequiredService<DbContextOptions<ShopDb>>())).ShouldBe(await TextAsync(Database.Options<ShopDb>().Options));
 
-        static string Text(ShopDb db, string? tag) =>
-            db.Products.FromSqlRaw("SELECT * FROM products").Where(product => product.Stock > 0) is var query && tag is null
-                ? query.ToQueryString()
-                : query.TagWith(tag).ToQueryString();
+        async Task<string> TextAsync(DbContextOptions<ShopDb> options)
+        {
+            var text = "";
+            await using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>(options)
+                .LogTo((id, _) => id == RelationalEventId.CommandExecuted, sent => text = ((CommandEventData)sent).Command.CommandText).Options);
+            var query = db.Products.FromSqlRaw("SELECT * FROM products").Where(product => product.Id == Id);
+            await (tag is null ? query : query.TagWith(tag)).SingleAsync();
+            return text;
+        }
     }
 
     [Fact]

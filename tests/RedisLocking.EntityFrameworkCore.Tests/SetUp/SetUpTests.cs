@@ -1,7 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 
@@ -11,10 +14,10 @@ public sealed class SetUpTests
 
     private static readonly Dictionary<string, Action<IServiceCollection>> Contexts = new()
     {
-        ["AddDbContext"] = services => services.AddDbContext<ShopDb>(options => options.UseSqlite()),
-        ["AddDbContextPool"] = services => services.AddDbContextPool<ShopDb>(options => options.UseSqlite()),
-        ["AddDbContextFactory"] = services => services.AddDbContextFactory<ShopDb>(options => options.UseSqlite()),
-        ["AddPooledDbContextFactory"] = services => services.AddPooledDbContextFactory<ShopDb>(options => options.UseSqlite()),
+        ["AddDbContext"] = services => services.AddDbContext<ShopDb>(options => options.UseSqlite().AmongMany()),
+        ["AddDbContextPool"] = services => services.AddDbContextPool<ShopDb>(options => options.UseSqlite().AmongMany()),
+        ["AddDbContextFactory"] = services => services.AddDbContextFactory<ShopDb>(options => options.UseSqlite().AmongMany()),
+        ["AddPooledDbContextFactory"] = services => services.AddPooledDbContextFactory<ShopDb>(options => options.UseSqlite().AmongMany()),
     };
 
     public static TheoryData<string> Registrations => [.. Contexts.Keys];
@@ -68,7 +71,7 @@ public sealed class SetUpTests
 
     [Fact]
     public void A_missing_AddLockingTables_is_named() =>
-        Refusal<DbContext>(new ServiceCollection().AddFencing<DbContext>().AddDbContext<DbContext>(options => options.UseSqlite())).ShouldContain("Call modelBuilder.AddLockingTables()");
+        Refusal<DbContext>(new ServiceCollection().AddFencing<DbContext>().AddDbContext<DbContext>(options => options.UseSqlite().AmongMany())).ShouldContain("Call modelBuilder.AddLockingTables()");
 
     [Fact]
     public void A_context_that_ignores_the_options_of_the_container_is_told_to_call_UseFencing() =>
@@ -86,12 +89,25 @@ public sealed class SetUpTests
 
     [Fact]
     public void A_required_column_that_a_loop_has_added_is_named() =>
-        Refusal<AuditedDb>(new ServiceCollection().AddFencing<AuditedDb>().AddDbContext<AuditedDb>(options => options.UseSqlite()))
+        Refusal<AuditedDb>(new ServiceCollection().AddFencing<AuditedDb>().AddDbContext<AuditedDb>(options => options.UseSqlite().AmongMany()))
             .ShouldContain("has the required column 'Revision'");
 
     [Fact]
     public void Another_transaction_manager_is_named() => Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()
-        .AddDbContext<ShopDb>(options => options.UseSqlite().ReplaceService<IDbContextTransactionManager, OtherManager>())).ShouldContain("put in OtherManager");
+        .AddDbContext<ShopDb>(options => options.UseSqlite().AmongMany().ReplaceService<IDbContextTransactionManager, OtherManager>())).ShouldContain("put in OtherManager");
+
+    [Fact]
+    public void A_transaction_manager_of_an_earlier_extension_is_reported()
+    {
+        using var log = new RecordedLog(LogLevel.Warning);
+        using var services = new ServiceCollection().AddSingleton<ILoggerFactory>(log)
+            .AddDbContext<ShopDb>(options => ((IDbContextOptionsBuilderInfrastructure)options.UseSqlite().AmongMany()).AddOrUpdateExtension(new OtherExtension()))
+            .AddFencing<ShopDb>().BuildServiceProvider();
+
+        Fenced.CheckSetUp(services);
+
+        log.Count("OtherManager of ShopDb").ShouldBe(1);
+    }
 
     [Fact]
     public void A_context_that_needs_a_request_does_not_stop_the_start()
@@ -104,11 +120,11 @@ public sealed class SetUpTests
     [Fact]
     public void The_InMemory_provider_is_refused()
     {
-        using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseInMemoryDatabase("shop").Options);
+        using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseInMemoryDatabase("shop").AmongMany().Options);
         const string Reason = "does not support the provider 'Microsoft.EntityFrameworkCore.InMemory'. Use PostgreSQL";
 
         Should.Throw<InvalidOperationException>(() => db.GuardAsync(FakeLease.New())).Message.ShouldContain(Reason);
-        Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(options => options.UseInMemoryDatabase("shop"))).ShouldContain(Reason);
+        Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(options => options.UseInMemoryDatabase("shop").AmongMany())).ShouldContain(Reason);
     }
 
     [Fact]
@@ -163,30 +179,9 @@ public sealed class SetUpTests
         }
     }
 
-    private sealed class OtherManager : IDbContextTransactionManager
-    {
-        public IDbContextTransaction? CurrentTransaction => null;
-
-        public IDbContextTransaction BeginTransaction() => throw new NotSupportedException();
-
-        public Task<IDbContextTransaction> BeginTransactionAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
-
-        public void CommitTransaction() => throw new NotSupportedException();
-
-        public Task CommitTransactionAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
-
-        public void RollbackTransaction() => throw new NotSupportedException();
-
-        public Task RollbackTransactionAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
-
-        public void ResetState() => throw new NotSupportedException();
-
-        public Task ResetStateAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
-    }
-
     private sealed class SelfMadeDb : DbContext
     {
-        protected override void OnConfiguring(DbContextOptionsBuilder optionsBuilder) => optionsBuilder.UseSqlite();
+        protected override void OnConfiguring(DbContextOptionsBuilder optionsBuilder) => optionsBuilder.UseSqlite().AmongMany();
 
         protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddLockingTables();
     }

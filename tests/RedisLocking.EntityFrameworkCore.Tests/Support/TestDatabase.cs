@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Support;
@@ -13,7 +12,7 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
 
     public void Configure(DbContextOptionsBuilder options)
     {
-        options.ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning));
+        options.AmongMany();
         _ = Provider switch
         {
             Provider.PostgreSql => options.UseNpgsql(ConnectionString, npgsql => Retry(npgsql.ExecutionStrategy)),

@@ -9,7 +9,7 @@ public sealed class SqlServerTableTests
     [Fact]
     public void The_model_has_the_columns_and_keys_of_the_scripts()
     {
-        using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlServer().UseFencing().Options);
+        using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlServer().AmongMany().UseFencing().Options);
         using var source = SqlClientFactory.Instance.CreateDataSource("");
         var scripts = new SqlFence(dialect: SqlFenceDialect.SqlServer).CreateTableScript + new SqlAnswerStore(source, SqlFenceDialect.SqlServer).CreateTableScript;
 

@@ -1,0 +1,71 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.Tracking;
+
+namespace RedisLocking.EntityFrameworkCore.Contexts;
+
+/// <summary>The other contexts that have joined a fenced transaction with <c>UseTransaction</c>. They too may track entities from before a lock.</summary>
+internal sealed class JoinedContexts(TransactionWatch watch)
+{
+    private readonly HashSet<DbContext> _contexts = [];
+
+    public Task JoinAsync(DbContext joined, CancellationToken cancellationToken)
+    {
+        watch.ThrowIfFailed();
+        return _contexts.Add(joined) ? RefreshAsync(joined, isFirstGuard: true, cancellationToken) : Task.CompletedTask;
+    }
+
+    /// <summary>Call it after the guard of a further lock.</summary>
+    public async Task RefreshAsync(CancellationToken cancellationToken)
+    {
+        _contexts.RemoveWhere(HasLeft);
+        foreach (var joined in _contexts)
+            await RefreshAsync(joined, isFirstGuard: false, cancellationToken).ConfigureAwait(false);
+    }
+
+    // A reload would discard unsaved changes, and only the application may save them. So such a context must be current already.
+    private static async Task<List<string>> FindStaleAsync(DbContext joined, CancellationToken cancellationToken)
+    {
+        var overwriting = new StaleChanges(joined, TrackedEntities.Unsaved(joined), new SavedMembers(), attached: []);
+        var stale = await overwriting.FindAsync(cancellationToken).ConfigureAwait(false);
+        stale.AddRange(await TrackedEntities.FindOutdatedAsync(joined, cancellationToken).ConfigureAwait(false));
+        return [.. stale.Select(entry => entry.Metadata.ShortName()).Distinct(StringComparer.Ordinal)];
+    }
+
+    private async Task RefreshAsync(DbContext joined, bool isFirstGuard, CancellationToken cancellationToken)
+    {
+        try
+        {
+            TrackingHistory.Of(joined).NoteGuard(onRefusal: refusal => TransactionWatch.Find(watch.Context)?.Fail(refusal));
+            if (TrackedEntities.Unsaved(joined).Count == 0)
+            {
+                await TrackedEntities.RefreshAsync(joined, new SavedMembers(), isFirstGuard, cancellationToken).ConfigureAwait(false);
+            }
+            else if (await FindStaleAsync(joined, cancellationToken).ConfigureAwait(false) is [_, ..] stale)
+            {
+                throw new InvalidOperationException(
+                    $"The {joined.GetType().Name} that has joined the fenced transaction tracks entities whose rows have changed: {string.Join(", ", stale)}. "
+                    + "It cannot reload them, because it has unsaved changes. Join before you change anything, and save before a nested locked request.");
+            }
+        }
+        catch (Exception failure)
+        {
+            watch.Fail(failure);
+            throw;
+        }
+    }
+
+    private bool HasLeft(DbContext joined)
+    {
+        try
+        {
+            return joined.GetService<IRelationalConnection>().CurrentTransaction?.GetDbTransaction() != watch.Local;
+        }
+        catch (ObjectDisposedException)
+        {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>An endpoint with only <c>[Locked]</c> is fenced, and its status decides nothing about its writes.</summary>
+public sealed class EndpointTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
+{
+    [Fact]
+    public async Task A_write_before_an_error_stays()
+    {
+        var status = await PostAsync(async db =>
+        {
+            await BuyAsync(db);
+            return Results.Unauthorized();
+        });
+
+        status.ShouldBe(HttpStatusCode.Unauthorized);
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task A_write_behind_a_later_holder_is_answered_with_503()
+    {
+        var status = await PostAsync(async db =>
+        {
+            var product = await db.Products.SingleAsync(row => row.Id == Id);
+            await BuyElsewhereAsync(Later);
+            product.Stock -= 10;
+            await db.SaveChangesAsync();
+            return Results.Ok();
+        });
+
+        status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        await StockShouldBeAsync(99);
+    }
+
+    private async Task<HttpStatusCode> PostAsync(Func<ShopDb, Task<IResult>> handler)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddSingleton<ILoggerFactory>(Log).AddProblemDetails().AddDbContext<ShopDb>(Database.Configure);
+        builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
+        var app = Own(builder.Build());
+        app.UseExceptionHandler();
+        app.MapPost("/buy/{id}", [Locked("product:{id}")] (ShopDb db) => handler(db));
+        await app.StartAsync();
+
+        using var http = new HttpClient { BaseAddress = new(app.Urls.Single()) };
+        using var response = await http.PostAsync($"/buy/{Id}", content: null);
+        return response.StatusCode;
+    }
+}
