@@ -14,6 +14,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     private bool _ownsTransaction;
     private bool _isSaveUnderWay;
     private bool _hasSentRawSql;
+    private bool _isProbed;
 
     /// <summary>Whether the handler has written through EF.</summary>
     public bool Any { get; private set; }
@@ -22,19 +23,27 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     /// <param name="ownsTransaction">Whether the transaction was begun for it. Without us, each of its saves would then be atomic.</param>
     public void Begin(bool ownsTransaction) => (_ownsTransaction, Any) = (ownsTransaction, false);
 
+    /// <summary>Call it before a save with changes. A refusal of its command would be a <see cref="DbUpdateException"/>, like a duplicate.</summary>
+    public void BeforeSave()
+    {
+        ThrowIfEndedAsync().GetAwaiter().GetResult();
+        _isProbed = true;
+    }
+
     /// <summary>Call it before each command that may write. It blocks, because that hook of EF is synchronous.</summary>
     public void BeforeCommand(CommandSource source, string sql)
     {
         var isSave = source == CommandSource.SaveChanges;
-        if (!(isSave && _isSaveUnderWay))
+        if (!(isSave && (_isSaveUnderWay || _isProbed)))
             ThrowIfEndedAsync().GetAwaiter().GetResult();
 
+        _isProbed = false;
         _isSaveUnderWay |= isSave;
         _hasSentRawSql |= source is CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery;
         Any |= !isSave && RawSql.EffectOf(sql, hasWritingFunctions: false) == SqlEffect.RawWrite;
     }
 
-    public void NoteSaved(int entities) => (_isSaveUnderWay, Any) = (false, Any || entities > 0);
+    public void NoteSaved(int entities) => (_isSaveUnderWay, _isProbed, Any) = (false, false, Any || entities > 0);
 
     /// <summary>Call it when EF has rolled a save back to its savepoint.</summary>
     public void NoteSaveWhole() => _isSaveUnderWay = false;
@@ -43,7 +52,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     public void NoteSaveStopped()
     {
         var isHalf = _isSaveUnderWay && _ownsTransaction && watch.HasHandler && FencingTransactionManager.Of(watch.Context) is { HasOpenSavepoint: false };
-        _isSaveUnderWay = false;
+        (_isSaveUnderWay, _isProbed) = (false, false);
         if (isHalf && TrackedEntities.Unsaved(watch.Context).Sum(entry => entry.Metadata.GetTableMappings().Count()) > 1)
         {
             watch.Fail(new InvalidOperationException(

@@ -219,8 +219,11 @@ internal sealed class TransactionWatch
     private void OnSaving(object? sender, SavingChangesEventArgs args)
     {
         Find(Context)?.ThrowIfFailed();
+        var unsaved = TrackedEntities.Unsaved(Context);
+        if (unsaved.Count > 0)
+            Find(Context)?.Writes.BeforeSave();
         Abandoned.Clear();
-        Saves.NoteSaving(TrackedEntities.Unsaved(Context));
+        Saves.NoteSaving(unsaved);
     }
 
     private void OnSaved(object? sender, SavedChangesEventArgs args)

@@ -44,9 +44,10 @@ public static class LockingTablesModelBuilderExtensions
         EntityTypeBuilder Table(string entity, string table, string key)
         {
             // A change-tracking proxy cannot derive from a dictionary. It can from a class without members, whose columns are shadow properties.
-            var hasProxies = modelBuilder.Model.FindAnnotation("Proxies:ChangeTracking")?.Value is true;
+            var hasProxies = modelBuilder.Model.FindAnnotation("ModelValidator.FullChangeTrackingNotificationsRequired") is not null;
             var builder = modelBuilder.SharedTypeEntity(entity, hasProxies ? typeof(object) : typeof(Dictionary<string, object>));
-            builder.HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot);
+            if (!hasProxies)
+                builder.HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot);
             builder.ToTable(table, schema, mapping => mapping.ExcludeFromMigrations(excludeFromMigrations));
             Column(builder, text, key, types.Key).UseCollation(types.KeyCollation).ValueGeneratedNever();
             Column(builder, typeof(long), "token", types.Token);

@@ -21,7 +21,7 @@ internal sealed record Run(Request Request, Exception? Failure, string Rows, IRe
         if (FirstDifference(expected, mayDiffer) is var (actual, wanted))
             return $"expected: {wanted}\nactual:   {actual}";
         if (Outcomes.Count != expected.Outcomes.Count)
-            return $"It has run {Outcomes.Count} steps, and not {expected.Outcomes.Count}: {Failure}";
+            return $"It has run {Outcomes.Count} steps, and not {expected.Outcomes.Count}: {Outcome.Describe(Failure)}";
         return CompareRows(expected.Rows, Rows);
     }
 
@@ -37,7 +37,7 @@ internal sealed record Outcome(Step Step, string? Value, Exception? Failure)
             yield return failure;
     }
 
-    public static string Describe(Exception failure) => string.Join(" <- ", Causes(failure).Select(cause => $"{cause.GetType().Name}: {cause.Message}"));
+    public static string Describe(Exception? failure) => string.Join(" <- ", Causes(failure).Select(cause => $"{cause.GetType().Name}: {cause.Message}"));
 
     public bool IsLike(Outcome other, bool comparesValues) =>
         ReferenceEquals(Step, other.Step) && Failure?.GetType() == other.Failure?.GetType() && (!comparesValues || Value == other.Value);
