@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Transactions;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Transactions;
 
@@ -8,7 +7,7 @@ namespace RedisLocking.Transactions;
 /// The transactions that the application has begun around the locked requests of one scope of services. If a lock ended before such a
 /// commit, the next holder would not see the writes. This service is registered only if the transactions are to keep their locks.
 /// </summary>
-internal sealed class ApplicationTransactions
+internal sealed class ApplicationTransactions(IServiceProvider services)
 {
     private static readonly ConcurrentDictionary<Transaction, KeptLeases> KeptByAmbient = new();
 
@@ -33,20 +32,24 @@ internal sealed class ApplicationTransactions
     /// <summary>Where a request that begins now finds the leases of earlier ones, and leaves its own. Null if no open transaction is known.</summary>
     public KeptLeases? Kept => _kept is { HasEnded: false } kept ? kept : Ambient is { } ambient ? KeptBy(ambient) : null;
 
-    public static ApplicationTransactions? Of(IServiceProvider? scope)
+    public static ApplicationTransactions? Of(IServiceProvider? scope) => (ApplicationTransactions?)Find(scope, typeof(ApplicationTransactions));
+
+    public object? FindService(Type type) => Find(services, type);
+
+    /// <summary>Notes the transaction that a request has used, so that later requests for its lock borrow the lease.</summary>
+    public void Note(KeptLeases kept) => _kept = kept;
+
+    private static object? Find(IServiceProvider? scope, Type type)
     {
         try
         {
-            return scope?.GetService<ApplicationTransactions>();
+            return scope?.GetService(type);
         }
         catch (InvalidOperationException)
         {
             return null; // The scope is disposed, or it is the root of a container that validates scopes.
         }
     }
-
-    /// <summary>Notes the transaction that a request has used, so that later requests for its lock borrow the lease.</summary>
-    public void Note(KeptLeases kept) => _kept = kept;
 
     private static KeptLeases KeptBy(Transaction ambient)
     {

@@ -93,7 +93,8 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
             return false;
 
         Leave();
-        return !watch.HasFailed;
+        watch.ThrowIfFailed();
+        return true;
     }
 
     // The end of a savepoint also ends those inside it.

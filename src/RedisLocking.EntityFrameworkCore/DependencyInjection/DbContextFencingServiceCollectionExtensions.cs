@@ -37,7 +37,7 @@ public static class DbContextFencingServiceCollectionExtensions
         services.ConfigureDbContext<TContext>(context => FencingOptionsExtension.AddTo(context, options.IdleLimit, options.GuardOwnTransactions));
         if (options.GuardOwnTransactions)
         {
-            services.TryAddScoped(static _ => new ApplicationTransactions());
+            services.TryAddScoped(static scope => new ApplicationTransactions(scope));
             services.AddHostedService<OwnTransactionsCheck<TContext>>();
         }
 

@@ -6,6 +6,7 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 internal sealed class PassedLeases
 {
     private readonly List<ILockLease> _leases = [];
+    private readonly HashSet<ILockLease> _released = [];
     private readonly Dictionary<string, int> _savepoints = new(StringComparer.OrdinalIgnoreCase);
 
     public bool IsEmpty => _leases.Count == 0;
@@ -15,16 +16,26 @@ internal sealed class PassedLeases
     /// <summary>Whether all locks of the lease have passed, so that their next holder waits for the transaction.</summary>
     public bool Includes(ILockLease lease) => !lease.Singles().Except(_leases.SelectMany(passed => passed.Singles())).Any();
 
-    public void Add(ILockLease lease) => _leases.Add(lease);
+    public void Add(ILockLease lease)
+    {
+        _leases.Add(lease);
+        _released.Remove(lease);
+    }
 
     public void NoteSavepoint(string name) => _savepoints[name] = _leases.Count;
 
-    /// <summary>Removes and returns the leases that passed after a savepoint. One that is not known is older than all of them.</summary>
+    /// <summary>Notes that the handler has ended whose leases have passed after the savepoint. No code relies on them any more.</summary>
+    public void NoteReleased(string savepoint) => _released.UnionWith(_leases[CountAt(savepoint)..]);
+
+    /// <summary>Removes the leases that passed after a savepoint, and returns those that are still in use.</summary>
     public List<ILockLease> TakeAfter(string savepoint)
     {
-        var kept = Math.Min(_savepoints.GetValueOrDefault(savepoint), _leases.Count);
+        var kept = CountAt(savepoint);
         var undone = _leases[kept..];
         _leases.RemoveRange(kept, undone.Count);
-        return undone;
+        return undone.FindAll(lease => !_released.Contains(lease));
     }
+
+    // A savepoint that is not known is older than all leases.
+    private int CountAt(string savepoint) => Math.Min(_savepoints.GetValueOrDefault(savepoint), _leases.Count);
 }

@@ -66,6 +66,8 @@ internal sealed class TransactionWatch
     /// <summary>Whether a save has failed or a savepoint was rolled back, so that the change tracker may show what the database lacks.</summary>
     public bool HasUndoneWrites { get; private set; }
 
+    public Exception? Failure => _failure?.SourceException;
+
     public bool HasFailed => _failure is not null;
 
     public bool IsDisconnected => _hasLostConnection || (Local is not null && Connection.State != ConnectionState.Open);

@@ -197,6 +197,9 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
             return;
         }
 
+        if (effect == SqlEffect.Read && _claims.Rows.Provider.HasOneWriter && LacksClaim && SingleWriter.TakesOverClaimsOf(Context))
+            return;
+
         await ClaimAsync(locks, transaction: null, cancellationToken).ConfigureAwait(false);
         if (effect == SqlEffect.Read)
             return;

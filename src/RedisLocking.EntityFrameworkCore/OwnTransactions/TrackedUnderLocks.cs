@@ -16,7 +16,7 @@ internal sealed class TrackedUnderLocks(DbContext context)
     /// <summary>The ended locks under which changes were made that are still unsaved. The save that writes them is fenced too.</summary>
     public IEnumerable<HeldLock> OfUnsaved()
     {
-        _unsaved.RemoveAll(left => !left.Entries.Exists(IsUnsaved));
+        _unsaved.RemoveAll(left => !left.Entries.Exists(TrackedEntities.IsUnsaved));
         return [.. _unsaved.Select(left => left.Lock)];
     }
 
@@ -49,7 +49,7 @@ internal sealed class TrackedUnderLocks(DbContext context)
     {
         try
         {
-            if (context.ChangeTracker.Entries().Where(IsUnsaved).ToList() is [_, ..] unsaved)
+            if (TrackedEntities.Unsaved(context) is [_, ..] unsaved)
                 _unsaved.AddRange(locks.Select(held => (held, unsaved)));
         }
         catch (InvalidOperationException)
@@ -57,8 +57,6 @@ internal sealed class TrackedUnderLocks(DbContext context)
             // The changes are not valid, which the next save reports.
         }
     }
-
-    private static bool IsUnsaved(EntityEntry entry) => entry.State is EntityState.Added or EntityState.Modified or EntityState.Deleted;
 
     // With a concurrency token, EF refuses the save itself.
     private static bool CanOverwrite(EntityEntry entry) =>

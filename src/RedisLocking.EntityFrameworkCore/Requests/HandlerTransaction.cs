@@ -95,7 +95,9 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         _manager.DropSavepoints();
         if (own is not null)
             await DisposeAsync(own).ConfigureAwait(false);
-        else if (!HasCommitted)
+        else if (HasCommitted)
+            watch.Passed.NoteReleased(Savepoint);
+        else
             await LeaveJoinedAsync().ConfigureAwait(false);
     }
 
@@ -122,7 +124,9 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         try
         {
             watch.Scope?.Rollback();
-            if (_joined is not null && !watch.HasFailed)
+
+            // The owner may still commit through the driver. But after a refused guard, the rollback would revive the transaction on PostgreSQL.
+            if (_joined is not null && watch.Failure is null or InvalidOperationException)
                 await _joined.RollbackToSavepointAsync(Savepoint).ConfigureAwait(false);
         }
         catch (Exception failure)
@@ -135,6 +139,9 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     {
         if (_manager.HasOpenSavepoint)
             throw new InvalidOperationException($"A fenced handler has returned without ending a transaction that it began on {Name}. Commit it, or dispose it.");
+
+        if (!watch.HasUndoneWrites && TrackingHistory.Find(Context)?.Lost.FindChange() is { } lost)
+            throw new InvalidOperationException($"A fenced handler has returned with a change that {Name} cannot save. {lost}");
 
         var unsaved = TrackedEntities.Unsaved(Context).FindAll(entry => !watch.Abandoned.Contains(entry.Entity));
         if (unsaved.Count > 0)

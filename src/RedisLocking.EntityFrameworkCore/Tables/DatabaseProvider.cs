@@ -35,6 +35,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     {
         IsolationLevel = IsolationLevel.Serializable,
         JoinsScopes = false,
+        HasOneWriter = true,
         Restart = "BEGIN",
     };
 
@@ -74,6 +75,8 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     public bool EndsTransactionsUnnoticed { get; init; }
 
     public bool ReleasesSavepoints { get; init; } = true;
+
+    public bool HasOneWriter { get; init; }
 
     public bool JoinsScopes { get; init; } = true;
 

@@ -21,8 +21,9 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
         if (entry.State == EntityState.Detached)
             return;
 
-        foreach (var owned in entry.Ownerships().SelectMany(navigation => navigation.ObjectsOf(entry.Entity)).ToList())
-            Forget(entry.Context.Entry(owned));
+        // The application may still read the entity, so it keeps what it owns.
+        foreach (var owned in entry.WithOwned().SkipLast(1).ToList())
+            owned.State = EntityState.Detached;
         if (entry.State != EntityState.Added)
             entry.State = EntityState.Deleted;
         entry.State = EntityState.Detached;

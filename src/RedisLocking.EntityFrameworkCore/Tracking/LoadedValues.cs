@@ -76,7 +76,12 @@ internal sealed class LoadedValues
     {
         foreach (var (property, value) in members.SelectMany(member => member.Scalars(entry.Member(member).CurrentValue)))
         {
-            if (value is not null && ValueSnapshot.CanHideChanges(property) && new ValueSnapshot(property, value) is { HasFingerprint: true } snapshot)
+            if (value is null || !ValueSnapshot.CanHideChanges(property))
+                continue;
+
+            // With notifications, EF does not look into a value even if it has a comparer.
+            var snapshot = new ValueSnapshot(property, value);
+            if (snapshot.HasFingerprint || entry.Metadata.GetChangeTrackingStrategy() != ChangeTrackingStrategy.Snapshot)
                 yield return (value, snapshot);
         }
     }

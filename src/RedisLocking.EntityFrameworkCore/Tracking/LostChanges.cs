@@ -20,6 +20,9 @@ internal sealed class LostChanges(LoadedValues values)
     public void NoteReplaced(EntityEntry entry, IPropertyBase member, bool isFirstGuard) =>
         _replaced.Add(new(entry.Entity, new(member, entry.Entity), isFirstGuard));
 
+    /// <summary>Describes a change of a detached entity that no save has reported yet. Null if there is none.</summary>
+    public string? FindChange() => _detached.Values.FirstOrDefault(detached => detached.IsChanged) is { } changed ? Describe(changed) : null;
+
     /// <summary>Changes that a transaction has not saved are given up, and must not stop the saves after it.</summary>
     public void NoteEndOfTransaction()
     {
@@ -38,6 +41,10 @@ internal sealed class LostChanges(LoadedValues values)
         return [.. TakeDetached(tracked).Concat(TakeReplaced(tracked)).Distinct(StringComparer.Ordinal)];
     }
 
+    private static string Describe(DetachedEntity detached) =>
+        $"The guard of a lock has detached an entity of type {detached.Type.ShortName()}, because its row is deleted, hidden by a query filter, "
+        + "or in no table. The application has changed or referenced it since. Load it after the guard, and handle a missing row.";
+
     private static IEnumerable<INavigationBase> NavigationsOf(IEntityType type) =>
         type.GetNavigations().Concat<INavigationBase>(type.GetSkipNavigations()).Where(navigation => !navigation.IsShadowProperty());
 
@@ -47,9 +54,7 @@ internal sealed class LostChanges(LoadedValues values)
         var lost = used.FindAll(detached => !tracked.TryGetValue(detached.Entity, out var entry) || IsInsertedAgain(detached, entry, tracked.Values));
         foreach (var detached in used)
             _detached.Remove(detached.Entity);
-        return lost.ConvertAll(detached =>
-            $"The guard of a lock has detached an entity of type {detached.Type.ShortName()}, because its row is deleted, hidden by a query filter, "
-            + "or in no table. The application has changed or referenced it since. Load it after the guard, and handle a missing row.");
+        return lost.ConvertAll(Describe);
     }
 
     // Add also inserts each untracked entity that the new one refers to. A retry adds its own entities again on purpose.

@@ -10,7 +10,10 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 internal static class TrackedEntities
 {
     /// <summary>The entries that a save would write. If the application has turned off the detection of changes, none are detected here.</summary>
-    public static List<EntityEntry> Unsaved(DbContext context) => [.. context.ChangeTracker.Entries().Where(entry => entry.State != EntityState.Unchanged)];
+    public static List<EntityEntry> Unsaved(DbContext context) => [.. context.ChangeTracker.Entries().Where(IsUnsaved)];
+
+    // A failed Attach leaves a detached entry behind.
+    public static bool IsUnsaved(EntityEntry entry) => entry.State is EntityState.Added or EntityState.Modified or EntityState.Deleted;
 
     /// <summary>Names the changes for a message. It has no values, because they may be personal.</summary>
     public static string Describe(IEnumerable<EntityEntry> unsaved) =>

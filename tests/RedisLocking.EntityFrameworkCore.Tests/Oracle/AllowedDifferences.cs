@@ -13,6 +13,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// <item>It has one transaction: its own ones are savepoints, a save is atomic, nothing is retried, and a second context sees no write.</item>
 /// <item>Each guard saves the pending changes, and reloads the entities whose rows have changed.</item>
 /// <item>After a failed save or a rollback, the changes that are left at its end are dropped, and the entities are reloaded.</item>
+/// <item>If it commits through the driver, it fails, and writes nothing more.</item>
 /// </list>
 /// </summary>
 /// <param name="fenced">The run with <c>[Fenced]</c>, whose refusals are repeated.</param>
@@ -31,6 +32,9 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
     /// <summary>Describes a difference that is not allowed. Returns null if there is none.</summary>
     public static async Task<string?> FindOtherAsync(Runner runner, Handler handler, Run fenced, Run plain)
     {
+        // 6
+        if (fenced.Request.RowsOfEarlyCommit is { } committed)
+            return fenced.Request.FencedFailure is null ? "It has not reported its early commit." : Run.CompareRows(committed, fenced.Rows);
         if (fenced.Request.FencedFailure is not { } failure)
             return fenced.Compare(plain, MaySeeOtherValue) is null ? null : fenced.Compare(await RunAsync(leavesOut: false), MaySeeOtherValue);
 
@@ -45,6 +49,10 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
     public override async Task<object?> RunAsync(Call call)
     {
         RepeatRefusal(call);
+
+        // 4
+        if (call.Step.Operation == Changes.Attach && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Failure: null })
+            _reload.DetachMissing(call.Db, call.Number);
         var value = await base.RunAsync(call);
         _reload.Note(call);
         return value;

@@ -26,8 +26,11 @@ internal static class Blocks
 
     public static Operation Commit { get; } = Transaction("} transaction.Commit~();", CommitAsync);
 
-    public static Operation CommitWithoutEf { get; } = Transaction("} transaction.GetDbTransaction().Commit~();", (call, transaction) =>
-        call.DoAsync(transaction.GetDbTransaction().Commit, transaction.GetDbTransaction().CommitAsync));
+    public static Operation CommitWithoutEf { get; } = Transaction("} transaction.GetDbTransaction().Commit~();", async (call, transaction) =>
+    {
+        await call.DoAsync(transaction.GetDbTransaction().Commit, transaction.GetDbTransaction().CommitAsync);
+        call.Request.NoteCommitWithoutEf();
+    });
 
     public static Operation Rollback { get; } =
         Transaction("} transaction.Rollback~();", (call, transaction) => call.DoAsync(transaction.Rollback, transaction.RollbackAsync));

@@ -2,15 +2,26 @@ using Microsoft.EntityFrameworkCore.ChangeTracking;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>The reload of a guard, as <see cref="AllowedDifferences"/> describes it. It takes no value away that the application has set.</summary>
+/// <summary>The reload of a guard, as <see cref="AllowedDifferences"/> describes it. It keeps a change that EF Core has not detected.</summary>
 internal sealed class DescribedReload
 {
     private readonly HashSet<object> _ownValues = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<Item> _missing = [];
 
     public void Note(Call call)
     {
-        if ((call.Step.Operation == Changes.Attach || call.Step.Operation == Changes.TagInPlace) && call.Request.Variables.GetValueOrDefault(call.Number) is { } item)
+        if (call.Step.Operation == Changes.TagInPlace && call.Request.Variables.GetValueOrDefault(call.Number) is { } item)
             _ownValues.Add(item);
+    }
+
+    /// <summary>Frees the key of an item whose row was gone or hidden at a reload.</summary>
+    public void DetachMissing(OracleDb db, int id)
+    {
+        foreach (var item in _missing.Where(item => item.Id == id))
+        {
+            foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.Entity == item || entry.Entity == item.Box || entry.Entity == item.Label).ToList())
+                entry.State = EntityState.Detached;
+        }
     }
 
     public void DropChangesAndRun(OracleDb db)
@@ -23,14 +34,17 @@ internal sealed class DescribedReload
 
     public void Run(OracleDb db)
     {
-        foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.Entity is Item or Seller or Sale or Box && !_ownValues.Contains(entry.Entity)).ToList())
+        foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.Entity is Item or Seller or Sale or Box).ToList())
             Reload(entry);
     }
 
-    private static void Reload(EntityEntry entry)
+    private void Reload(EntityEntry entry)
     {
         if (entry.State == EntityState.Detached)
             return;
+
+        if (entry.Entity is Item { Id: var id } item && !((OracleDb)entry.Context).Items.Any(row => row.Id == id))
+            _missing.Add(item);
 
         // An item whose row is gone stays tracked here, because the save of a later change to it must not succeed.
         if (entry.GetDatabaseValues() is not { } stored)
@@ -42,7 +56,12 @@ internal sealed class DescribedReload
 
         foreach (var property in entry.Properties.Concat(entry.ComplexProperties.SelectMany(complex => complex.Properties)).Where(property => !property.Metadata.IsKey()))
         {
-            property.CurrentValue = property.OriginalValue = stored[property.Metadata];
+            if (property.Metadata.Name == nameof(Item.Tags) && _ownValues.Contains(entry.Entity))
+                continue;
+
+            property.CurrentValue = stored[property.Metadata];
+            if (entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot)
+                property.OriginalValue = stored[property.Metadata];
             property.IsModified = false;
         }
     }

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>Runs the steps of a handler in one scope, and records the outcome of each.</summary>
-internal sealed class Request(Handler handler, Way way, IServiceProvider scope, string connectionString, Pause pause)
+internal sealed class Request(Handler handler, Way way, IServiceProvider scope, Shop shop, Pause pause)
 {
     private readonly HashSet<Step> _failedOnce = new(ReferenceEqualityComparer.Instance);
     private int _savepoints;
@@ -37,6 +37,9 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
 
     /// <summary>Whether the remaining steps are left out. The open blocks still end, so a transaction around the lock tries to commit.</summary>
     public bool IsCut { get; set; }
+
+    /// <summary>The rows after a <c>[Fenced]</c> handler has committed through the driver.</summary>
+    public string? RowsOfEarlyCommit { get; private set; }
 
     public async Task RunAsync()
     {
@@ -86,6 +89,8 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
         return second;
     }
 
+    public void NoteCommitWithoutEf() => RowsOfEarlyCommit ??= way.OwnsTransaction && _lockDepth > 0 ? shop.ReadRows() : null;
+
     public string NewSavepointName() => $"own{++_savepoints}";
 
     public void Clear()
@@ -118,7 +123,7 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
     {
         db.Request = this;
         if (handler.Has(Settings.DatabaseOfTenant) || handler.Has(Settings.PooledContexts))
-            db.Database.SetConnectionString(connectionString);
+            db.Database.SetConnectionString(shop.Database.ConnectionString);
         db.ChangeTracker.AutoDetectChangesEnabled = !handler.Has(Settings.NoAutoDetectChanges);
         db.Database.AutoSavepointsEnabled = !handler.Has(Settings.NoAutoSavepoints);
         db.Database.AutoTransactionBehavior = handler.Has(Settings.AutoTransactionsNever) ? AutoTransactionBehavior.Never

@@ -20,7 +20,7 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
         var secondHolder = new SecondHolder(() => _second.Get(way.Fencing, Mapping.Simple, Settings.PooledContexts), way.Fencing, shop);
 
         var scope = _first.Get(way.Fencing, handler.Mapping, handler.Settings).CreateAsyncScope();
-        var request = new Request(handler, way, scope.ServiceProvider, shop.Database.ConnectionString, new Pause(pauseAt, secondHolder));
+        var request = new Request(handler, way, scope.ServiceProvider, shop, new Pause(pauseAt, secondHolder));
         var failure = await Record.ExceptionAsync(async () =>
         {
             await using (scope)
