@@ -64,7 +64,7 @@ internal sealed class TransactionWatch
     public bool HasHandler { get; set; }
 
     /// <summary>Whether a save has failed or a savepoint was rolled back, so that the change tracker may show what the database lacks.</summary>
-    public bool HasUndoneWrites { get; private set; }
+    public bool HasUndoneWrites { get; set; }
 
     public Exception? Failure => _failure?.SourceException;
 

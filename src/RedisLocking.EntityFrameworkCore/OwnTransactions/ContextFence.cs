@@ -34,7 +34,7 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
         !scope.Equals(_transaction?.Identity) && LacksClaim && HeldLock.OfFlow().TrueForAll(held => held.Request.AmbientAtStart != scope);
 
     /// <summary>Claims the locks of the flow on an open connection without a transaction.</summary>
-    public Task ClaimAloneAsync(CancellationToken cancellationToken) => ClaimAsync(HeldLock.OfFlow(), transaction: null, cancellationToken);
+    public Task ClaimAloneAsync(CancellationToken cancellationToken) => _claims.ClaimAsync(HeldLock.OfFlow(), transaction: null, cancellationToken);
 
     /// <summary>Makes the commit of the open transaction depend on the locks of the flow.</summary>
     public void NoteUse()
@@ -48,8 +48,9 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
     {
         List<HeldLock> locks = [.. HeldLock.Of(request)];
         locks.ForEach(_claims.Forget);
-        if (locks.Count > 0 && !request.IsFenced)
-            _tracked.NoteEnd(locks);
+        var hasUnsaved = locks.Count > 0 && !request.IsFenced && _tracked.NoteEnd(locks);
+        if (hasUnsaved || _transaction is { IsOpen: true })
+            locks.ForEach(EndedLocks.Add);
     }
 
     /// <summary>Claims the locks, and gives a write the transaction that holds their rows.</summary>
@@ -86,7 +87,7 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
         transaction.Locks.UnionWith(locks);
         if (effect != SqlEffect.Read)
             await ReopenIfEndedAsync(transaction, session, cancellationToken).ConfigureAwait(false);
-        await ClaimAsync(locks, transaction, cancellationToken).ConfigureAwait(false);
+        await _claims.ClaimAsync(locks, transaction, cancellationToken).ConfigureAwait(false);
         if (effect > SqlEffect.Write || (effect == SqlEffect.Write && (isHandedOut || transaction.Local is null)))
             await _claims.HoldAsync(transaction.Locks, transaction, isCommitNext: false, cancellationToken).ConfigureAwait(false);
         if (effect == SqlEffect.Unguardable)
@@ -200,7 +201,7 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
         if (effect == SqlEffect.Read && _claims.Rows.Provider.HasOneWriter && LacksClaim && SingleWriter.TakesOverClaimsOf(Context))
             return;
 
-        await ClaimAsync(locks, transaction: null, cancellationToken).ConfigureAwait(false);
+        await _claims.ClaimAsync(locks, transaction: null, cancellationToken).ConfigureAwait(false);
         if (effect == SqlEffect.Read)
             return;
 
@@ -208,24 +209,6 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
         _ofCommand = new CommandTransaction(command.Transaction, command) { IsRaw = effect == SqlEffect.RawWrite };
         var isStreamed = source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
         await _claims.HoldAsync(locks, _ofCommand.Guarded, isCommitNext: !isStreamed, cancellationToken).ConfigureAwait(false);
-    }
-
-    // A request may take a lock again before the changes of its first lease are committed. That lease counts no more, unless another came between.
-    private async Task ClaimAsync(List<HeldLock> locks, GuardedTransaction? transaction, CancellationToken cancellationToken)
-    {
-        foreach (var held in locks.FindAll(held => !_claims.IsClaimed(held, transaction)))
-        {
-            foreach (var older in _tracked.OfUnsaved().Concat(transaction?.Locks ?? []).Where(other => other.IsBefore(held)).ToList())
-            {
-                if (older.WasRaised && !await _claims.Rows.IsClaimedAsync(older, transaction, cancellationToken).ConfigureAwait(false))
-                    continue;
-                locks.Remove(older);
-                transaction?.Locks.Remove(older);
-                _tracked.Forget(older);
-            }
-        }
-
-        await _claims.ClaimAsync(locks, transaction, cancellationToken).ConfigureAwait(false);
     }
 
     // After a deadlock or a statement that commits, MySQL would commit each later write by itself. A new transaction puts them under the check.

@@ -27,6 +27,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
         failure.SqlState is "25006" or "25P02" || failure.Data["Server Error Code"] is 1290 or 1836 || failure.Data["HelpLink.EvtID"] is "3906"
         || failure.Message.Contains("readonly database", StringComparison.Ordinal);
 
+    public HeldLock Latest(HeldLock held) => held.HasSuccessor ? held.LatestIn(Place) : held;
+
     public bool IsHeldBeside(HeldLock held, GuardedTransaction? own) => held.IsHeldBeside(Place, own);
 
     /// <summary>Whether the row has this lease. It waits for no transaction that shares the row.</summary>
@@ -37,7 +39,9 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// <exception cref="LockLostException">A later holder has raised it.</exception>
     public async Task RaiseAloneAsync(HeldLock held, CancellationToken cancellationToken)
     {
-        if (!await FindAsync(new SqlSession(Connection), Table.Database!.Alone(Table.Database.Guard), held, cancellationToken).ConfigureAwait(false))
+        var session = new SqlSession(Connection);
+        await SucceedEndedAsync(held, session, cancellationToken).ConfigureAwait(false);
+        if (!await FindAsync(session, Table.Database!.Alone(Table.Database.Guard), held, cancellationToken).ConfigureAwait(false))
             throw held.Claim.Refusal(Table);
         held.NoteRaised(Place, transaction: null);
     }
@@ -46,6 +50,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// <inheritdoc cref="RaiseAloneAsync"/>
     public async Task RaiseAsync(HeldLock held, GuardedTransaction transaction, FencedTransaction session, CancellationToken cancellationToken)
     {
+        await SucceedEndedAsync(held, session, cancellationToken).ConfigureAwait(false);
         if (await _tables.Fence.FindRefusedAsync(session, [held.Claim], cancellationToken).ConfigureAwait(false) is not null)
             throw held.Claim.Refusal(Table);
         transaction.NoteHeld(held);
@@ -84,6 +89,16 @@ internal sealed class FenceRows(IRelationalConnection connection)
     }
 
     public Task DoomAsync(FencedTransaction session) => session.DoomAsync(Table.Dialect);
+
+    // A lease that has never read cannot have seen stale data.
+    private async Task SucceedEndedAsync(HeldLock held, SqlSession session, CancellationToken cancellationToken)
+    {
+        foreach (var ended in EndedLocks.Before(held).Where(ended => Latest(ended) == ended))
+        {
+            if (!ended.WasRaised || !await FindAsync(session, Provider.ShareLaterRow, ended, cancellationToken).ConfigureAwait(false))
+                ended.NoteSuccessor(Place, held);
+        }
+    }
 
     private async Task<bool> FindAsync(SqlSession session, string statements, HeldLock held, CancellationToken cancellationToken) =>
         await Table.UseAsync(session, () => session.FindAsync(Table.Fill(statements), held.Claim.Values(Table), cancellationToken), cancellationToken)

@@ -11,6 +11,7 @@ internal sealed class HeldLock
     private static readonly ConditionalWeakTable<ILockLease, HeldLock> OfLease = [];
 
     private readonly ConcurrentDictionary<string, GuardedTransaction?> _raisedIn = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, HeldLock> _successorIn = new(StringComparer.Ordinal);
 
     private HeldLock(ILockLease lease, RunningRequest request) =>
         (Lease, Request, Claim) = (lease, request, new FenceClaim(lease.Name, lease.FencingToken, lease.LeaseId));
@@ -24,6 +25,8 @@ internal sealed class HeldLock
 
     /// <summary>Whether a context has raised the row of the lock in any database.</summary>
     public bool WasRaised => !_raisedIn.IsEmpty;
+
+    public bool HasSuccessor => !_successorIn.IsEmpty;
 
     /// <summary>The locks of a request that have one holder at a time.</summary>
     public static IEnumerable<HeldLock> Of(RunningRequest request) => request is { Lease: { } lease, Policy: { } policy } && policy.CanGuard()
@@ -39,7 +42,11 @@ internal sealed class HeldLock
         return locks;
     }
 
-    public bool IsBefore(HeldLock other) => Claim.Name == other.Claim.Name && Claim.Token < other.Claim.Token;
+    /// <summary>The lease whose claim counts for this one in a fence table.</summary>
+    public HeldLock LatestIn(string place) => _successorIn.TryGetValue(place, out var successor) ? successor.LatestIn(place) : this;
+
+    /// <summary>Notes that the same scope has taken the lock again, and that no other holder has used the database in between.</summary>
+    public void NoteSuccessor(string place, HeldLock successor) => _successorIn[place] = successor;
 
     /// <summary>Notes where a context has raised the row.</summary>
     /// <param name="place">The fence table.</param>

@@ -33,7 +33,7 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
     public Task ClaimAsync(List<HeldLock> locks, GuardedTransaction? transaction, CancellationToken cancellationToken) =>
         OrRefuseAsync(transaction, async session =>
         {
-            foreach (var held in InOrder(locks.Where(held => !IsClaimed(held, transaction) && !Rows.IsHeldBeside(held, transaction))))
+            foreach (var held in InOrder(locks).Where(held => !IsClaimed(held, transaction) && !Rows.IsHeldBeside(held, transaction)))
             {
                 await (session is null ? ClaimAloneAsync(held, cancellationToken) : ClaimInAsync(held, transaction!, session, cancellationToken))
                     .ConfigureAwait(false);
@@ -78,8 +78,10 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
             held.Lease.ThrowIfLost();
     }
 
-    // Two transactions with the same locks must not wait for each other.
-    private static List<HeldLock> InOrder(IEnumerable<HeldLock> locks) => [.. locks.Distinct().OrderBy(held => held.Claim.Name.Value, StringComparer.Ordinal)];
+    // Two transactions with the same locks must not wait for each other. Of two leases the later is first, because it may take the other's place.
+    private IEnumerable<HeldLock> InOrder(IEnumerable<HeldLock> locks) => locks
+        .OrderBy(held => held.Claim.Name.Value, StringComparer.Ordinal).ThenByDescending(held => held.Claim.Token.Value)
+        .Select(held => Rows.Latest(held)).Distinct();
 
     // Raising a row again would wait for another context of the same request that shares it.
     private async Task ClaimAloneAsync(HeldLock held, CancellationToken cancellationToken)

@@ -20,8 +20,6 @@ internal sealed class TrackedUnderLocks(DbContext context)
         return [.. _unsaved.Select(left => left.Lock)];
     }
 
-    public void Forget(HeldLock held) => _unsaved.RemoveAll(left => left.Lock == held);
-
     public void Clear()
     {
         _unsaved.Clear();
@@ -44,17 +42,20 @@ internal sealed class TrackedUnderLocks(DbContext context)
             request.WarnOnce(FencingLog.LoadedBeforeLock, old.Metadata.ShortName());
     }
 
-    /// <summary>Call it when a request ends that has used the context.</summary>
-    public void NoteEnd(List<HeldLock> locks)
+    /// <summary>Call it when a request ends that has used the context. Returns whether it leaves unsaved changes.</summary>
+    public bool NoteEnd(List<HeldLock> locks)
     {
         try
         {
-            if (TrackedEntities.Unsaved(context) is [_, ..] unsaved)
-                _unsaved.AddRange(locks.Select(held => (held, unsaved)));
+            if (TrackedEntities.Unsaved(context) is not [_, ..] unsaved)
+                return false;
+
+            _unsaved.AddRange(locks.Select(held => (held, unsaved)));
+            return true;
         }
         catch (InvalidOperationException)
         {
-            // The changes are not valid, which the next save reports.
+            return false; // The changes are not valid, which the next save reports.
         }
     }
 

@@ -29,7 +29,7 @@ internal static class FencedRun
         var own = manager.CurrentTransaction is null && Transaction.Current is null ? await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false) : null;
         var watch = TransactionWatch.Start(context);
         var transaction = new HandlerTransaction(watch, own);
-        (watch.HasHandler, watch.IdleLimit) = (true, idleLimit);
+        (watch.HasHandler, watch.HasUndoneWrites, watch.IdleLimit) = (true, false, idleLimit);
         try
         {
             using var flow = new FencedFlow(watch);

@@ -68,6 +68,9 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// </summary>
     public string ShareRow { get; init; } = FindClaim;
 
+    /// <summary>Returns a row if a later lease has claimed the lock. A query that locks nothing would fix MySQL's snapshot before the claim.</summary>
+    public string ShareLaterRow => ShareRow.Replace(IsClaimed, "resource = @resource AND token > @token", StringComparison.Ordinal);
+
     /// <summary>Whether a <c>SELECT</c> can write, by calling a function.</summary>
     public bool HasWritingFunctions { get; init; }
 

@@ -50,6 +50,10 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
     {
         RepeatRefusal(call);
 
+        // 3. A savepoint detects changes, as a save would.
+        if (IsInHandler && (Blocks.Transactions.Contains(call.Step.Operation) || Blocks.Savepoints.Contains(call.Step.Operation)))
+            _ = call.Db.ChangeTracker.Entries();
+
         // 4
         if (call.Step.Operation == Changes.Attach && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Failure: null })
             _reload.DetachMissing(call.Db, call.Number);
@@ -88,9 +92,10 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
     public override async Task<IDbContextTransaction> BeginAsync(Call call, IsolationLevel level) =>
         IsInHandler && call.Request.Transaction is { } around ? new DescribedSavepoint(around, call.Request.NewSavepointName()) : await base.BeginAsync(call, level);
 
-    // 1. After an error in a transaction, PostgreSQL refuses each command with 25P02.
+    // 1. After an error in a transaction, PostgreSQL refuses each command with 25P02. The driver itself refuses to join a TransactionScope.
     private static bool IsRefusal(Exception? failure) => Outcome.Causes(failure).Any(cause =>
-        cause is DbException { SqlState: "25P02" } || (cause is InvalidOperationException && IsOfProduct(cause.TargetSite?.DeclaringType)));
+        cause is DbException { SqlState: "25P02" } || cause.StackTrace?.Contains("Connection.EnlistTransaction", StringComparison.Ordinal) == true
+        || (cause is InvalidOperationException && IsOfProduct(cause.TargetSite?.DeclaringType)));
 
     // An exception that was kept for later is first thrown by ExceptionDispatchInfo.
     private static bool IsOfProduct(Type? thrower) =>

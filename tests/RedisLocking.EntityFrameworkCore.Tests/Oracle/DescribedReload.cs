@@ -26,23 +26,25 @@ internal sealed class DescribedReload
 
     public void DropChangesAndRun(OracleDb db)
     {
-        _ownValues.Clear();
         foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.State is EntityState.Added or EntityState.Deleted).ToList())
             entry.State = EntityState.Detached;
-        Run(db);
+        _ownValues.Clear();
+        Run(db, dropsChanges: true);
     }
 
-    public void Run(OracleDb db)
+    public void Run(OracleDb db, bool dropsChanges = false)
     {
         foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.Entity is Item or Seller or Sale or Box).ToList())
-            Reload(entry);
+        {
+            if (entry.State != EntityState.Detached)
+                Reload(entry, dropsChanges);
+        }
     }
 
-    private void Reload(EntityEntry entry)
-    {
-        if (entry.State == EntityState.Detached)
-            return;
+    private static object? Comparable(object? value) => value is List<string> tags ? string.Join(' ', tags) : value;
 
+    private void Reload(EntityEntry entry, bool dropsChanges)
+    {
         if (entry.Entity is Item { Id: var id } item && !((OracleDb)entry.Context).Items.Any(row => row.Id == id))
             _missing.Add(item);
 
@@ -51,16 +53,21 @@ internal sealed class DescribedReload
         {
             if (entry.Entity is Sale)
                 entry.Reload();
+            else if (entry.State == EntityState.Modified)
+                entry.State = EntityState.Unchanged;
             return;
         }
 
-        foreach (var property in entry.Properties.Concat(entry.ComplexProperties.SelectMany(complex => complex.Properties)).Where(property => !property.Metadata.IsKey()))
+        var hasOriginals = entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot;
+        var properties = entry.Properties.Concat(entry.ComplexProperties.SelectMany(complex => complex.Properties));
+        foreach (var property in properties.Where(property => !property.Metadata.IsKey()))
         {
-            if (property.Metadata.Name == nameof(Item.Tags) && _ownValues.Contains(entry.Entity))
+            var isCurrent = Equals(Comparable(hasOriginals ? property.OriginalValue : property.CurrentValue), Comparable(stored[property.Metadata]));
+            if ((isCurrent && !dropsChanges) || (property.Metadata.Name == nameof(Item.Tags) && _ownValues.Contains(entry.Entity)))
                 continue;
 
             property.CurrentValue = stored[property.Metadata];
-            if (entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot)
+            if (hasOriginals)
                 property.OriginalValue = stored[property.Metadata];
             property.IsModified = false;
         }
