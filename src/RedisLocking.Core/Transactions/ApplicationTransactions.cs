@@ -7,7 +7,7 @@ namespace RedisLocking.Transactions;
 /// The transactions that the application has begun around the locked requests of one scope of services. If a lock ended before such a
 /// commit, the next holder would not see the writes. This service is registered only if the transactions are to keep their locks.
 /// </summary>
-internal sealed class ApplicationTransactions(IServiceProvider services)
+internal abstract class ApplicationTransactions
 {
     private static readonly ConcurrentDictionary<Transaction, KeptLeases> KeptByAmbient = new();
 
@@ -34,12 +34,13 @@ internal sealed class ApplicationTransactions(IServiceProvider services)
 
     public static ApplicationTransactions? Of(IServiceProvider? scope) => (ApplicationTransactions?)Find(scope, typeof(ApplicationTransactions));
 
-    public object? FindService(Type type) => Find(services, type);
+    /// <summary>Call it in the flow of a request before its handler. It throws if the lease may not work in an open transaction.</summary>
+    public abstract void NoteStart(RunningRequest request);
 
     /// <summary>Notes the transaction that a request has used, so that later requests for its lock borrow the lease.</summary>
     public void Note(KeptLeases kept) => _kept = kept;
 
-    private static object? Find(IServiceProvider? scope, Type type)
+    protected static object? Find(IServiceProvider? scope, Type type)
     {
         try
         {

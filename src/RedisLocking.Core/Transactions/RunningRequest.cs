@@ -17,6 +17,7 @@ internal sealed class RunningRequest(string name, ILogger? logger)
     private RunningRequest? _around;
     private ImmutableList<Action> _atEnd = [];
     private KeptLeases? _kept;
+    private bool _hasStarted;
     private volatile bool _hasEnded;
 
     /// <summary>The innermost request of the current flow. Work that outlives its request belongs to the one around it.</summary>
@@ -46,13 +47,15 @@ internal sealed class RunningRequest(string name, ILogger? logger)
         if (Innermost is var around && around != this)
             _around = around;
         Current.Value = this;
+        if (!Interlocked.Exchange(ref _hasStarted, true) && !IsFenced)
+            Transactions?.NoteStart(this);
     }
 
     /// <summary>Calls the action when the handler has ended, before its lock is released.</summary>
     public void AtEnd(Action action) => ImmutableInterlocked.Update(ref _atEnd, static (actions, added) => actions.Add(added), action);
 
-    /// <summary>Asks at the end that an open transaction gets the lease.</summary>
-    public void KeepIn(KeptLeases kept) => _kept ??= kept;
+    /// <summary>Asks that an open transaction gets the lease at the end.</summary>
+    public void KeepIn(KeptLeases kept) => _kept = _kept is { HasEnded: false } earlier ? earlier : kept;
 
     /// <summary>Warns at the end, unless the lock outlasts the request or the next holder waits for the commit.</summary>
     public void ReportOpen(string transaction)
@@ -70,7 +73,7 @@ internal sealed class RunningRequest(string name, ILogger? logger)
 
         if (Lease is null || IsFenced || Lease.IsShared())
             return Lease;
-        if (Transactions is not null && (_kept ?? Transactions.Kept) is { } kept)
+        if (Transactions is not null && (_kept is { HasEnded: false } ? _kept : Transactions.Kept) is { } kept)
         {
             Transactions.Note(kept);
             return kept.TakeOver(Lease, Policy!);

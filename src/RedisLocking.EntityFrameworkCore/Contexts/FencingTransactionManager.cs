@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Runtime.CompilerServices;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
@@ -20,6 +21,8 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 internal sealed class FencingTransactionManager(IRelationalConnection connection, IDbContextOptions options)
     : IRelationalTransactionManager, ITransactionEnlistmentManager, IDisposable
 {
+    private static readonly ConditionalWeakTable<DbContext, FencingTransactionManager> WithTransactions = [];
+
     private readonly List<SavepointTransaction> _savepoints = [];
     private OuterTransaction? _outer;
 
@@ -30,6 +33,8 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     public Transaction? EnlistedTransaction => Enlistment.EnlistedTransaction;
 
     public OuterTransaction? Outer => Wrap(connection.CurrentTransaction);
+
+    public DbContext Context => connection.Context;
 
     public bool HasOpenSavepoint => _savepoints.Count > 0;
 
@@ -50,6 +55,10 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     /// <summary>Returns null for a context without <c>UseFencing</c>.</summary>
     public static FencingTransactionManager? Of(DbContext context) => context.GetService<IDbContextTransactionManager>() as FencingTransactionManager;
 
+    /// <summary>Unlike <see cref="Of"/>, it does not make a new context read its configuration.</summary>
+    public static FencingTransactionManager? WithOpenTransaction(DbContext context) =>
+        WithTransactions.TryGetValue(context, out var manager) && manager._outer is { IsOpen: true } ? manager : null;
+
     /// <exception cref="FencingSetUpException">The context has another manager.</exception>
     public static FencingTransactionManager Required(DbContext context) => context.GetService<IDbContextTransactionManager>() switch
     {
@@ -62,7 +71,8 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public static FencingSetUpException IgnoresOptions(DbContext context, string alternative) => new(
         $"{context.GetType().Name} does not use the options that AddFencing has configured. Give it a constructor that takes "
-        + $"DbContextOptions<{context.GetType().Name}>{alternative}. It cannot have an internal service provider of its own.");
+        + $"DbContextOptions<{context.GetType().Name}>{alternative}, and name that type in AddFencing, not its base class. "
+        + "It cannot have an internal service provider of its own.");
 
     /// <summary>Notes that the locked requests of the flow use the context.</summary>
     public void NoteUse()
@@ -72,6 +82,25 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
         Uses.NoteFlow();
         Fence?.NoteUse();
+    }
+
+    /// <summary>Call it when a request starts inside the open transaction. Other requests may run in parallel, unless they use the connection.</summary>
+    public void NoteStart(RunningRequest request)
+    {
+        if (_outer is not { } outer || FencedFlow.Covers(Context))
+            return;
+
+        if (outer.Owner is { } owner)
+            request.KeepIn(owner.Kept);
+        if (outer.IsHandedOut)
+            BeforeHandOutAsync().GetAwaiter().GetResult();
+    }
+
+    /// <inheritdoc cref="ContextFence.BeforeHandOutAsync"/>
+    public Task BeforeHandOutAsync()
+    {
+        NoteUse();
+        return Fence?.BeforeHandOutAsync() ?? Task.CompletedTask;
     }
 
     public IDbContextTransaction BeginTransaction() => BeginTransaction(IsolationLevel.Unspecified);
@@ -173,7 +202,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
             return null;
 
         outer.IsHandedOut = true;
-        NoteUse();
+        await BeforeHandOutAsync().ConfigureAwait(false);
         if (FencedFlow.SharedBy(connection.Context, transaction!.GetDbTransaction()) is { } fenced)
             await fenced.Joined.JoinAsync(connection.Context, cancellationToken).ConfigureAwait(false);
         return outer;
@@ -194,10 +223,10 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
             return;
         }
 
-        if (Fence is null && TransactionWatch.Find(connection.Context)?.Passed.Includes(request.Lease!) != true)
-            request.ReportOpen($"a transaction of {connection.Context.GetType().Name}");
-        else if (Fence is not null && outer.Owner is { } owner)
+        if (Fence is not null && outer.Owner is { } owner)
             request.KeepIn(owner.Kept);
+        else if (Fence is null && TransactionWatch.Find(Context)?.Passed.Includes(request.Lease!) != true)
+            request.ReportOpen($"a transaction of {Context.GetType().Name}");
     }
 
     private SavepointTransaction? Nested(IsolationLevel level)
@@ -226,6 +255,8 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
             return _outer;
 
         _ = _outer?.Kept.ReleaseAsync();
+        if (Fence is not null)
+            WithTransactions.TryAdd(Context, this);
         return _outer = new OuterTransaction(transaction, connection, this);
     }
 }

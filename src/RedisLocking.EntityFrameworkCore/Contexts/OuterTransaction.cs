@@ -33,12 +33,8 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         get
         {
             IsHandedOut = true;
-            if (manager.Fence is { } fence && IsOpen)
-            {
-                manager.NoteUse();
-                fence.BeforeHandOutAsync().GetAwaiter().GetResult();
-            }
-
+            if (manager.Fence is not null && IsOpen)
+                manager.BeforeHandOutAsync().GetAwaiter().GetResult();
             return base.Instance;
         }
     }

@@ -37,7 +37,9 @@ public static class DbContextFencingServiceCollectionExtensions
         services.ConfigureDbContext<TContext>(context => FencingOptionsExtension.AddTo(context, options.IdleLimit, options.GuardOwnTransactions));
         if (options.GuardOwnTransactions)
         {
-            services.TryAddScoped(static scope => new ApplicationTransactions(scope));
+            services.AddSingleton(_ => new GuardedContextType(typeof(TContext), typeof(DbContextOptions<TContext>), services));
+            services.TryAddScoped<ApplicationTransactions, ScopeContexts>();
+            services.ConfigureDbContext<TContext>(static (scope, _) => ScopeContexts.NoteOptions(scope, typeof(TContext)));
             services.AddHostedService<OwnTransactionsCheck<TContext>>();
         }
 

@@ -16,7 +16,21 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
     public DbDataReader? Reader { get; set; }
 
     /// <summary>Whether the command is raw SQL, which may have ended the transaction.</summary>
-    public bool IsRaw { get; init; }
+    public bool IsRaw { get; private init; }
+
+    /// <summary>Returns null if the application has begun a transaction on the connection without telling EF. Npgsql lets EF work in that.</summary>
+    public static async Task<CommandTransaction?> BeginAsync(DbCommand command, bool isRaw, CancellationToken cancellationToken)
+    {
+        try
+        {
+            command.Transaction = await command.Connection!.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
+            return new CommandTransaction(command.Transaction, command) { IsRaw = isRaw };
+        }
+        catch (InvalidOperationException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Commits the transaction of the command, unless the fence has refused it.</summary>
     /// <param name="hasFailed">Whether the command has an exception already, which no other must hide.</param>

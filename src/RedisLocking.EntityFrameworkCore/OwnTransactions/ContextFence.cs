@@ -51,6 +51,8 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
         var hasUnsaved = locks.Count > 0 && !request.IsFenced && _tracked.NoteEnd(locks);
         if (hasUnsaved || _transaction is { IsOpen: true })
             locks.ForEach(EndedLocks.Add);
+        else if (request.Around is null)
+            _tracked.NoteLastLockEnded();
     }
 
     /// <summary>Claims the locks, and gives a write the transaction that holds their rows.</summary>
@@ -88,7 +90,7 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
         if (effect != SqlEffect.Read)
             await ReopenIfEndedAsync(transaction, session, cancellationToken).ConfigureAwait(false);
         await _claims.ClaimAsync(locks, transaction, cancellationToken).ConfigureAwait(false);
-        if (effect > SqlEffect.Write || (effect == SqlEffect.Write && (isHandedOut || transaction.Local is null)))
+        if (effect > SqlEffect.Write || transaction.Local is null || (effect == SqlEffect.Write && isHandedOut))
             await _claims.HoldAsync(transaction.Locks, transaction, isCommitNext: false, cancellationToken).ConfigureAwait(false);
         if (effect == SqlEffect.Unguardable)
             transaction.ForgetHeld();
@@ -198,15 +200,21 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
             return;
         }
 
-        if (effect == SqlEffect.Read && _claims.Rows.Provider.HasOneWriter && LacksClaim && SingleWriter.TakesOverClaimsOf(Context))
+        if (effect == SqlEffect.Read && _claims.Rows.Provider.HasOneWriter && LacksClaim && ScopeContexts.TakeOverClaimsOf(Context))
             return;
 
         await _claims.ClaimAsync(locks, transaction: null, cancellationToken).ConfigureAwait(false);
         if (effect == SqlEffect.Read)
             return;
 
-        command.Transaction = await connection.DbConnection.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
-        _ofCommand = new CommandTransaction(command.Transaction, command) { IsRaw = effect == SqlEffect.RawWrite };
+        _ofCommand = await CommandTransaction.BeginAsync(command, isRaw: effect == SqlEffect.RawWrite, cancellationToken).ConfigureAwait(false);
+        if (_ofCommand is null)
+        {
+            RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, Context.GetType().Name);
+            await _claims.CheckAsync(locks, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
         var isStreamed = source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
         await _claims.HoldAsync(locks, _ofCommand.Guarded, isCommitNext: !isStreamed, cancellationToken).ConfigureAwait(false);
     }

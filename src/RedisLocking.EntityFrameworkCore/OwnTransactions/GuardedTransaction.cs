@@ -22,6 +22,9 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>The reason why the transaction can commit nothing.</summary>
     public LockLostException? Refusal { get; set; }
 
+    /// <summary>Null until the database was asked.</summary>
+    public bool? IsReadOnly { get; set; }
+
     /// <summary>Takes the idle limit off the connection.</summary>
     public IAsyncDisposable? IdleLimit { get; set; }
 

@@ -11,6 +11,7 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
 {
     private readonly HashSet<HeldLock> _claimed = [];
     private string? _connectionString;
+    private bool _hasMetReplica;
 
     public FenceRows Rows => field ??= new FenceRows(connection);
 
@@ -54,6 +55,8 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
                 ThrowIfLost(held);
                 if (session is null || transaction.Holds(held) || Rows.IsHeldBeside(held, transaction))
                     continue;
+                if ((!isCommitNext || _hasMetReplica) && await Rows.IsReadOnlyAsync(transaction, session, cancellationToken).ConfigureAwait(false))
+                    return;
                 await LimitAsync(transaction, session, held, isCommitNext, cancellationToken).ConfigureAwait(false);
                 await Rows.HoldAsync(held, transaction, session, cancellationToken).ConfigureAwait(false);
             }
@@ -93,7 +96,7 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
         }
         catch (DbException failure) when (FenceRows.CannotWrite(failure))
         {
-            // A replica needs no claim. Another attempt inside a transaction would make that fail.
+            _hasMetReplica = true; // It needs no claim.
         }
 
         _claimed.Add(held);
@@ -101,6 +104,9 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
 
     private async Task ClaimInAsync(HeldLock held, GuardedTransaction transaction, FencedTransaction session, CancellationToken cancellationToken)
     {
+        if (await Rows.IsReadOnlyAsync(transaction, session, cancellationToken).ConfigureAwait(false))
+            return;
+
         await LimitAsync(transaction, session, held, isCommitNext: false, cancellationToken).ConfigureAwait(false);
         await (held.WasRaised ? Rows.HoldAsync(held, transaction, session, cancellationToken) : Rows.RaiseAsync(held, transaction, session, cancellationToken))
             .ConfigureAwait(false);

@@ -104,12 +104,14 @@ internal sealed class OwnTransactionInterceptor : IDbCommandInterceptor, IDbTran
         FenceOf(eventData.Context)?.AfterRollbackToSavepointAsync() ?? Task.CompletedTask;
 
     // A connection joins a TransactionScope when it opens. So it is opened once before, outside of the scope, for a claim that commits by itself.
+    // EF does not close it again if an earlier user of a pooled context has left it open.
     public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
     {
         if (ToClaimBeforeScope(eventData.Context) is { } fence)
         {
             using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
             fence.ClaimBefore(static () => true);
+            connection.Close();
         }
 
         return result;
@@ -122,6 +124,7 @@ internal sealed class OwnTransactionInterceptor : IDbCommandInterceptor, IDbTran
         {
             using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
             await fence.ClaimBeforeAsync(static () => Task.FromResult(true), cancellationToken).ConfigureAwait(false);
+            await connection.CloseAsync().ConfigureAwait(false);
         }
 
         return result;

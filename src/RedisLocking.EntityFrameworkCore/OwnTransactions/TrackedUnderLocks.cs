@@ -9,14 +9,19 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <summary>Follows the entities that cross the start or the end of a lock in the change tracker. It changes none of them.</summary>
 internal sealed class TrackedUnderLocks(DbContext context)
 {
-    private readonly List<(HeldLock Lock, List<EntityEntry> Entries)> _unsaved = [];
-    private List<EntityEntry> _loadedBefore = [];
+    private readonly List<(HeldLock Lock, HashSet<object> Entities)> _unsaved = [];
+    private HashSet<object> _loadedBefore = [];
     private bool _hasReadWithoutLock;
 
     /// <summary>The ended locks under which changes were made that are still unsaved. The save that writes them is fenced too.</summary>
     public IEnumerable<HeldLock> OfUnsaved()
     {
-        _unsaved.RemoveAll(left => !left.Entries.Exists(TrackedEntities.IsUnsaved));
+        if (_unsaved.Count == 0)
+            return [];
+
+        // An entry would keep its state after ChangeTracker.Clear.
+        var unsaved = TrackedEntities.Objects(EntriesAsTheyAre().Where(TrackedEntities.IsUnsaved));
+        _unsaved.RemoveAll(left => !left.Entities.Overlaps(unsaved));
         return [.. _unsaved.Select(left => left.Lock)];
     }
 
@@ -32,13 +37,16 @@ internal sealed class TrackedUnderLocks(DbContext context)
         if (!isLocked)
             (_loadedBefore, _hasReadWithoutLock) = ([], _hasReadWithoutLock || isQuery);
         else if (_hasReadWithoutLock)
-            (_loadedBefore, _hasReadWithoutLock) = (EntriesAsTheyAre().FindAll(CanOverwrite), false);
+            (_loadedBefore, _hasReadWithoutLock) = (TrackedEntities.Objects(EntriesAsTheyAre().Where(CanOverwrite)), false);
     }
+
+    /// <summary>What was loaded under an earlier lease is as old as what was loaded without one.</summary>
+    public void NoteLastLockEnded() => _hasReadWithoutLock = true;
 
     /// <summary>Call it before a save writes under a lock.</summary>
     public void WarnOfOldEntities(RunningRequest request)
     {
-        if (_loadedBefore.Find(entry => entry.State == EntityState.Modified) is { } old)
+        if (_loadedBefore.Count > 0 && EntriesAsTheyAre().Find(entry => entry.State == EntityState.Modified && _loadedBefore.Contains(entry.Entity)) is { } old)
             request.WarnOnce(FencingLog.LoadedBeforeLock, old.Metadata.ShortName());
     }
 
@@ -50,7 +58,7 @@ internal sealed class TrackedUnderLocks(DbContext context)
             if (TrackedEntities.Unsaved(context) is not [_, ..] unsaved)
                 return false;
 
-            _unsaved.AddRange(locks.Select(held => (held, unsaved)));
+            _unsaved.AddRange(locks.Select(held => (held, TrackedEntities.Objects(unsaved))));
             return true;
         }
         catch (InvalidOperationException)

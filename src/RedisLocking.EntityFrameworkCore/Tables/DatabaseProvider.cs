@@ -19,6 +19,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     })
     {
         ShareRow = $"SELECT token FROM {{table}} WHERE {IsClaimed} FOR SHARE",
+        FindReadOnly = "SELECT 1 WHERE current_setting('transaction_read_only') = 'on'",
         HasWritingFunctions = true,
     };
 
@@ -70,6 +71,9 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
 
     /// <summary>Returns a row if a later lease has claimed the lock. A query that locks nothing would fix MySQL's snapshot before the claim.</summary>
     public string ShareLaterRow => ShareRow.Replace(IsClaimed, "resource = @resource AND token > @token", StringComparison.Ordinal);
+
+    /// <summary>Returns a row in a read-only transaction. Null if a transaction goes on after a refused write.</summary>
+    public string? FindReadOnly { get; init; }
 
     /// <summary>Whether a <c>SELECT</c> can write, by calling a function.</summary>
     public bool HasWritingFunctions { get; init; }

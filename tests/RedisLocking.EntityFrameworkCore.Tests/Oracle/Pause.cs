@@ -69,7 +69,7 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
         }
     }
 
-    public void NoteCommand() => _holds.ForEach(hold => hold.HasSentCommand = true);
+    public void NoteCommand() => _holds.ForEach(hold => hold.HasSentCommand |= hold.Requests > 0);
 
     public void AfterStep(Step step)
     {

@@ -146,7 +146,27 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
             await using var transaction = await Db.Database.BeginTransactionAsync();
             (await Db.Products.FindAsync(Id))!.Stock.ShouldBe(100);
             await transaction.CommitAsync();
+            (await Db.Database.SqlQuery<int>($"SELECT 1 AS \"Value\"").SingleAsync()).ShouldBe(1);
+            await Db.Database.ExecuteSqlRawAsync("SELECT 1");
         });
+
+        await using var older = await Db.Database.BeginTransactionAsync();
+        await LockedAsync(() => Db.Products.CountAsync());
+        await older.CommitAsync();
+    }
+
+    [Fact]
+    public async Task A_write_in_a_transaction_that_EF_does_not_know_works_and_is_reported()
+    {
+        Start();
+        await Db.Database.OpenConnectionAsync();
+        await using var transaction = await Db.Database.GetDbConnection().BeginTransactionAsync();
+
+        await LockedAsync(() => BuyInBulkAsync(Db));
+        await transaction.RollbackAsync();
+
+        await StockShouldBeAsync(100);
+        Log.Count("controls a transaction").ShouldBe(1);
     }
 }
 

@@ -1,0 +1,109 @@
+using System.Data.Common;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>Work that EF does not see: commands on the connection, as Dapper sends them, and a change tracker that was cleared.</summary>
+public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
+{
+    private int _created;
+
+    [Theory]
+    [InlineData("AddDbContext")]
+    [InlineData("AddDbContextPool")]
+    [InlineData("AddDbContextFactory")]
+    public async Task A_transaction_that_was_handed_out_before_the_lock_keeps_it_and_holds_its_row(string registration)
+    {
+        StartWith(registration);
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+        var raw = transaction.GetDbTransaction();
+
+        await LockedAsync(async () => (await ScalarAsync(raw, $"SELECT token FROM lock_fence WHERE resource = '{Held.Name}'")).ShouldBe(Held.FencingToken.Value));
+
+        (await IsFreeAsync()).ShouldBeFalse();
+        await transaction.CommitAsync();
+        (await IsFreeAsync()).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task A_request_that_uses_no_database_creates_no_context_that_depends_on_its_scope()
+    {
+        StartWith("AddDbContext");
+
+        await LockedAsync(() => Task.CompletedTask);
+
+        _created.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_transaction_of_the_driver_is_refused_when_a_stale_holder_joins_it()
+    {
+        Start();
+        await Db.Database.OpenConnectionAsync();
+
+        await LockedAsync(async () =>
+        {
+            await BuyElsewhereAsync(Later);
+            await using var raw = await Db.Database.GetDbConnection().BeginTransactionAsync();
+            await Should.ThrowAsync<LockLostException>(() => Db.Database.UseTransactionAsync(raw));
+        });
+    }
+
+    [Fact]
+    public async Task A_scope_holds_the_row_from_its_first_query_on()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await Db.Products.CountAsync();
+            await BuyElsewhereAsync(Later);
+            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+            await Should.ThrowAsync<LockLostException>(() => Db.Products.CountAsync());
+        });
+    }
+
+    [Fact]
+    public async Task Changes_that_were_cleared_do_not_bind_a_later_save_to_their_lease()
+    {
+        Start();
+        FakeLease later = null!;
+        await LockedAsync(async () =>
+        {
+            (await Db.Products.SingleAsync(product => product.Id == Id)).Stock = 0;
+            later = Later;
+        });
+        Db.ChangeTracker.Clear();
+
+        await BuyElsewhereAsync(later);
+        await BuyAsync(Db);
+
+        await StockShouldBeAsync(98);
+    }
+
+    private static async Task<object?> ScalarAsync(DbTransaction transaction, string sql)
+    {
+        await using var command = transaction.Connection!.CreateCommand();
+        (command.Transaction, command.CommandText) = (transaction, sql);
+        return await command.ExecuteScalarAsync();
+    }
+
+    private void StartWith(string registration)
+    {
+        var services = new ServiceCollection().AddLogging().AddInMemoryLocking().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
+        _ = registration switch
+        {
+            "AddDbContext" => services.AddDbContext<ShopDb>(Configure),
+            "AddDbContextPool" => services.AddDbContextPool<ShopDb>(Configure),
+            _ => services.AddDbContextFactory<ShopDb>(Configure),
+        };
+        Scope = Own(Build(services).CreateAsyncScope()).ServiceProvider;
+
+        void Configure(DbContextOptionsBuilder options)
+        {
+            _created++;
+            Database.Configure(options);
+        }
+    }
+}
