@@ -25,8 +25,8 @@ internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Opt
         {
             var context = ContextIn(scope.ServiceProvider);
             _ = LockingTables.Of(context);
-            if (FencingTransactionManager.Required(context).Fence is null && Options.GuardOwnTransactions)
-                throw FencingTransactionManager.IgnoresOptions(context, alternative: "");
+            if (ContextSetUp.ManagerOf(context).Fence is null && Options.GuardOwnTransactions)
+                throw ContextSetUp.IgnoresOptions(context, alternative: "");
             if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced
                 && services.GetService<ILoggerFactory>() is { } loggers)
             {

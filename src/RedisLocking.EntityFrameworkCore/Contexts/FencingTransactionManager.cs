@@ -6,7 +6,6 @@ using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
-using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.Transactions;
@@ -59,28 +58,11 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     public static FencingTransactionManager? WithOpenTransaction(DbContext context) =>
         WithTransactions.TryGetValue(context, out var manager) && manager._outer is { IsOpen: true } ? manager : null;
 
-    /// <exception cref="FencingSetUpException">The context has another manager.</exception>
-    public static FencingTransactionManager Required(DbContext context) => context.GetService<IDbContextTransactionManager>() switch
-    {
-        FencingTransactionManager manager => manager,
-        IRelationalConnection => throw IgnoresOptions(context, ", or call UseFencing() where you build its options"),
-        var other => throw new FencingSetUpException(
-            $"Fencing needs its own transaction manager in {context.GetType().Name}, but ReplaceService or another library has put in {other.GetType().Name}. "
-            + $"Remove that, or guard with {nameof(SqlFence)} in place of AddFencing."),
-    };
-
-    public static FencingSetUpException IgnoresOptions(DbContext context, string alternative) => new(
-        $"{context.GetType().Name} does not use the options that AddFencing has configured. Give it a constructor that takes "
-        + $"DbContextOptions<{context.GetType().Name}>{alternative}, and name that type in AddFencing, not its base class. "
-        + "It cannot have an internal service provider of its own.");
-
     /// <summary>Notes that the locked requests of the flow use the context.</summary>
     public void NoteUse()
     {
-        if (RunningRequest.Innermost is null)
-            return;
-
-        Uses.NoteFlow();
+        if (RunningRequest.Innermost is not null)
+            Uses.NoteFlow();
         Fence?.NoteUse();
     }
 
@@ -90,6 +72,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         if (_outer is not { } outer || FencedFlow.Covers(Context))
             return;
 
+        Fence?.NoteStart(request);
         if (outer.Owner is { } owner)
             request.KeepIn(owner.Kept);
         if (outer.IsHandedOut)

@@ -39,8 +39,15 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
     /// <summary>Makes the commit of the open transaction depend on the locks of the flow.</summary>
     public void NoteUse()
     {
-        if (connection.CurrentTransaction is not null && HeldLock.OfFlow() is [_, ..] locks)
-            Current()!.Locks.UnionWith(locks);
+        if (connection.CurrentTransaction is not null)
+            Current()!.Locks.UnionWith(HeldLock.OfFlow());
+    }
+
+    /// <summary>Call it when a request starts inside the open transaction.</summary>
+    public void NoteStart(RunningRequest request)
+    {
+        foreach (var held in HeldLock.Of(request))
+            _transaction?.Inside.Enqueue(held);
     }
 
     /// <summary>Call it when a request ends that has used the context.</summary>
@@ -98,12 +105,12 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
 
     /// <summary>Call it when the application takes the driver's transaction. It may write and commit with it, which EF does not see.</summary>
     public Task BeforeHandOutAsync() =>
-        Current() is { Locks.Count: > 0, Refusal: null } transaction && !FencedFlow.Covers(Context)
+        Current() is { Refusal: null } transaction && transaction.CollectLocks() && !FencedFlow.Covers(Context)
             ? _claims.HoldAsync(transaction.Locks, transaction, isCommitNext: false, CancellationToken.None)
             : Task.CompletedTask;
 
     public Task BeforeCommitAsync(CancellationToken cancellationToken) =>
-        Current() is { Locks.Count: > 0 } transaction
+        Current() is { } transaction && transaction.CollectLocks()
             ? _claims.HoldAsync(transaction.Locks, transaction, isCommitNext: true, cancellationToken)
             : Task.CompletedTask;
 
@@ -135,7 +142,8 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
 
         try
         {
-            if (own.IsRaw && !hasFailed && !await IsStillOpenAsync(own.Guarded.SessionOn(connection.DbConnection), CancellationToken.None).ConfigureAwait(false))
+            var session = own.Guarded.SessionOn(connection.DbConnection);
+            if (own.IsRaw && !hasFailed && !await IsStillOpenAsync(session, CancellationToken.None).ConfigureAwait(false))
                 RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, Context.GetType().Name);
         }
         finally
@@ -190,7 +198,8 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
             _tracked.WarnOfOldEntities(request);
     }
 
-    private async Task BeforeLoneCommandAsync(DbCommand command, CommandSource source, SqlEffect effect, List<HeldLock> locks, CancellationToken cancellationToken)
+    private async Task BeforeLoneCommandAsync(
+        DbCommand command, CommandSource source, SqlEffect effect, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         if (locks.Count == 0 || effect == SqlEffect.Maintenance)
             return;

@@ -90,7 +90,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     /// <summary>Whether a statement on the fence table would make the whole transaction fail, although the application only reads.</summary>
     public async Task<bool> IsReadOnlyAsync(GuardedTransaction transaction, SqlSession session, CancellationToken cancellationToken) =>
-        transaction.IsReadOnly ??= Provider.FindReadOnly is { } query && await session.FindAsync(query, [], cancellationToken).ConfigureAwait(false) is not null;
+        transaction.IsReadOnly ??= Provider.FindReadOnly is { } query
+            && await session.FindAsync(query, [], cancellationToken).ConfigureAwait(false) is not null;
 
     public Task DoomAsync(FencedTransaction session) => session.DoomAsync(Table.Dialect);
 

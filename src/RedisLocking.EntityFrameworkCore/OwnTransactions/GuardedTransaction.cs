@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -19,6 +20,9 @@ internal sealed class GuardedTransaction(object identity)
 
     public HashSet<HeldLock> Locks { get; } = [];
 
+    /// <summary>The locks of all requests that have started inside it. They may run in parallel.</summary>
+    public ConcurrentQueue<HeldLock> Inside { get; } = new();
+
     /// <summary>The reason why the transaction can commit nothing.</summary>
     public LockLostException? Refusal { get; set; }
 
@@ -29,6 +33,13 @@ internal sealed class GuardedTransaction(object identity)
     public IAsyncDisposable? IdleLimit { get; set; }
 
     public bool IsOpen => !_hasEnded && (Local is null ? IsActive((Transaction)identity) : LocalTransaction.Find(Local) is not null);
+
+    /// <summary>Adds the locks under which another context has read, and returns whether the commit depends on any lock.</summary>
+    public bool CollectLocks()
+    {
+        Locks.UnionWith(Inside.Where(held => held.WasRaised));
+        return Locks.Count > 0;
+    }
 
     public bool Holds(HeldLock held)
     {

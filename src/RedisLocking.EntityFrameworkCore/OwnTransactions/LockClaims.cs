@@ -112,7 +112,8 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
             .ConfigureAwait(false);
     }
 
-    private async Task LimitAsync(GuardedTransaction transaction, FencedTransaction session, HeldLock held, bool isCommitNext, CancellationToken cancellationToken)
+    private async Task LimitAsync(
+        GuardedTransaction transaction, FencedTransaction session, HeldLock held, bool isCommitNext, CancellationToken cancellationToken)
     {
         // MySQL's limit stays on the connection, and only a commit that EF sends shows when to take it off.
         var isWanted = isCommitNext || (idleLimit is not null && !Rows.Provider.HasSessionIdleLimit);

@@ -8,7 +8,7 @@ using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Tells the <see cref="ContextFence"/> of a context what EF does. A synchronous call blocks, because the fence's statements are asynchronous.</summary>
+/// <summary>Tells the <see cref="ContextFence"/> of a context what EF does. A synchronous call blocks, because the fence is asynchronous.</summary>
 internal sealed class OwnTransactionInterceptor : IDbCommandInterceptor, IDbTransactionInterceptor, IDbConnectionInterceptor
 {
     public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
@@ -76,7 +76,8 @@ internal sealed class OwnTransactionInterceptor : IDbCommandInterceptor, IDbTran
         Wait(FenceOf(eventData.Context)?.EndFinishedCommandAsync(), result);
 
     public ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
-        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result, CancellationToken cancellationToken = default) =>
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result,
+        CancellationToken cancellationToken = default) =>
         ThenAsync(FenceOf(eventData.Context)?.EndFinishedCommandAsync(), result);
 
     public InterceptionResult TransactionCommitting(DbTransaction transaction, TransactionEventData eventData, InterceptionResult result) =>

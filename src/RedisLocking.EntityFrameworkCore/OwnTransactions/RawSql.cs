@@ -28,7 +28,9 @@ internal static partial class RawSql
     [GeneratedRegex(@"\b(INSERT|UPDATE|DELETE|MERGE|INTO|EXEC|EXECUTE)\b", Options, Timeout.Infinite)]
     private static partial Regex WritingWord { get; }
 
-    private static SqlEffect EffectOfOne(string statement, bool hasWritingFunctions) => FirstWord.Match(statement).Groups["word"].Value.ToUpperInvariant() switch
+    private static string FirstWordOf(string statement) => FirstWord.Match(statement).Groups["word"].Value.ToUpperInvariant();
+
+    private static SqlEffect EffectOfOne(string statement, bool hasWritingFunctions) => FirstWordOf(statement) switch
     {
         "BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "XA" or "LOCK" or "UNLOCK" => SqlEffect.Unguardable,
         "CREATE" or "ALTER" or "DROP" or "VACUUM" or "REINDEX" or "CLUSTER" or "OPTIMIZE" or "ANALYZE" or "DISCARD" or "ATTACH" or "DETACH"

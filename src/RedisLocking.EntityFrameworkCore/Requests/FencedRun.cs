@@ -21,7 +21,7 @@ internal static class FencedRun
     public static async Task<TResult> RunAsync<TResult>(
         DbContext context, TimeSpan? idleLimit, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken)
     {
-        var (manager, tables) = (FencingTransactionManager.Required(context), LockingTables.Of(context));
+        var (manager, tables) = (ContextSetUp.ManagerOf(context), LockingTables.Of(context));
         if (TransactionWatch.Find(context) is { HasHandler: true })
             throw new InvalidOperationException($"Two fenced handlers use one {context.GetType().Name} at the same time. Give each its own scope, and register the context as scoped.");
 

@@ -21,7 +21,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 {
     private const string Savepoint = "fenced_handler", FailedTransaction = "25P02";
 
-    private readonly FencingTransactionManager _manager = FencingTransactionManager.Required(watch.Context);
+    private readonly FencingTransactionManager _manager = ContextSetUp.ManagerOf(watch.Context);
     private IDbContextTransaction? _joined;
     private AnswerToKeep? _mark;
     private bool _isProven;

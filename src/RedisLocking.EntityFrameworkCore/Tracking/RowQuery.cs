@@ -105,7 +105,8 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         AnyOf([.. Enumerable.Range(0, (int)BitOperations.RoundUpToPowerOf2((uint)keys.Length)).Select(index => HasKey(properties, keys[index % keys.Length]))]);
 
     private Expression HasKey(IReadOnlyList<IProperty> properties, RowKey key) =>
-        properties.Zip(key.Values, (property, value) => AreEqual(Member(Row, property), Parameter(property.ClrType, value))).Aggregate<Expression>(Expression.AndAlso);
+        properties.Zip(key.Values, (property, value) => AreEqual(Member(Row, property), Parameter(property.ClrType, value)))
+            .Aggregate<Expression>(Expression.AndAlso);
 
     // An owned type has no set, so it is reached from its owner.
     private IQueryable Source(IEntityType of)

@@ -90,23 +90,29 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
 
     // 3
     public override async Task<IDbContextTransaction> BeginAsync(Call call, IsolationLevel level) =>
-        IsInHandler && call.Request.Transaction is { } around ? new DescribedSavepoint(around, call.Request.NewSavepointName()) : await base.BeginAsync(call, level);
+        IsInHandler && call.Request.Transaction is { } around
+            ? new DescribedSavepoint(around, call.Request.NewSavepointName())
+            : await base.BeginAsync(call, level);
 
     // 1. After an error in a transaction, PostgreSQL refuses each command with 25P02. The driver itself refuses to join a TransactionScope.
     private static bool IsRefusal(Exception? failure) => Outcome.Causes(failure).Any(cause =>
-        cause is DbException { SqlState: "25P02" } || cause.StackTrace?.Contains("Connection.EnlistTransaction", StringComparison.Ordinal) == true
+        cause is DbException { SqlState: "25P02" } or System.Transactions.TransactionInDoubtException
+        || cause.StackTrace?.Contains("Connection.EnlistTransaction", StringComparison.Ordinal) == true
         || (cause is InvalidOperationException && IsOfProduct(cause.TargetSite?.DeclaringType)));
 
     // An exception that was kept for later is first thrown by ExceptionDispatchInfo.
     private static bool IsOfProduct(Type? thrower) =>
-        thrower == typeof(ExceptionDispatchInfo) || (thrower?.Assembly != typeof(Way).Assembly && thrower?.Namespace?.StartsWith("RedisLocking", StringComparison.Ordinal) == true);
+        thrower == typeof(ExceptionDispatchInfo)
+            || (thrower?.Assembly != typeof(Way).Assembly && thrower?.Namespace?.StartsWith("RedisLocking", StringComparison.Ordinal) == true);
 
     // 3, and 4: Find does not return an entity whose row is gone or hidden.
-    private static bool MaySeeOtherValue(Step step) => step.Operation == Reads.InSecondContext || step.Operation == Reads.Connection || step.Operation == Reads.Find;
+    private static bool MaySeeOtherValue(Step step) =>
+        step.Operation == Reads.InSecondContext || step.Operation == Reads.Connection || step.Operation == Reads.Find;
 
     private void RepeatRefusal(Call call)
     {
-        if (fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Failure: { } failure } next && ReferenceEquals(next.Step, call.Step) && IsRefusal(failure))
+        if (fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Failure: { } failure } next
+            && ReferenceEquals(next.Step, call.Step) && IsRefusal(failure))
             ExceptionDispatchInfo.Throw(failure);
     }
 

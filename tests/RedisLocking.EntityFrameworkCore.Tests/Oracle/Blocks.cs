@@ -75,7 +75,7 @@ internal static class Blocks
             }
         });
 
-    private static Operation Scope(bool completes) => InStrategy("using (var scope = new TransactionScope())", completes ? "} scope.Complete();" : "}", async call =>
+    private static Operation Scope(bool completes) => InStrategy("using (var scope = new TransactionScope())", EndOfScope(completes), async call =>
     {
         var options = new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted };
         using var scope = new TransactionScope(TransactionScopeOption.Required, options, TransactionScopeAsyncFlowOption.Enabled);
@@ -83,6 +83,8 @@ internal static class Blocks
         if (completes)
             scope.Complete();
     });
+
+    private static string EndOfScope(bool completes) => completes ? "} scope.Complete();" : "}";
 
     // A retrying strategy allows a transaction only inside its delegate, which it runs again after a transient error.
     private static Operation InStrategy(string code, string end, Func<Call, Task> runAsync) => Operation.Block(code, end, call =>

@@ -16,7 +16,8 @@ internal static class Changes
         OfItem("db.Entry(item#).Property(Stock).IsModified = true", (db, item) => db.Entry(item).Property(nameof(Item.Stock)).IsModified = true);
 
     public static Operation Attach { get; } = OfContext(
-        "item# = db.Attach(new Item { Id = #, Stock = 50 })", call => call.Request.Variables[call.Number] = call.Db.Attach(NewItem(call.Db, call.Number)).Entity);
+        "item# = db.Attach(new Item { Id = #, Stock = 50 })",
+        call => call.Request.Variables[call.Number] = call.Db.Attach(NewItem(call.Db, call.Number)).Entity);
 
     public static Operation AddDuplicate { get; } = OfContext("db.Add(new Item { Id = 9 /* exists */ })", call => call.Db.Add(NewItem(call.Db, 9)));
 

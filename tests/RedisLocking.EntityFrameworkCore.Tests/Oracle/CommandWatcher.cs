@@ -28,7 +28,8 @@ internal sealed class CommandWatcher(ShopModel model) : IDbCommandInterceptor, I
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result) => Reach(eventData, "a begin", result);
 
     public ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
-        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result, CancellationToken cancellationToken = default) =>
+        DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result,
+        CancellationToken cancellationToken = default) =>
         new(Reach(eventData, "a begin", result));
 
     public InterceptionResult TransactionCommitting(DbTransaction transaction, TransactionEventData eventData, InterceptionResult result) =>

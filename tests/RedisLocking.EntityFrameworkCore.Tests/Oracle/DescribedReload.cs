@@ -19,7 +19,8 @@ internal sealed class DescribedReload
     {
         foreach (var item in _missing.Where(item => item.Id == id))
         {
-            foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.Entity == item || entry.Entity == item.Box || entry.Entity == item.Label).ToList())
+            object?[] parts = [item, item.Box, item.Label];
+            foreach (var entry in db.ChangeTracker.Entries().Where(entry => parts.Contains(entry.Entity)).ToList())
                 entry.State = EntityState.Detached;
         }
     }

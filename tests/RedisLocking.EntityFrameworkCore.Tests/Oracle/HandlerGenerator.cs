@@ -76,7 +76,8 @@ internal sealed class HandlerGenerator
 
     private static Gen<Step[]> Maybe(Gen<Step[]> steps) => Gen.OneOf(steps, Nothing);
 
-    private static Gen<Step[]> Then(params Gen<Step[]>[] parts) => parts.Aggregate((first, second) => Gen.Select(first, second, (one, other) => Join([one, other])));
+    private static Gen<Step[]> Then(params Gen<Step[]>[] parts) =>
+        parts.Aggregate((first, second) => Gen.Select(first, second, (one, other) => Join([one, other])));
 
     private static Gen<Step[]> Block(Gen<Operation> operations, Gen<int> numbers, Gen<Step[]> bodies) =>
         Gen.Select(operations, numbers, Gen.Bool, bodies, (operation, number, isAsync, body) => new Step[] { new(operation, number, isAsync, body) });

@@ -45,5 +45,6 @@ internal static class HandlerShrinker
             yield return [step with { IsAsync = false }];
     }
 
-    private static Step[] Replace(IReadOnlyList<Step> steps, int index, IReadOnlyList<Step> others) => [.. steps.Take(index), .. others, .. steps.Skip(index + 1)];
+    private static Step[] Replace(IReadOnlyList<Step> steps, int index, IReadOnlyList<Step> others) =>
+        [.. steps.Take(index), .. others, .. steps.Skip(index + 1)];
 }

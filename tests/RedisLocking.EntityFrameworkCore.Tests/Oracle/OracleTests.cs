@@ -6,7 +6,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// </summary>
 public abstract class OracleTests(Databases databases, Provider provider, int usualHandlers)
 {
-    private static readonly Fencing[] Ways = Environment.GetEnvironmentVariable("ORACLE_WAY") is { } way ? [Enum.Parse<Fencing>(way)] : [Fencing.FencedAttribute, Fencing.OwnTransactions];
+    private static readonly Fencing[] Ways = [Fencing.FencedAttribute, Fencing.OwnTransactions];
 
     [Fact]
     public async Task Generated_handlers_behave_as_with_plain_EF_Core_and_write_nothing_behind_a_second_holder()
@@ -22,12 +22,15 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
             var plain = await runner.RunAsync(handler, new Way(Fencing.None));
             foreach (var fencing in Ways)
             {
-                if (await rules.CheckAsync(plain, handler, fencing, seed) is { } finding)
-                    findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1, shrunk. {await HandlerShrinker.ShrinkAsync(finding, smaller => CheckAsync(smaller, fencing))}");
+                if (await rules.CheckAsync(plain, handler, fencing, seed) is not { } finding)
+                    continue;
+
+                var shrunk = await HandlerShrinker.ShrinkAsync(finding, smaller => CheckAsync(smaller, fencing));
+                findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1, shrunk. {shrunk}");
             }
         }
 
-        TestContext.Current.TestOutputHelper!.WriteLine($"{count} handlers: {rules.FencedCommits} commits with [Fenced], {rules.Refusals} paused holders refused.");
+        TestContext.Current.TestOutputHelper!.WriteLine($"{count} handlers: {rules.FencedCommits} commits with [Fenced], {rules.Refusals} refused holders.");
         Assert.True(findings.Count == 0, string.Join('\n', findings));
 
         // These shares keep the rules from passing because nothing happens.

@@ -17,14 +17,17 @@ internal static class Writes
     public static Operation[] Direct { get; } =
     [
         Buy,
-        new("db.Items.Where(#).ExecuteDelete~()", call => call.EitherAsync(call.Row(call.Db.Items).ExecuteDelete, () => call.Row(call.Db.Items).ExecuteDeleteAsync())),
-        new("db.Sellers.ExecuteUpdate~(IsBlocked = !IsBlocked)", call => SetAsync(call, call.Db.Sellers, seller => seller.IsBlocked, seller => !seller.IsBlocked)),
+        new("db.Items.Where(#).ExecuteDelete~()", call =>
+            call.EitherAsync(call.Row(call.Db.Items).ExecuteDelete, () => call.Row(call.Db.Items).ExecuteDeleteAsync())),
+        new("db.Sellers.ExecuteUpdate~(IsBlocked = !IsBlocked)", call =>
+            SetAsync(call, call.Db.Sellers, seller => seller.IsBlocked, seller => !seller.IsBlocked)),
         Sql(BuySql + "#"),
         Sql("UPDATE items SET deleted_at = '2030-01-01' WHERE id = #"),
         new("db.Database.SqlQuery<int>(\"INSERT INTO sales … RETURNING amount\").ToList~()", async call =>
             (await call.ListAsync(call.Db.Database.SqlQuery<int>($"INSERT INTO sales (item_id, amount) VALUES (9, 7) RETURNING amount"))).Single()),
         new($"if (in own transaction) connection.Execute~(\"{BuySql}#\", transaction.GetDbTransaction())", BuyWithoutEfAsync),
-        new("if (in own transaction) { second.UseTransaction~(transaction.GetDbTransaction()); second.Items.Single~(#).Stock--; second.SaveChanges~() }", JoinAsync),
+        new("if (in own transaction) { second.UseTransaction~(transaction.GetDbTransaction()); second.Items.Single~(#).Stock--; second.SaveChanges~() }",
+            JoinAsync),
         new("if (not in own transaction) { second.Items.Single~(#).Stock--; second.SaveChanges~() }", BuyBesideAsync),
     ];
 
@@ -53,7 +56,8 @@ internal static class Writes
     });
 
     private static Task<object?> SetAsync<T, TValue>(Call call, IQueryable<T> rows, Expression<Func<T, TValue>> property, Expression<Func<T, TValue>> value) =>
-        call.EitherAsync(() => rows.ExecuteUpdate(set => set.SetProperty(property, value)), () => rows.ExecuteUpdateAsync(set => set.SetProperty(property, value)));
+        call.EitherAsync(() => rows.ExecuteUpdate(set => set.SetProperty(property, value)),
+            () => rows.ExecuteUpdateAsync(set => set.SetProperty(property, value)));
 
     // Outside of a transaction, no way of fencing sees a command that EF Core does not send.
     private static async Task<object?> BuyWithoutEfAsync(Call call)

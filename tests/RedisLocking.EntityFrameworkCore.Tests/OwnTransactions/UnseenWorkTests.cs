@@ -19,7 +19,8 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
         await using var transaction = await Db.Database.BeginTransactionAsync();
         var raw = transaction.GetDbTransaction();
 
-        await LockedAsync(async () => (await ScalarAsync(raw, $"SELECT token FROM lock_fence WHERE resource = '{Held.Name}'")).ShouldBe(Held.FencingToken.Value));
+        await LockedAsync(async () =>
+            (await ScalarAsync(raw, $"SELECT token FROM lock_fence WHERE resource = '{Held.Name}'")).ShouldBe(Held.FencingToken.Value));
 
         (await IsFreeAsync()).ShouldBeFalse();
         await transaction.CommitAsync();

@@ -71,7 +71,8 @@ public sealed class SetUpTests
 
     [Fact]
     public void A_missing_AddLockingTables_is_named() =>
-        Refusal<DbContext>(new ServiceCollection().AddFencing<DbContext>().AddDbContext<DbContext>(options => options.UseSqlite().AmongMany())).ShouldContain("Call modelBuilder.AddLockingTables()");
+        Refusal<DbContext>(new ServiceCollection().AddFencing<DbContext>().AddDbContext<DbContext>(options => options.UseSqlite().AmongMany()))
+            .ShouldContain("Call modelBuilder.AddLockingTables()");
 
     [Fact]
     public void A_context_that_ignores_the_options_of_the_container_is_told_to_call_UseFencing() =>
@@ -94,14 +95,16 @@ public sealed class SetUpTests
 
     [Fact]
     public void Another_transaction_manager_is_named() => Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>()
-        .AddDbContext<ShopDb>(options => options.UseSqlite().AmongMany().ReplaceService<IDbContextTransactionManager, OtherManager>())).ShouldContain("put in OtherManager");
+        .AddDbContext<ShopDb>(options => options.UseSqlite().AmongMany().ReplaceService<IDbContextTransactionManager, OtherManager>()))
+            .ShouldContain("put in OtherManager");
 
     [Fact]
     public void A_transaction_manager_of_an_earlier_extension_is_reported()
     {
         using var log = new RecordedLog(LogLevel.Warning);
         using var services = new ServiceCollection().AddSingleton<ILoggerFactory>(log)
-            .AddDbContext<ShopDb>(options => ((IDbContextOptionsBuilderInfrastructure)options.UseSqlite().AmongMany()).AddOrUpdateExtension(new OtherExtension()))
+            .AddDbContext<ShopDb>(options =>
+                ((IDbContextOptionsBuilderInfrastructure)options.UseSqlite().AmongMany()).AddOrUpdateExtension(new OtherExtension()))
             .AddFencing<ShopDb>().BuildServiceProvider();
 
         Fenced.CheckSetUp(services);
@@ -124,7 +127,8 @@ public sealed class SetUpTests
         const string Reason = "does not support the provider 'Microsoft.EntityFrameworkCore.InMemory'. Use PostgreSQL";
 
         Should.Throw<InvalidOperationException>(() => db.GuardAsync(FakeLease.New())).Message.ShouldContain(Reason);
-        Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(options => options.UseInMemoryDatabase("shop").AmongMany())).ShouldContain(Reason);
+        Refusal<ShopDb>(new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(options => options.UseInMemoryDatabase("shop").AmongMany()))
+            .ShouldContain(Reason);
     }
 
     [Fact]

@@ -1,0 +1,25 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Configuration;
+
+namespace RedisLocking.EntityFrameworkCore.Contexts;
+
+/// <summary>Refuses a context that the options of fencing have not reached.</summary>
+internal static class ContextSetUp
+{
+    /// <exception cref="FencingSetUpException">The context has another manager.</exception>
+    public static FencingTransactionManager ManagerOf(DbContext context) => context.GetService<IDbContextTransactionManager>() switch
+    {
+        FencingTransactionManager manager => manager,
+        IRelationalConnection => throw IgnoresOptions(context, ", or call UseFencing() where you build its options"),
+        var other => throw new FencingSetUpException(
+            $"Fencing needs its own transaction manager in {context.GetType().Name}, but ReplaceService or another library has put in {other.GetType().Name}. "
+            + $"Remove that, or guard with {nameof(SqlFence)} in place of AddFencing."),
+    };
+
+    public static FencingSetUpException IgnoresOptions(DbContext context, string alternative) => new(
+        $"{context.GetType().Name} does not use the options that AddFencing has configured. Give it a constructor that takes "
+        + $"DbContextOptions<{context.GetType().Name}>{alternative}, and name that type in AddFencing, not its base class. "
+        + "It cannot have an internal service provider of its own.");
+}
