@@ -21,6 +21,10 @@ internal sealed class RedisScript
 
     private readonly List<ScriptFile> _files;
 
+    // Kept for the same reason as the loaded scripts.
+    private RedisScript? _unflagged;
+    private RedisScript? _asDeleteIfEqual;
+
     private RedisScript(List<ScriptFile> files, RedisScript? flagged = null)
     {
         _files = flagged is null && files.Exists(file => file.TouchesUndeclaredKeys) ? [Flag, .. files] : files;
@@ -77,10 +81,10 @@ internal sealed class RedisScript
     /// This script without the flag for undeclared keys, for frequent calls that seldom touch one. A call that is refused such a key
     /// must leave nothing half done, because it is sent again as <see cref="Flagged"/>.
     /// </summary>
-    public RedisScript Unflagged() => new([.. _files.Where(file => file != Flag)], flagged: this);
+    public RedisScript Unflagged() => _unflagged ??= new([.. _files.Where(file => file != Flag)], flagged: this);
 
     /// <summary>This script with <see cref="IsDeleteIfEqual"/>.</summary>
-    public RedisScript AsDeleteIfEqual() => new([.. _files.Where(file => file != Flag)], Flagged) { IsDeleteIfEqual = true };
+    public RedisScript AsDeleteIfEqual() => _asDeleteIfEqual ??= new([.. _files.Where(file => file != Flag)], Flagged) { IsDeleteIfEqual = true };
 
     /// <summary>Whether a call of this script has failed only because it lacks the flag.</summary>
     [MemberNotNullWhen(true, nameof(Flagged))]

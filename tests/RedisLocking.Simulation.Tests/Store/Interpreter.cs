@@ -10,7 +10,7 @@ internal sealed class Interpreter : IDisposable
 {
     // Redis has Lua 5.1 with some libraries, and this is 5.4. The digest only has to tell the holders of a run apart.
     private const string Prelude = """
-        local command, gsub = command, string.gsub
+        local command, type = command, type
         unpack, struct, bit = table.unpack, { pack = string.pack }, { bxor = function(one, other) return one ~ other end }
         redis = { pcall = command }
         function redis.call(...)
@@ -19,7 +19,9 @@ internal sealed class Interpreter : IDisposable
         end
         function redis.sha1hex(text)
           local hash = 0
-          gsub(text, '.', function(letter) hash = (hash * 31 + string.byte(letter)) % 8388593 end)
+          for _, letter in ipairs({ text:byte(1, -1) }) do
+            hash = (hash * 31 + letter) % 8388593
+          end
           return string.format('%06x', hash)
         end
         """;

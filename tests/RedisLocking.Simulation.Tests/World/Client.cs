@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using RedisLocking.Scripting;
@@ -12,6 +13,7 @@ namespace RedisLocking.Simulation.Tests.World;
 internal sealed class Client
 {
     private static readonly EndPoint Address = new IPEndPoint(IPAddress.Loopback, 0);
+    private static readonly ConditionalWeakTable<string, byte[]> Hashes = [];
 
     private readonly Connection _connection;
     private readonly bool _hasNativeDelete;
@@ -39,6 +41,9 @@ internal sealed class Client
     private static string[] Words<T>(T[] values) => Array.ConvertAll(values, value => value!.ToString()!);
 
     private static RedisScript? ScriptOf(byte[] hash) => RedisScript.Find(Convert.ToHexStringLower(hash));
+
+    [SuppressMessage("Security", "CA5350", Justification = "Redis names cached scripts by their SHA-1.")]
+    private static byte[] HashOf(string script) => SHA1.HashData(Encoding.UTF8.GetBytes(script));
 
     private T Create<T>()
     {
@@ -74,14 +79,13 @@ internal sealed class Client
     }
 
     // Questions about the server are answered at once, because they have no part in the protocol.
-    [SuppressMessage("Security", "CA5350", Justification = "Redis names cached scripts by their SHA-1.")]
     private Task<RedisResult> ExecuteAsync(string command, string[] words)
     {
         if (command == "COMMAND")
             return Task.FromResult(ToResult(new object?[] { null, _hasNativeDelete ? "DELIFEQ" : null }));
         if (command == "DELIFEQ" && words[1].Length > 0)
             return _connection.SendAsync(new Call(Script: null, words[..1], words[1..], HasText: false));
-        if (command != "EVAL" || ScriptOf(SHA1.HashData(Encoding.UTF8.GetBytes(words[0]))) is not { Operation: not "denied" } script)
+        if (command != "EVAL" || ScriptOf(Hashes.GetValue(words[0], HashOf)) is not { Operation: not "denied" } script)
             return Task.FromResult(ToResult(0L));
         var firstArgument = 2 + int.Parse(words[1]);
         return _connection.SendAsync(new Call(script, words[2..firstArgument], words[firstArgument..], HasText: true));
