@@ -8,22 +8,24 @@ internal static class Seeds
     /// <summary>Prints the first seed that breaks each promise, with the last lines of its trace. Without lines it stops there.</summary>
     public static int Play(int first, int count, int lines) => OnOneThread(async () =>
     {
-        var failures = new Dictionary<string, int>();
+        var failures = new Dictionary<string, List<int>>();
         foreach (var seed in Enumerable.Range(first, count))
         {
             if (await new Run(seed, traces: false).PlayAsync() is not { } broken)
                 continue;
             var promise = broken.Split(':')[0];
-            if ((failures[promise] = failures.GetValueOrDefault(promise) + 1) == 1)
+            if (failures.TryAdd(promise, []))
                 await ReportAsync(seed, lines);
+            failures[promise].Add(seed);
             if (lines == 0)
                 return 1;
         }
 
         foreach (var (promise, seeds) in failures)
-            Console.WriteLine($"{seeds} seeds break: {promise}");
-        Console.WriteLine($"{count - failures.Values.Sum()} passed, {failures.Values.Sum()} failed");
-        return Math.Sign(failures.Count);
+            Console.WriteLine($"{seeds.Count} seeds break: {promise}. The first: {string.Join(", ", seeds.Take(10))}");
+        var failed = failures.Values.Sum(seeds => seeds.Count);
+        Console.WriteLine($"{count - failed} passed, {failed} failed");
+        return Math.Sign(failed);
     });
 
     /// <summary>Prints the whole traces.</summary>

@@ -46,7 +46,7 @@ internal sealed class IdleWatch(Run run)
             _idleSince[index] = isIdle ? _idleSince[index] ?? run.Now : null;
             if (run.Now - _idleSince[index] > longest)
                 throw new BrokenPromiseException(
-                    $"a dead waiter costs a claim: {process.Name} still waits, although the lock has had room since {_idleSince[index]?.TotalMilliseconds:0} ms");
+                    $"a dead waiter costs a claim: {process.Name} still waits, and the lock has had room since {_idleSince[index]?.TotalMilliseconds:0} ms");
         }
     }
 
