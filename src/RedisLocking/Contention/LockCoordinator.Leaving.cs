@@ -16,8 +16,8 @@ internal partial class LockCoordinator
     /// <summary>No caller in this process waits any more. A call in progress or a held lock ends on its own.</summary>
     protected Step LeaveQueue_NeedsGate()
     {
-        // The next caller of a mutex joins the attempt in progress. An upgrade is refused while an earlier one has its place.
-        if (_stage == Stage.Asking ? _openJoins > 0 || _kind.IsLeftUnlessTaken : !IsShared && _stage is Stage.Attempting or Stage.Acknowledging)
+        // An upgrade is refused while an earlier one has its place.
+        if (_stage == Stage.Asking ? _openJoins > 0 || _kind.IsLeftUnlessTaken : _stage is Stage.Attempting or Stage.Acknowledging)
             Abandon_NeedsGate();
         if (_stage != Stage.Asking)
             return Step.Nothing;
@@ -28,10 +28,13 @@ internal partial class LockCoordinator
 
     private void Abandon_NeedsGate()
     {
-        if (_abandonment is not null)
-            return;
-        _abandonment = new Abandonment();
-        Host.Abandoned.Add(Name, _abandonment.Task);
+        if (_abandonment is null)
+        {
+            _abandonment = new Abandonment();
+            Host.Abandoned.Add(Name, _abandonment.Task);
+        }
+
+        _abandonment.HasNewCaller = false;
     }
 
     /// <summary>Called after each step of a request that was abandoned.</summary>
@@ -42,8 +45,10 @@ internal partial class LockCoordinator
         lock (_stripe.Gate)
         {
             leave = abandonment.LastLeave = leave ?? abandonment.LastLeave;
-            if (_stage != Stage.Gone || _openJoins > 0)
+            if (!abandonment.HasNewCaller && (_stage != Stage.Gone || _openJoins > 0))
                 return;
+            if (_abandonment == abandonment)
+                _abandonment = null;
         }
 
         await leave.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -53,5 +58,8 @@ internal partial class LockCoordinator
     private sealed class Abandonment : TaskCompletionSource
     {
         public Task LastLeave { get; set; } = Task.CompletedTask;
+
+        /// <summary>Whether the next caller of a mutex has joined the attempt. The grant is then its own. A caller in a session cannot join.</summary>
+        public bool HasNewCaller { get; set; }
     }
 }

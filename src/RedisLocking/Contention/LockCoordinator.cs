@@ -114,6 +114,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     {
         waiter.Enter_NeedsGate(this, terms, asksOnce);
         _hadBlockedCaller |= BlockedThread.Current is not null;
+        _abandonment?.HasNewCaller = true;
         var step = _stage != Stage.Attempting || Waiters.Count > 0 ? Step.CountWaiter(Waiters.Count) : Step.Nothing;
         Waiters.Add(waiter);
         return step;
