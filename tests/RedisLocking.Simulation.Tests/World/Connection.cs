@@ -41,7 +41,7 @@ internal sealed class Connection(Run run, Process process, Server server)
             return;
 
         // Messages have their own connection. A late one does most harm if it crosses the release of its grant.
-        if (Scenario.Has(Fault.Late) && !Scenario.IsHealed && run.Dice.Chance(0.5))
+        if (Scenario.Has(Fault.LateMessage) && !Scenario.IsHealed && run.Dice.Chance(0.5))
             _heldMessages += Deliver;
         else if (Way(keepsOrder: false, ref _lastToProcess) is { } way)
             process.After(way, Deliver);

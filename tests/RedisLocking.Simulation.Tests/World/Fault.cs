@@ -11,6 +11,9 @@ internal enum Fault
     /// <summary>It arrives late, possibly after its deadline.</summary>
     Late,
 
+    /// <summary>A message arrives only when its process sends a release, so that the two cross.</summary>
+    LateMessage,
+
     /// <summary>A call that may be repeated arrives twice.</summary>
     Repeated,
 

@@ -14,10 +14,20 @@ internal sealed class Habits(Run run, Process process, int number)
 
     private bool IsCrowded => Scenario.Load == Load.Crowded;
 
-    public int Turns() => Scenario.Load switch { Load.Herd => 1, Load.Backlog => 2, Load.Crowded => Dice.Between(1, 5), _ => Dice.Between(1, 3) };
+    private bool IsImpatient => Scenario.Load == Load.Impatient;
+
+    public int Turns() => Scenario.Load switch
+    {
+        Load.Herd => 1,
+        Load.Backlog => 2,
+        Load.Impatient => 6,
+        Load.Crowded => Dice.Between(1, 5),
+        _ => Dice.Between(1, 3),
+    };
 
     public TimeSpan Rest() =>
-        Scenario.Load is Load.Herd or Load.Backlog || Dice.Chance(IsCrowded ? 0.8 : 0.5) ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2));
+        Scenario.Load is Load.Herd or Load.Backlog || Dice.Chance(IsCrowded || IsImpatient ? 0.8 : 0.5)
+            ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2));
 
     public bool UsesSession() => Scenario.HasSessions && Dice.Chance(0.6);
 
@@ -33,18 +43,24 @@ internal sealed class Habits(Run run, Process process, int number)
         var options = new LeaseOptions
         {
             Ttl = Scenario.HasMixedTtls && !isPlain ? Scenario.Ttl - TimeSpan.FromMilliseconds(Dice.Between(0, 2)) : null,
-            Owner = Dice.Chance(0.1) && !isPlain ? $"owner{number}" : null,
+            Owner = Dice.Chance(IsImpatient ? 0.5 : 0.1) && !isPlain ? $"owner{number}" : null,
             MinHold = !process.IsOlder && Dice.Chance(0.5) ? Scenario.MinHold : null,
         };
         return new Request(names, Scenario.HasReaders && Dice.Chance(0.6), options, Wait());
     }
 
-    public TimeSpan Wait() => Scenario.Load is Load.Patient or Load.Backlog
-        ? Timeout.InfiniteTimeSpan
-        : Dice.OneOf(TimeSpan.Zero, GivingUpTime(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan);
+    public TimeSpan Wait() => Scenario.Load switch
+    {
+        Load.Patient or Load.Backlog => Timeout.InfiniteTimeSpan,
+        Load.Impatient when Dice.Chance(0.5) => TimeSpan.Zero,
+        Load.Upgrading => Dice.UpTo(TimeSpan.FromSeconds(3)),
+        _ => Dice.OneOf(TimeSpan.Zero, GivingUpTime(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan),
+    };
 
     /// <summary>When it cancels its request. Null if it does not.</summary>
-    public TimeSpan? Cancellation() => Dice.Chance(IsCrowded ? 0.3 : 0.2) ? GivingUpTime(TimeSpan.FromSeconds(3)) : null;
+    public TimeSpan? Cancellation() => IsImpatient
+        ? Dice.Chance(0.5) ? Dice.UpTo(Scenario.Latency) : null
+        : Dice.Chance(IsCrowded ? 0.3 : 0.2) ? GivingUpTime(TimeSpan.FromSeconds(3)) : null;
 
     public bool Exchanges() => Scenario.HasExchanges && Dice.Chance(0.5);
 
@@ -59,7 +75,7 @@ internal sealed class Habits(Run run, Process process, int number)
             Load.Patient => Dice.UpTo(TimeSpan.FromSeconds(8)),
             Load.Herd => 2 * Scenario.Ttl,
             Load.Backlog => Scenario.LocalPassBudget,
-            Load.Crowded when Dice.Chance(0.85) => Dice.UpTo(Scenario.Latency),
+            Load.Crowded or Load.Impatient when Dice.Chance(0.85) => Dice.UpTo(Scenario.Latency),
             _ => Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, longest), longest - Dice.UpTo(longest / 2)),
         };
     }

@@ -13,32 +13,35 @@ internal sealed class Scenario
     public Scenario(Dice dice)
     {
         _dice = dice;
-        IsQuorum = dice.Chance(0.12);
-        Permits = IsQuorum ? null : dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
-        HasReaders = Permits == 1 && dice.Chance(0.7);
         Load = dice.Chance(0.004) ? Load.Herd : dice.Chance(0.01) ? Load.Backlog
+            : dice.Chance(0.02) ? Load.Upgrading : dice.Chance(0.06) ? Load.Impatient
             : dice.Chance(0.04) ? Load.Patient : dice.Chance(0.3) ? Load.Crowded : Load.Few;
-        HasExchanges = HasReaders && dice.Chance(0.5);
-        HasAllOf = Load is Load.Few or Load.Crowded && dice.Chance(0.2);
+        var upgrades = Load == Load.Upgrading;
+        IsQuorum = !upgrades && dice.Chance(0.12);
+        Permits = upgrades ? 1 : IsQuorum ? null : dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
+        HasReaders = upgrades || (Permits == 1 && dice.Chance(0.7));
+        HasExchanges = upgrades || (HasReaders && dice.Chance(0.5));
+        HasAllOf = Load is Load.Few or Load.Crowded or Load.Impatient && dice.Chance(0.2);
         HasSessions = Permits is null && !IsQuorum && Load != Load.Herd && dice.Chance(0.3);
         HasMixedTtls = dice.Chance(0.2);
-        Ttl = TimeSpan.FromMilliseconds(Load switch { Load.Patient => 30_000, Load.Herd => 300, _ => dice.OneOf(300, 3000, 30_000) });
+        Ttl = TimeSpan.FromMilliseconds(Load switch { Load.Patient or Load.Upgrading => 30_000, Load.Herd => 300, _ => dice.OneOf(300, 3000, 30_000) });
         MaxHold = Load != Load.Herd && dice.Chance(0.3) ? Ttl + dice.UpTo(Ttl) : null;
         MinHold = Load != Load.Backlog && dice.Chance(0.2)
             ? dice.Scale(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2)) : null;
         HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
-        ReleasesInBackground = dice.Chance(HasExchanges ? 0.6 : 0.25);
+        ReleasesInBackground = upgrades || dice.Chance(HasExchanges ? 0.6 : 0.25);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
         LocalPassBudget = TimeSpan.FromMilliseconds(Load == Load.Backlog ? 0.005 : dice.OneOf(0, 2, 2, 500));
         MaxOutage = TimeSpan.FromSeconds(dice.OneOf(0, 3, 30));
         Latency = TimeSpan.FromMilliseconds(Load switch { Load.Herd => 20, Load.Backlog => 0.002, _ => dice.OneOf(0.2, 2, 20) });
         ServerSpeed = dice.OneOf(0.99, 1, 1.01);
-        KeepsOrder = dice.Chance(0.6);
+        KeepsOrder = dice.Chance(upgrades ? 0.2 : 0.6);
         KnowsScripts = dice.Chance(0.9);
         HasNativeDelete = dice.Chance(0.2);
         var possible = Load switch
         {
-            Load.Herd => [],
+            Load.Herd or Load.Impatient => [],
+            Load.Upgrading => [Fault.LateMessage],
             Load.Backlog => [Fault.Flush],
             Load.Patient => OfProcesses,
             _ => dice.OneOf([], OfProcesses, [Fault.Close], OfServers, [.. Faults.Except(OfServers)], Faults),
@@ -130,6 +133,12 @@ internal enum Load
 
     /// <summary>Holds are long and waits have no end, so that waiters become quiet.</summary>
     Patient,
+
+    /// <summary>A worker or two cancel calls that are under way, and ask again at once. Without faults, most refusals would be wrong.</summary>
+    Impatient,
+
+    /// <summary>Readers upgrade, and release in the background while the message of their grant is late. A long TTL shows what they leave.</summary>
+    Upgrading,
 
     /// <summary>Many workers of one process wait on a very fast network, and each hold outlasts the budget. They reserve many tokens.</summary>
     Backlog,
