@@ -24,6 +24,8 @@ internal sealed class Conflicts(Run run)
         var since = answered - (Scenario.HasFaults ? refused.Process.Paused + (2 * Scenario.OperationDeadline) : TimeSpan.Zero);
         if (request.Names.Any(one => HadLocalRival(refused, one, Scenario.HasFaults ? since : refused.Began)))
             return;
+        if (request.Names.Any(one => HadLocalPart(refused, one, since)))
+            return;
         if (!refused.Process.Answers.Exists(answer => answer.ArrivedAt >= since))
             throw new BrokenPromiseException(
                 $"an outage is never a conflict: {name} was refused, and Redis has not answered since {since.TotalMilliseconds:0} ms");
@@ -41,6 +43,11 @@ internal sealed class Conflicts(Run run)
         || (!(Scenario.HasFaults && refused.Request.Wait != TimeSpan.Zero)
             && run.Referee.Attempts.Exists(other => IsRival(other, refused, name) && !(other.EndedAt < since)
                 && !(other.EndedAt <= refused.Began && other.Cancellation.IsCancellationRequested)));
+
+    // A caller of AllOf holds the earlier locks while it waits for a later one, and has no lease yet.
+    private bool HadLocalPart(Attempt refused, string name, TimeSpan since) =>
+        run.Referee.OpenAttempts.Exists(other => other.Request.Names.Length > 1 && IsRival(other, refused, name))
+        && run.History.IdsSince(name, since, withWaiters: false).Any(id => run.ProcessOf(id) == refused.Process);
 
     private static bool IsRival(Attempt other, Attempt refused, string name) =>
         other.Process == refused.Process && other.Request.Names.Contains(name)
