@@ -113,11 +113,25 @@ internal sealed class Run
         foreach (var worker in Workers)
             _ = worker.RunAsync();
         Timeline.After(Scenario.Latency, Disturb);
+        var sessionsEnd = WorkEnds / 2;
         while (Array.Find(Workers, static worker => !worker.IsDone) is { } busy)
         {
+            if (Now > sessionsEnd)
+            {
+                sessionsEnd = TimeSpan.MaxValue;
+                CloseSessionsOfLostReleases();
+            }
+
             if (Now > WorkEnds || !await StepAsync())
                 throw new BrokenPromiseException($"every wait ends: {busy.Name} still waits, long after the last fault");
         }
+    }
+
+    // If a failover has lost the release of a session's lock, the lock stays until the session ends.
+    private void CloseSessionsOfLostReleases()
+    {
+        foreach (var id in History.IdsIn(Servers[0], key: null).Where(id => id.Contains('@', StringComparison.Ordinal) && History.MayStay(id)))
+            ProcessOf(id).After(TimeSpan.Zero, ProcessOf(id).CloseSession);
     }
 
     private async Task RestAsync()
