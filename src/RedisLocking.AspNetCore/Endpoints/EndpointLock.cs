@@ -2,18 +2,23 @@ using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Values;
 using RedisLocking.Policies;
+using RedisLocking.SetUp;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
 /// <summary>The locks of an endpoint, and how to take them. Created once per endpoint.</summary>
-internal sealed class EndpointLock(LockedAttribute locked, IReadOnlyList<NamePattern> patterns, LockedMethods methods, LockSet locks, RequestTags tags)
+internal sealed class EndpointLock(
+    LockedAttribute locked, IReadOnlyList<NamePattern> patterns, LockedMethods methods, LockPolicy policy, IServiceProvider services, RequestTags tags)
 {
     private readonly bool _readsForm = patterns.Any(pattern => pattern.Reads("form"));
     private readonly bool _readsBody = patterns.Any(pattern => pattern.Reads("body"));
 
+    // Created by the first request, because the start must not wait for the application's own Redis client.
+    private LockSet? _locks;
+
     public LockedAttribute Locked => locked;
 
-    public LockPolicy Policy => locks.Policy;
+    public LockPolicy Policy => policy;
 
     public RequestTags Tags => tags;
 
@@ -21,7 +26,7 @@ internal sealed class EndpointLock(LockedAttribute locked, IReadOnlyList<NamePat
     public bool IsTakenBy(string method) => methods.Include(method);
 
     public ValueTask<LockSetAttempt> TryAcquireAsync(LockName[] names, CancellationToken cancellationToken) =>
-        locks.TryAcquireAsync(names, cancellationToken);
+        (_locks ??= new LockSet(MissingProvider.Require(services), policy)).TryAcquireAsync(names, cancellationToken);
 
     /// <summary>The names of the locks that the request needs. Reads the body if it contains a part of a name. The endpoint can read the body again.</summary>
     /// <exception cref="UnusableRequestException">The body is invalid.</exception>

@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Values;
-using RedisLocking.Policies;
 using MinimalJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
 using MvcJsonOptions = Microsoft.AspNetCore.Mvc.JsonOptions;
 
@@ -17,18 +16,18 @@ internal sealed class EndpointLocks
 {
     private readonly ConditionalWeakTable<Endpoint, Known> _known = [];
     private readonly ConditionalWeakTable<Endpoint, Known>.CreateValueCallback _learn;
-    private readonly ILockProvider _locks;
+    private readonly IServiceProvider _services;
     private readonly IOptions<LockPolicies> _policies;
     private readonly IOptions<MinimalJsonOptions> _minimalJson;
     private readonly IOptions<MvcJsonOptions> _mvcJson;
 
     public EndpointLocks(
-        ILockProvider locks,
+        IServiceProvider services,
         IOptions<LockPolicies> policies,
         IOptions<MinimalJsonOptions> minimalJson,
         IOptions<MvcJsonOptions> mvcJson)
     {
-        _locks = locks;
+        _services = services;
         _policies = policies;
         _minimalJson = minimalJson;
         _mvcJson = mvcJson;
@@ -47,7 +46,7 @@ internal sealed class EndpointLocks
             var patterns = Patterns(endpoint, locked);
             var (policy, policyName) = Policy(endpoint, locked);
             var methods = LockedMethods.Of(endpoint, locked, readsForm: patterns.Any(pattern => pattern.Reads("form")));
-            return new EndpointLock(locked, patterns, methods, new LockSet(_locks, policy), new RequestTags(Route(endpoint), policyName));
+            return new EndpointLock(locked, patterns, methods, policy, _services, new RequestTags(Route(endpoint), policyName));
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)
         {

@@ -35,12 +35,16 @@ internal sealed class SetUpCheck(IServiceProvider services, MissingMiddleware mi
     // Otherwise UseLocking and UseIdempotency check this.
     private void CheckSupplied(EndpointDataSource source, List<Endpoint> endpoints)
     {
-        MissingProvider.Require(services);
+        // A provider that waits for the application's own client is registered, and has a store for answers.
+        var waitsForClient = ProviderCreation.MayBlock(services);
+        if (!waitsForClient)
+            MissingProvider.Require(services);
         services.GetRequiredService<EndpointCheck>().Start(source);
         services.GetRequiredService<IdempotentEndpoints>().Check(source);
 
         // A quorum has no store for answers, and needs none for [Locked].
-        if (endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null) is { } idempotent && services.GetService<IAnswerStore>() is null)
+        var idempotent = endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null);
+        if (idempotent is not null && !waitsForClient && services.GetService<IAnswerStore>() is null)
             throw new InvalidOperationException($"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.Services.AddRedisLocking(…).");
     }
 }

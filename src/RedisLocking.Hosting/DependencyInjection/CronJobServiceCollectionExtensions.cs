@@ -41,7 +41,8 @@ public static class CronJobServiceCollectionExtensions
         return services
             .AddKeyedSingleton(name.Value, schedule)
             .AddSingleton<IHostedService>(provider => new CronJobHost(
-                provider.GetLocks(options.ProviderKey).Job(name, new JobOptions { MaxAttempts = options.MaxAttempts, Lease = options.Lease }),
+                new FromProvider<IDistributedJob>(
+                    provider, options.ProviderKey, name, locks => locks.Job(name, new JobOptions { MaxAttempts = options.MaxAttempts, Lease = options.Lease })),
                 schedule,
                 options,
                 new ScopedJob(provider, static scope => scope.GetRequiredService<TJob>()),

@@ -43,7 +43,7 @@ public static class LeaderElectionServiceCollectionExtensions
             .AddKeyedSingleton<ILeadershipStatus>(election.Value, status)
             .AddSingleton<ILeadershipStatus>(status)
             .AddSingleton<IHostedService>(provider => new LeaderElectedHost(
-                provider.GetLocks(options.ProviderKey).Election(election, options.Lease),
+                new FromProvider<IElection>(provider, options.ProviderKey, election, locks => locks.Election(election, options.Lease)),
                 options.Value,
                 provider.GetRequiredService<TService>(),
                 status,

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RedisLocking.DependencyInjection;
 using RedisLocking.Diagnostics;
 using RedisLocking.Retries;
 
@@ -21,10 +22,17 @@ namespace RedisLocking.Elections;
 ///      └─ pause ◄──────── resign       its end is awaited, then campaign   its end is awaited, then resign
 /// </code>
 /// </remarks>
-internal sealed class LeaderElectedHost(IElection election, string value, ILeaderElectedService service, LeadershipStatus status, TimeProvider time, ILogger logger) : BackgroundService
+internal sealed class LeaderElectedHost(
+    FromProvider<IElection> election, string value, ILeaderElectedService service, LeadershipStatus status, TimeProvider time, ILogger logger) : BackgroundService
 {
     private readonly string _name = service.GetType().Name;
     private readonly Backoff _backoff = new();
+
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        election.Check();
+        return base.StartAsync(cancellationToken);
+    }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -46,9 +54,9 @@ internal sealed class LeaderElectedHost(IElection election, string value, ILeade
     {
         try
         {
-            return await election.CampaignAsync(value, stoppingToken).ConfigureAwait(false);
+            return await election.Value.CampaignAsync(value, stoppingToken).ConfigureAwait(false);
         }
-        catch (LockUnavailableException unavailable)
+        catch (Exception unavailable) when (unavailable is LockUnavailableException || !election.IsCreated)
         {
             status.RecordFailure(unavailable);
             var pause = _backoff.Next();

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RedisLocking.DependencyInjection;
 using RedisLocking.Diagnostics;
 using RedisLocking.Retries;
 
@@ -11,7 +12,8 @@ namespace RedisLocking.Jobs;
 /// for each occurrence: one runs it, and the others wait for its mutex, ready to take over.
 /// </summary>
 internal sealed class CronJobHost(
-    IDistributedJob job, CronSchedule schedule, CronJobOptions options, ScopedJob work, JobMetrics metrics, TimeProvider time, ILogger logger) : BackgroundService
+    FromProvider<IDistributedJob> job, CronSchedule schedule, CronJobOptions options, ScopedJob work, JobMetrics metrics, TimeProvider time, ILogger logger)
+    : BackgroundService
 {
     /// <summary>The store's clock can be set, and a machine can be suspended, so a long sleep could end late.</summary>
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
@@ -27,6 +29,7 @@ internal sealed class CronJobHost(
 
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
+        job.Check();
         await work.CheckAsync().ConfigureAwait(false);
         await base.StartAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -71,7 +74,7 @@ internal sealed class CronJobHost(
 
     private async Task<TimeSpan> RunIfDueAsync(CancellationToken stoppingToken)
     {
-        var status = await job.RegisterAsync(stoppingToken).ConfigureAwait(false);
+        var status = await job.Value.RegisterAsync(stoppingToken).ConfigureAwait(false);
         var isAhead = status.LastStarted - status.Now > Occurrences.MostAhead;
         metrics.Report(job.Name, isAhead ? DateTimeOffset.UnixEpoch : status.LastSuccess);
         if (isAhead)
@@ -86,7 +89,7 @@ internal sealed class CronJobHost(
         if (occurrence > status.Now)
             return Sleep(occurrence, occurrence - status.Now);
 
-        var outcome = await job.RunOnceAsync(occurrence, AttemptAsync, stoppingToken).ConfigureAwait(false);
+        var outcome = await job.Value.RunOnceAsync(occurrence, AttemptAsync, stoppingToken).ConfigureAwait(false);
         _planner.Settle(occurrence);
         if (outcome == JobOutcome.Completed)
             logger.JobCompleted(job.Name, occurrence);

@@ -7,6 +7,7 @@ using RedisLocking.Configuration;
 using RedisLocking.DependencyInjection;
 using RedisLocking.Development;
 using RedisLocking.Providers;
+using RedisLocking.SetUp;
 using StackExchange.Redis;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -95,15 +96,16 @@ public static class RedisLockingServiceCollectionExtensions
         services.AddSingleton<IValidateOptions<RedisLockOptions>>(new RedisLockOptionsValidator(name));
         AttributeGuards.Add(services);
         StartConnector.Add<ILockProvider>(services, key);
+        services.AddSingleton(provider => new ProviderCreation(key, UsesClientOfApplication(provider, name, hasFactory: connection is not null)));
         if (key is null)
         {
-            services.AddSingleton<ILockProvider>(provider => StartConnector.Track(provider, Make(provider, name, connection)));
+            services.AddSingleton<ILockProvider>(provider => StartConnector.Track(provider, Make(provider, key, name, connection)));
             services.AddSingleton(provider => AdministrationOf(provider.GetRequiredService<ILockProvider>()));
             ProviderServices.Add(services, provider => AnswersOf(provider.GetRequiredService<ILockProvider>()));
         }
         else
         {
-            services.AddKeyedSingleton<ILockProvider>(key, (provider, _) => StartConnector.Track(provider, Make(provider, name, connection)));
+            services.AddKeyedSingleton<ILockProvider>(key, (provider, _) => StartConnector.Track(provider, Make(provider, key, name, connection)));
             services.AddKeyedSingleton(key, (provider, _) => AdministrationOf(provider.GetRequiredKeyedService<ILockProvider>(key)));
         }
 
@@ -118,7 +120,14 @@ public static class RedisLockingServiceCollectionExtensions
         ? redis.Answers
         : throw new InvalidOperationException($"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}, which stores no answers. Register an {nameof(IAnswerStore)} too.");
 
-    private static ILockProvider Make(IServiceProvider services, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection)
+    private static bool UsesClientOfApplication(IServiceProvider services, string name, bool hasFactory)
+    {
+        var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);
+        var isRegistered = services.GetService<IServiceProviderIsService>()?.IsService(typeof(IConnectionMultiplexer)) is true;
+        return options.Quorum.Count == 0 && (hasFactory || (isRegistered && options.ConnectionString is null));
+    }
+
+    private static ILockProvider Make(IServiceProvider services, object? key, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection)
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);
         var time = services.GetService<TimeProvider>();
@@ -130,6 +139,7 @@ public static class RedisLockingServiceCollectionExtensions
             return new RedisLockProvider(options, time, loggers, meters);
 
         var multiplexer = connection is not null ? connection(services) : services.GetService<IConnectionMultiplexer>();
+        ProviderCreation.OnConnected(services, key);
         if (multiplexer is not null)
             return new RedisLockProvider(multiplexer, options, time, loggers, meters);
 
