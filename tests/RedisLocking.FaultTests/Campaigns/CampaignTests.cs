@@ -27,7 +27,7 @@ public sealed class CampaignTests(ITestOutputHelper output)
     {
         ["memory only"] = new BacklogAndFlush(),
         ["AOF"] = new ClosedProvider(),
-        ["no right to a channel"] = new ManyTtlsOnSlowNetwork(),
+        ["no right to a channel"] = ManyTtls.OnSlowNetwork,
     };
 
     public static TheoryData<string> Topologies => [.. LastFaults.Keys];
@@ -40,7 +40,7 @@ public sealed class CampaignTests(ITestOutputHelper output)
         Servers = CampaignTopologies.All[topology],
         Seed = FirstSeed + CampaignTopologies.All.Keys.ToList().IndexOf(topology),
         Length = TimeSpan.FromSeconds(7),
-        Plays = fault => fault is not (ProbedFault or BacklogAndFlush or ClosedProvider or ManyTtlsOnSlowNetwork),
+        Plays = fault => fault is not (ProbedFault or BacklogAndFlush or ClosedProvider or ManyTtls),
         First = FirstFaults.GetValueOrDefault(topology),
         Last = LastFaults[topology],
     });

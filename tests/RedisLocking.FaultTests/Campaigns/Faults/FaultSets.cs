@@ -15,8 +15,11 @@ internal static class FaultSets
     [
         BadApplicationCode.Slow.InPartition(), BadApplicationCode.Blocked.InPartition(), BadApplicationCode.Throwing.InPartition(),
         new LatePacketsAfterCut(), new LatePacketsOnOneConnection(), SilentConnections.BothWays, SilentConnections.ToWorker,
-        new ClosedProvider(), new ManyTtlsOnSlowNetwork(),
+        new ClosedProvider(), ManyTtls.OnSlowNetwork,
     ];
+
+    /// <summary>The part of <see cref="OfConnections"/> that needs no proxy, for the topologies without one.</summary>
+    public static IReadOnlyList<CampaignFault> WithoutProxies { get; } = [new ClosedProvider(), ManyTtls.OnFastNetwork];
 
     /// <summary>What is played over replicas, too.</summary>
     public static IReadOnlyList<CampaignFault> OverSeveralServers { get; } =

@@ -1,9 +1,14 @@
 namespace RedisLocking.FaultTests.Campaigns.Faults;
 
-/// <summary>A worker holds hundreds of leases, each with its own TTL, while replies take long. Nothing fails, so no lease may be lost.</summary>
-internal sealed class ManyTtlsOnSlowNetwork : CampaignFault
+/// <summary>A worker holds hundreds of leases, each with its own TTL. Nothing fails, so no lease may be lost.</summary>
+internal sealed class ManyTtls(string name) : CampaignFault
 {
-    public override string Name => "many TTLs on a slow network";
+    public static ManyTtls OnSlowNetwork { get; } = new("many TTLs on a slow network");
+
+    /// <summary>For workers without proxies, whose replies cannot be delayed.</summary>
+    public static ManyTtls OnFastNetwork { get; } = new("many TTLs");
+
+    public override string Name => name;
 
     public override bool AllowsClosing => false;
 

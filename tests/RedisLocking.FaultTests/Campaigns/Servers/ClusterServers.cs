@@ -16,6 +16,7 @@ internal sealed class ClusterServers : CampaignServers
     public override IReadOnlyList<CampaignFault> Faults =>
     [
         .. AreHeldOff ? [PausedWorker.Holder, new KilledWorker(), KilledConnections.Normal, new FlushedData()] : FaultSets.OverSeveralServers,
+        .. FaultSets.WithoutProxies,
         new PausedServer(TimeSpan.FromMilliseconds(500)), new ClusterFailover(_cluster), new ClusterSwitchOver(_cluster), new MovedSlot(_cluster), new ClusterTakeover(_cluster),
     ];
 

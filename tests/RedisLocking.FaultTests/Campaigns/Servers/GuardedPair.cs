@@ -16,7 +16,7 @@ internal sealed class GuardedPair : CampaignServers
 
     public override IReadOnlyList<CampaignFault> Faults =>
     [
-        .. FaultSets.OverSeveralServers,
+        .. FaultSets.OverSeveralServers, .. FaultSets.WithoutProxies,
         new ForgetfulPromotion("failover behind the name", this, FailoverAsync),
         new ForgetfulPromotion("failback behind open connections", this, FailbackAsync),
     ];

@@ -13,7 +13,8 @@ internal sealed class ServersWithSentinels : CampaignServers
 
     public override IReadOnlyList<RedisServer> All => _redis.Servers;
 
-    public override IReadOnlyList<CampaignFault> Faults => [.. FaultSets.OverSeveralServers, new SentinelFailover(_redis), new SentinelSwitchOver(_redis)];
+    public override IReadOnlyList<CampaignFault> Faults =>
+        [.. FaultSets.OverSeveralServers, .. FaultSets.WithoutProxies, new SentinelFailover(_redis), new SentinelSwitchOver(_redis)];
 
     public static async Task<CampaignServers> StartAsync() => new ServersWithSentinels(await RedisWithSentinels.StartAsync());
 
