@@ -10,9 +10,6 @@ internal sealed class Holders(Run run)
 
     private Scenario Scenario => run.Scenario;
 
-    // A herd's TTL lasts seven round trips. A quorum that must first load three scripts may need them all for the grant and one renewal.
-    private bool IsTtlTooShort => Scenario is { Load: Load.Herd, IsQuorum: true, KnowsScripts: false };
-
     /// <summary>When Redis stops keeping the lock for this id, by a majority of its servers. Null if it does not have the lock.</summary>
     public static TimeSpan? EndOf(Run run, string key, string id)
     {
@@ -68,7 +65,7 @@ internal sealed class Holders(Run run)
     private static TimeSpan TtlOf(RedisLease lease) => (lease.Hold.Session ?? lease.Hold).Ttl;
 
     // A full memory is no reason to lose a lease. A session may have been closed.
-    private bool MustKeep(Tenure tenure) => Scenario.HasNoFaultBut(Fault.FullMemory) && tenure.Attempt.Request.Session is null && !IsTtlTooShort;
+    private bool MustKeep(Tenure tenure) => Scenario.HasNoFaultBut(Fault.FullMemory) && !Scenario.StartsTooSlowly && tenure.Attempt.Request.Session is null;
 
     private void CheckOthers(Tenure granted, RedisLease part)
     {

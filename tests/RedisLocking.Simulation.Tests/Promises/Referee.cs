@@ -66,7 +66,7 @@ internal sealed class Referee(Run run)
     {
         run.Trace?.Invoke($"{worker.Name} gets {error.GetType().Name}: {error.Message}");
         var isExpected = run.Scenario.HasSessions || (error is LockLostException && run.Scenario.MaxHold is not null);
-        if (!run.Scenario.HasFaults && !isExpected)
+        if (!run.Scenario.HasFaults && !run.Scenario.StartsTooSlowly && !isExpected)
             throw new BrokenPromiseException($"without a fault, no call fails: {worker.Name} got '{error.Message}'");
     }
 

@@ -100,6 +100,9 @@ internal sealed class Scenario
     /// <summary>Whether the servers have all scripts already. Otherwise the first call of each is sent twice.</summary>
     public bool KnowsScripts { get; }
 
+    /// <summary>Whether loading the scripts of a quorum can take a whole deadline or TTL. The first grant then needs up to eight round trips.</summary>
+    public bool StartsTooSlowly => IsQuorum && !KnowsScripts && (OperationDeadline < 16 * Latency || Ttl < 16 * Latency);
+
     public bool HasNativeDelete { get; }
 
     public bool HasFaults { get; }
