@@ -1,4 +1,5 @@
 using RedisLocking.Diagnostics;
+using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using RedisLocking.Waiting;
 
@@ -19,14 +20,24 @@ internal partial class LockCoordinator : IWakeable
 
     public bool OnGrantMessage(in Grant grant)
     {
+        Hold? held;
         lock (_stripe.Gate)
         {
+            held = _hold?.Id == grant.LeaseId ? _hold : null;
+
             // An ask may have found the grant before the message arrived.
-            if (_hold?.Id == grant.LeaseId)
+            if (held is not null && grant.Token.Value <= held.Tokens.First)
                 return true;
-            if (!IsAsking_NeedsGate(grant.LeaseId))
+            if (held is null && !IsAsking_NeedsGate(grant.LeaseId))
                 return false;
-            _place!.ClaimToken = grant.Token.Value;
+            _place?.ClaimToken = grant.Token.Value;
+        }
+
+        // A promoted replica still had the holder in its queue. Others may have held the lock meanwhile, and no renewal would show that.
+        if (held is not null)
+        {
+            held.Refuse();
+            return true;
         }
 
         // The ask sets the full TTL. A holder that began on the claim would lose the lock in a pause of a second.

@@ -8,6 +8,8 @@ internal struct HoldTokens(long first, int count)
     private ushort _used;
     private int _expected;
 
+    public readonly long First => _first;
+
     public readonly int Left => _count - _used;
 
     public readonly int Used => _used;

@@ -11,6 +11,7 @@ internal sealed class History(Run run)
     private readonly List<(TimeSpan At, Server Server, string Key, Entry? Entry)> _changes = [];
     private readonly List<(TimeSpan At, string Id)> _forgotten = [];
     private readonly HashSet<string> _mayStay = [];
+    private readonly HashSet<string> _queuedAgain = [];
     private readonly HashSet<(Server, string)> _released = [];
 
     /// <summary>How often a server has lost data.</summary>
@@ -41,7 +42,15 @@ internal sealed class History(Run run)
     }
 
     /// <summary>The server has gone back to an earlier state, and may have missed releases.</summary>
-    public void OnRestored(Server server) => _mayStay.UnionWith(IdsIn(server, key: null));
+    public void OnRestored(Server server)
+    {
+        _mayStay.UnionWith(IdsIn(server, key: null));
+        foreach (var queue in server.Keys.Snapshot().Keys.Where(key => key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal)))
+            _queuedAgain.UnionWith(IdsIn(server, queue));
+    }
+
+    /// <summary>Whether a promoted replica had this id in a queue.</summary>
+    public bool WasQueuedAgain(string id) => _queuedAgain.Contains(id);
 
     public void OnCall(Server server, Call call)
     {

@@ -53,7 +53,7 @@ internal sealed class Holders(Run run)
 
     public void CheckRelease(Tenure tenure, bool wasHeld)
     {
-        if (wasHeld && tenure.Overlapped is { } part && !MayHavePassedUnaware(tenure, part))
+        if (wasHeld && tenure.Overlapped is { } part && !MayHavePassedUnaware(tenure, part) && !MayBeGrantedAgainUnaware(tenure, part))
             throw new BrokenPromiseException($"a release that answers true was alone: {tenure.Attempt.Worker.Name} had a second holder");
         if (!wasHeld && MustKeep(tenure) && Scenario.MaxHold is null)
             throw new BrokenPromiseException($"a long job keeps its lock: the release of {tenure.Attempt.Worker.Name} answered false");
@@ -112,6 +112,12 @@ internal sealed class Holders(Run run)
         var own = EndOf(run, hold.Keys.Lock, hold.Id);
         return hold.Session is not { } session ? own : EndOf(session) is var ofSession && (ofSession is null || ofSession < own) ? ofSession : own;
     }
+
+    // Only the message of the second hand-off tells the holder of it.
+    private bool MayBeGrantedAgainUnaware(Tenure tenure, RedisLease part) =>
+        run.History.WasQueuedAgain(part.Hold.Id) && !tenure.Process.Messages.Exists(message =>
+            message.ArrivedAt < tenure.ReleasedAt && message.Text.Split(' ') is ["v1", var token, _, var id, _]
+            && id == part.Hold.Id && long.Parse(token) > part.Hold.Tokens.First);
 
     // A lock passes on without a call for the budget, which counts from an answer that Redis may have sent before the loss.
     private bool MayHavePassedUnaware(Tenure tenure, RedisLease part) =>

@@ -49,6 +49,7 @@ internal sealed class Connection(Run run, Process process, Server server)
         void Deliver()
         {
             run.Trace?.Invoke($"{process.Name} hears '{message}'");
+            process.Messages.Add((message, run.Now));
             _subscribers.GetValueOrDefault(channel)?.Invoke(message);
         }
     }

@@ -53,6 +53,9 @@ internal sealed class Process
     /// <summary>For each answer that it has got: when the server ran the call, and when the answer arrived.</summary>
     public List<(TimeSpan RanAt, TimeSpan ArrivedAt)> Answers { get; } = [];
 
+    /// <summary>The messages that have reached it.</summary>
+    public List<(string Text, TimeSpan ArrivedAt)> Messages { get; } = [];
+
     /// <summary>Whether it has crashed, or has exited after its provider was closed.</summary>
     public bool HasEnded { get; private set; }
 

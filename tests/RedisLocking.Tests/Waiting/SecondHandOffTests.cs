@@ -1,0 +1,38 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Waiting;
+
+/// <summary>A promoted replica may lack a grant, and still have the holder's place in the queue.</summary>
+public sealed class SecondHandOffTests
+{
+    private const string Key = "locks:{order:42}";
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("write")]
+    public async Task A_holder_that_is_handed_its_lock_again_has_lost_it(string kind)
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var other = await Peer.OpenAsync(server);
+        await using var holder = await Peer.OpenAsync(server, time: new ManualTime());
+        var before = await AcquireAsync(other, kind);
+        var waiting = AcquireAsync(holder, kind);
+        await holder.UntilJoinedAsync(kind: kind);
+        await before.DisposeAsync();
+        await using var lease = await waiting;
+
+        await server.CliAsync("DEL", Key);
+        var between = await AcquireAsync(other, kind);
+        await server.CliAsync("ZADD", Key + ":queue", "1.5", lease.LeaseId);
+        if (kind == "mutex")
+            await server.CliAsync("APPEND", Key, "+");
+        await between.DisposeAsync();
+
+        await Eventually.BecomesTrueAsync(() => lease.Lost.IsCancellationRequested, "the holder was told");
+        (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
+    }
+
+    private static Task<ILockLease> AcquireAsync(Peer peer, string kind) =>
+        (kind == "mutex" ? peer.Locks.Mutex("order:42") : peer.Locks.WriteLock("order:42")).AcquireAsync(TimeSpan.FromMinutes(5)).WithPatience();
+}
