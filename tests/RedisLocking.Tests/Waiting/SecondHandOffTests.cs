@@ -14,6 +14,7 @@ public sealed class SecondHandOffTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var other = await Peer.OpenAsync(server);
+        await using var next = await Peer.OpenAsync(server);
         await using var holder = await Peer.OpenAsync(server, time: new ManualTime());
         var before = await AcquireAsync(other, kind);
         var waiting = AcquireAsync(holder, kind);
@@ -23,14 +24,14 @@ public sealed class SecondHandOffTests
 
         await server.CliAsync("DEL", Key);
         var between = await AcquireAsync(other, kind);
-        await server.CliAsync("ZADD", Key + ":queue", "1.5", lease.LeaseId);
-        if (kind == "mutex")
-            await server.CliAsync("APPEND", Key, "+");
+        var behind = AcquireAsync(next, kind);
+        await next.UntilJoinedAsync(kind: kind);
+        await server.CliAsync("ZADD", Key + ":queue", "0.5", lease.LeaseId);
         await between.DisposeAsync();
 
         await Eventually.BecomesTrueAsync(() => lease.Lost.IsCancellationRequested, "the holder was told");
         (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
-        (await server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
+        await using var last = await behind;
     }
 
     private static Task<ILockLease> AcquireAsync(Peer peer, string kind) =>
