@@ -23,7 +23,8 @@ namespace RedisLocking.Elections;
 /// </code>
 /// </remarks>
 internal sealed class LeaderElectedHost(
-    FromProvider<IElection> election, string value, ILeaderElectedService service, LeadershipStatus status, TimeProvider time, ILogger logger) : BackgroundService
+    FromProvider<IElection> election, string value, ILeaderElectedService service, LeadershipStatus status, TimeProvider time, ILogger logger)
+    : BackgroundService
 {
     private readonly string _name = service.GetType().Name;
     private readonly Backoff _backoff = new();
