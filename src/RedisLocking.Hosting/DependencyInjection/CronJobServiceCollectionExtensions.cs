@@ -6,6 +6,7 @@ using RedisLocking;
 using RedisLocking.DependencyInjection;
 using RedisLocking.Diagnostics;
 using RedisLocking.Jobs;
+using RedisLocking.Retries;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -42,7 +43,10 @@ public static class CronJobServiceCollectionExtensions
             .AddKeyedSingleton(name.Value, schedule)
             .AddSingleton<IHostedService>(provider => new CronJobHost(
                 new FromProvider<IDistributedJob>(
-                    provider, options.ProviderKey, name, locks => locks.Job(name, new JobOptions { MaxAttempts = options.MaxAttempts, Lease = options.Lease })),
+                    provider,
+                    options.ProviderKey,
+                    name,
+                    () => provider.GetLocks(options.ProviderKey).Job(name, new JobOptions { MaxAttempts = options.MaxAttempts, Lease = options.Lease })),
                 schedule,
                 options,
                 new ScopedJob(provider, static scope => scope.GetRequiredService<TJob>()),

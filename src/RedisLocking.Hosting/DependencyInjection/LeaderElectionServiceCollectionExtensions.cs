@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using RedisLocking;
 using RedisLocking.DependencyInjection;
 using RedisLocking.Elections;
+using RedisLocking.Retries;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -43,7 +44,8 @@ public static class LeaderElectionServiceCollectionExtensions
             .AddKeyedSingleton<ILeadershipStatus>(election.Value, status)
             .AddSingleton<ILeadershipStatus>(status)
             .AddSingleton<IHostedService>(provider => new LeaderElectedHost(
-                new FromProvider<IElection>(provider, options.ProviderKey, election, locks => locks.Election(election, options.Lease)),
+                new FromProvider<IElection>(
+                    provider, options.ProviderKey, election, () => provider.GetLocks(options.ProviderKey).Election(election, options.Lease)),
                 options.Value,
                 provider.GetRequiredService<TService>(),
                 status,

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using RedisLocking.DependencyInjection;
 using RedisLocking.Diagnostics;
 using RedisLocking.Retries;
 

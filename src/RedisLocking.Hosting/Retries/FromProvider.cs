@@ -1,9 +1,9 @@
 using RedisLocking.SetUp;
 
-namespace RedisLocking.DependencyInjection;
+namespace RedisLocking.Retries;
 
 /// <summary>A job or an election of a provider that may not exist yet, because the application's own client cannot connect.</summary>
-internal sealed class FromProvider<T>(IServiceProvider services, object? key, LockName name, Func<ILockProvider, T> create)
+internal sealed class FromProvider<T>(IServiceProvider services, object? key, LockName name, Func<T> create)
     where T : class
 {
     private T? _value;
@@ -13,7 +13,7 @@ internal sealed class FromProvider<T>(IServiceProvider services, object? key, Lo
     public bool IsCreated => _value is not null;
 
     /// <summary>Throws what the application's factory throws. The next call tries again.</summary>
-    public T Value => _value ??= create(services.GetLocks(key));
+    public T Value => _value ??= create();
 
     /// <summary>Lets a missing provider or a wrong option stop the start, but not a missing Redis.</summary>
     public void Check()
