@@ -23,7 +23,7 @@ internal sealed class Process
     public Process(Run run, char name)
     {
         (_run, Name) = (run, name);
-        IsOlder = !run.Scenario.IsQuorum && run.Dice.Chance(0.15);
+        IsOlder = run.Scenario.StallsHandOffs ? name == 'A' : !run.Scenario.IsQuorum && run.Dice.Chance(0.15);
         Connections = [.. run.Servers.Select(server => new Connection(run, this, server))];
         foreach (var (server, connection) in run.Servers.Zip(Connections))
             server.Connections.Add(connection);

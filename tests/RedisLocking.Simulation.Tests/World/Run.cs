@@ -41,10 +41,10 @@ internal sealed class Run
     {
         Dice = new Dice(seed);
         Timeline = new Timeline(traces);
-        Scenario = new Scenario(Dice);
+        Scenario = new Scenario(Dice, seed);
         History = new History(this);
         Servers = [.. Enumerable.Range(1, Scenario.IsQuorum ? 3 : 1).Select(number => new Server(this, number))];
-        Processes = [.. "ABC".Take(Dice.Between(2, 3)).Select(name => new Process(this, name))];
+        Processes = [.. "ABC".Take(Scenario.StallsHandOffs ? 3 : Dice.Between(2, 3)).Select(name => new Process(this, name))];
         Workers = [.. Processes.SelectMany(process => Enumerable.Range(1, WorkersOf(process)).Select(number => new Worker(this, process, number)))];
         Referee = new Referee(this);
     }

@@ -10,15 +10,17 @@ internal sealed class Scenario
     private readonly Dice _dice;
     private readonly double[] _rates;
 
-    public Scenario(Dice dice)
+    public Scenario(Dice dice, int seed)
     {
         _dice = dice;
-        Load = dice.Chance(0.004) ? Load.Herd : dice.Chance(0.01) ? Load.Backlog
+        (StallsHandOffs, FillsMemory) = (seed % 50 == 0, seed % 50 == 25);
+        Load = StallsHandOffs ? Load.Patient : FillsMemory ? Load.Few
+            : dice.Chance(0.004) ? Load.Herd : dice.Chance(0.01) ? Load.Backlog
             : dice.Chance(0.02) ? Load.Upgrading : dice.Chance(0.06) ? Load.Impatient
             : dice.Chance(0.04) ? Load.Patient : dice.Chance(0.3) ? Load.Crowded : Load.Few;
         var upgrades = Load == Load.Upgrading;
-        IsQuorum = !upgrades && dice.Chance(0.12);
-        Permits = upgrades ? 1 : IsQuorum ? null : dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
+        IsQuorum = !upgrades && !StallsHandOffs && !FillsMemory && dice.Chance(0.12);
+        Permits = upgrades ? 1 : FillsMemory ? dice.Between(1, 3) : IsQuorum ? null : dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
         HasReaders = upgrades || (Permits == 1 && dice.Chance(0.7));
         HasExchanges = upgrades || (HasReaders && dice.Chance(0.5));
         HasAllOf = Load is Load.Few or Load.Crowded or Load.Impatient && dice.Chance(0.2);
@@ -40,6 +42,8 @@ internal sealed class Scenario
         HasNativeDelete = dice.Chance(0.2);
         var possible = Load switch
         {
+            _ when StallsHandOffs => [Fault.Pause],
+            _ when FillsMemory => [Fault.FullMemory],
             Load.Herd or Load.Impatient => [],
             Load.Upgrading => [Fault.LateMessage],
             Load.Backlog => [Fault.Flush],
@@ -50,6 +54,12 @@ internal sealed class Scenario
         HasFaults = Faults.Any(Has);
         HasWorkingNetwork = Faults.Except(OfProcesses).All(fault => !Has(fault));
     }
+
+    /// <summary>Whether a release pauses the process at the head of the queue. The next one must then end its claim, also without an alert.</summary>
+    public bool StallsHandOffs { get; }
+
+    /// <summary>Whether a full memory is the only fault, so that permits must last through it.</summary>
+    public bool FillsMemory { get; }
 
     public bool IsQuorum { get; }
 

@@ -1,3 +1,4 @@
+using RedisLocking.Scripting;
 using RedisLocking.Simulation.Tests.Promises;
 
 namespace RedisLocking.Simulation.Tests.World;
@@ -5,6 +6,8 @@ namespace RedisLocking.Simulation.Tests.World;
 /// <summary>Application code: it acquires a lock, holds it and releases it, a few times. It tells the referee of each call and its result.</summary>
 internal sealed class Worker(Run run, Process process, int number)
 {
+    private static readonly string MainQueue = Request.KeyOf(Request.Main) + LockKeys.QueueSuffix;
+
     private readonly Habits _habits = new(run, process, number);
     private TaskCompletionSource? _holding;
 
@@ -112,6 +115,8 @@ internal sealed class Worker(Run run, Process process, int number)
     {
         _holding = null;
         Referee.OnReleasing(tenure);
+        if (run.Scenario is { StallsHandOffs: true, IsHealed: false } && run.Servers[0].Keys[MainQueue]?.Members is [var head, ..])
+            run.ProcessOf(head.Name).Pause(TimeSpan.FromSeconds(5));
         try
         {
             if (_habits.ReleasesInBackground())
