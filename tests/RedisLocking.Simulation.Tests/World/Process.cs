@@ -23,7 +23,7 @@ internal sealed class Process
     public Process(Run run, char name)
     {
         (_run, Name) = (run, name);
-        IsOlder = !run.Scenario.IsQuorum && run.Dice.Chance(0.15);
+        IsOlder = run.Scenario.StallsHandOffs ? name == 'A' : !run.Scenario.IsQuorum && run.Dice.Chance(0.15);
         Connections = [.. run.Servers.Select(server => new Connection(run, this, server))];
         foreach (var (server, connection) in run.Servers.Zip(Connections))
             server.Connections.Add(connection);
@@ -52,6 +52,9 @@ internal sealed class Process
 
     /// <summary>For each answer that it has got: when the server ran the call, and when the answer arrived.</summary>
     public List<(TimeSpan RanAt, TimeSpan ArrivedAt)> Answers { get; } = [];
+
+    /// <summary>The messages that have reached it.</summary>
+    public List<(string Text, TimeSpan ArrivedAt)> Messages { get; } = [];
 
     /// <summary>Whether it has crashed, or has exited after its provider was closed.</summary>
     public bool HasEnded { get; private set; }

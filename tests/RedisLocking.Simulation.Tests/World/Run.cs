@@ -41,10 +41,10 @@ internal sealed class Run
     {
         Dice = new Dice(seed);
         Timeline = new Timeline(traces);
-        Scenario = new Scenario(Dice);
+        Scenario = new Scenario(Dice, seed);
         History = new History(this);
         Servers = [.. Enumerable.Range(1, Scenario.IsQuorum ? 3 : 1).Select(number => new Server(this, number))];
-        Processes = [.. "ABC".Take(Dice.Between(2, 3)).Select(name => new Process(this, name))];
+        Processes = [.. "ABC".Take(Scenario.StallsHandOffs ? 3 : Dice.Between(2, 3)).Select(name => new Process(this, name))];
         Workers = [.. Processes.SelectMany(process => Enumerable.Range(1, WorkersOf(process)).Select(number => new Worker(this, process, number)))];
         Referee = new Referee(this);
     }
@@ -104,6 +104,7 @@ internal sealed class Run
     {
         Load.Herd => process.Name == 'A' ? 40 : 0,
         Load.Backlog => process.Name == 'A' ? 100 : 1,
+        Load.Impatient => process.Name == 'A' ? 1 : Dice.OneOf(0, 0, 0, 1),
         _ => Dice.Between(1, Scenario.Load == Load.Crowded ? 5 : 3),
     };
 
@@ -112,11 +113,25 @@ internal sealed class Run
         foreach (var worker in Workers)
             _ = worker.RunAsync();
         Timeline.After(Scenario.Latency, Disturb);
+        var sessionsEnd = WorkEnds / 2;
         while (Array.Find(Workers, static worker => !worker.IsDone) is { } busy)
         {
+            if (Now > sessionsEnd)
+            {
+                sessionsEnd = TimeSpan.MaxValue;
+                CloseSessionsOfLostReleases();
+            }
+
             if (Now > WorkEnds || !await StepAsync())
                 throw new BrokenPromiseException($"every wait ends: {busy.Name} still waits, long after the last fault");
         }
+    }
+
+    // If a failover has lost the release of a session's lock, the lock stays until the session ends.
+    private void CloseSessionsOfLostReleases()
+    {
+        foreach (var id in History.IdsIn(Servers[0], key: null).Where(id => id.Contains('@', StringComparison.Ordinal) && History.MayStay(id)))
+            ProcessOf(id).After(TimeSpan.Zero, ProcessOf(id).CloseSession);
     }
 
     private async Task RestAsync()
