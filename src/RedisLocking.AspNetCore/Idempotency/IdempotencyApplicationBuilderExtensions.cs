@@ -1,7 +1,9 @@
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking;
 using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -24,7 +26,7 @@ public static class IdempotencyApplicationBuilderExtensions
         var services = app.ApplicationServices;
         if (services.GetService<IdempotentEndpoints>() is not { } idempotent)
             throw new InvalidOperationException("UseIdempotency needs the services that builder.Services.AddEndpointLocking() adds.");
-        if (services.GetService<ILockProvider>() is null || services.GetService<IAnswerStore>() is null)
+        if (!ProviderCreation.MayBlock(services) && (services.GetService<ILockProvider>() is null || services.GetService<IAnswerStore>() is null))
             throw new InvalidOperationException($"UseIdempotency needs an {nameof(ILockProvider)} and an {nameof(IAnswerStore)}: call builder.Services.AddRedisLocking(…), or AddInMemoryLocking() for one process.");
 
         return app.Use(next =>
@@ -32,7 +34,14 @@ public static class IdempotencyApplicationBuilderExtensions
             // When the pipeline is built, all endpoints are mapped and the server does not listen yet.
             if (services.GetService<EndpointDataSource>() is { } endpoints)
                 idempotent.Check(endpoints);
-            return ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, next).InvokeAsync;
+            if (!ProviderCreation.MayBlock(services))
+                return Create();
+
+            // The start must not wait for the application's own Redis client, so the first idempotent request does.
+            RequestDelegate? created = null;
+            return context => context.GetEndpoint() is { } endpoint && idempotent.Find(endpoint) is not null ? (created ??= Create())(context) : next(context);
+
+            RequestDelegate Create() => ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, next).InvokeAsync;
         });
     }
 }

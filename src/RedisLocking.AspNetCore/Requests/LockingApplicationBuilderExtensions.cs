@@ -26,7 +26,8 @@ public static class LockingApplicationBuilderExtensions
         var services = app.ApplicationServices;
         if (services.GetService<LockedRun>() is null)
             throw new InvalidOperationException("UseLocking needs the services that builder.Services.AddEndpointLocking() adds.");
-        MissingProvider.Require(services);
+        if (!ProviderCreation.MayBlock(services))
+            MissingProvider.Require(services);
 
         return app.Use(next =>
         {

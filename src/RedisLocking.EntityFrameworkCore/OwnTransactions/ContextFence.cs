@@ -165,9 +165,7 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
         var identity = (object?)connection.CurrentTransaction ?? EnlistedScope();
         if (_transaction is not null && !_transaction.Identity.Equals(identity))
         {
-            // A scope can go on around a nested one, or after the context has closed its connection.
-            if (_transaction.Local is not null)
-                _transaction.End();
+            _transaction.End();
             _transaction = null;
         }
 

@@ -32,7 +32,7 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Takes the idle limit off the connection.</summary>
     public IAsyncDisposable? IdleLimit { get; set; }
 
-    public bool IsOpen => !_hasEnded && (Local is null ? IsActive((Transaction)identity) : LocalTransaction.Find(Local) is not null);
+    public bool IsOpen => Local is null ? IsActive((Transaction)identity) : !_hasEnded && LocalTransaction.Find(Local) is not null;
 
     /// <summary>Adds the locks under which another context has read, and returns whether the commit depends on any lock.</summary>
     public bool CollectLocks()
@@ -70,6 +70,7 @@ internal sealed class GuardedTransaction(object identity)
             await IdleLimit.DisposeAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Call it when the context has left it. A scope can go on, around a nested one or after the context is disposed.</summary>
     public void End() => _hasEnded = true;
 
     /// <summary>Returns null if the driver knows that the transaction has ended.</summary>

@@ -55,8 +55,12 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
             _ = call.Db.ChangeTracker.Entries();
 
         // 4
-        if (call.Step.Operation == Changes.Attach && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Failure: null })
-            _reload.DetachMissing(call.Db, call.Number);
+        if (call.Step.Operation.End is null && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { } next && KeyTrackedBy(call) is { } key
+            && !next.Tracked.Contains(key))
+        {
+            _reload.DetachMissing(call.Db, key);
+        }
+
         var value = await base.RunAsync(call);
         _reload.Note(call);
         return value;
@@ -109,6 +113,14 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
     private static bool MaySeeOtherValue(Step step) =>
         step.Operation == Reads.InSecondContext || step.Operation == Reads.Connection || step.Operation == Reads.Find;
 
+    private static bool UndoesWrites(Outcome outcome) => outcome.Failure is null
+        ? Blocks.RollsBack(outcome.Step)
+        : Blocks.Transactions.Contains(outcome.Step.Operation) || outcome.Step.Operation.Code.StartsWith(Writes.Save.Code, StringComparison.Ordinal);
+
+    private static int? KeyTrackedBy(Call call) => call.Step.Operation == Changes.AddNew ? 10 + call.Number
+        : call.Step.Operation.Code.StartsWith("item# =", StringComparison.Ordinal) || call.Request.Variables.GetValueOrDefault(call.Number) is null ? call.Number
+        : null;
+
     private void RepeatRefusal(Call call)
     {
         if (fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Failure: { } failure } next
@@ -128,7 +140,7 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
             await call.RunBodyAsync();
 
             // 5
-            if (call.Request.Outcomes.Skip(first).Any(outcome => outcome.Failure is not null || Blocks.RollsBack(outcome.Step)))
+            if (call.Request.Outcomes.Skip(first).Any(UndoesWrites))
                 _reload.DropChangesAndRun(call.Db);
         }
         finally

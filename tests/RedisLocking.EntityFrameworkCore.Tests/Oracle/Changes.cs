@@ -19,6 +19,8 @@ internal static class Changes
         "item# = db.Attach(new Item { Id = #, Stock = 50 })",
         call => call.Request.Variables[call.Number] = call.Db.Attach(NewItem(call.Db, call.Number)).Entity);
 
+    public static Operation AddNew { get; } = OfContext("db.Add(new Item { Id = 1# })", call => call.Db.Add(NewItem(call.Db, 10 + call.Number)));
+
     public static Operation AddDuplicate { get; } = OfContext("db.Add(new Item { Id = 9 /* exists */ })", call => call.Db.Add(NewItem(call.Db, 9)));
 
     public static Operation Clear { get; } = OfContext("db.ChangeTracker.Clear(); item1 = item2 = item3 = null", call => call.Request.Clear());
@@ -39,7 +41,7 @@ internal static class Changes
         OfItem("db.Entry(item#).State = Detached", (db, item) => db.Entry(item).State = EntityState.Detached),
         OfItem("db.Add(new Sale { ItemId = #, Amount = item#.Stock })", (db, item) =>
             db.Add(db.New<Sale>(sale => (sale.ItemId, sale.Amount) = (item.Id, item.Stock)))),
-        OfContext("db.Add(new Item { Id = 1# })", call => call.Db.Add(NewItem(call.Db, 10 + call.Number))),
+        AddNew,
         OfContext("db.ChangeTracker.DetectChanges()", call => call.Db.ChangeTracker.DetectChanges()),
     ];
 

@@ -10,11 +10,12 @@ internal sealed class DescribedReload
 
     public void Note(Call call)
     {
-        if (call.Step.Operation == Changes.TagInPlace && call.Request.Variables.GetValueOrDefault(call.Number) is { } item)
+        if (call.Step.Operation == Changes.TagInPlace && call.Db.Mapping is Mapping.SoftDeleteAndNoComparer or Mapping.ChangeTrackingProxies
+            && call.Request.Variables.GetValueOrDefault(call.Number) is { } item)
             _ownValues.Add(item);
     }
 
-    /// <summary>Frees the key of an item whose row was gone or hidden at a reload.</summary>
+    /// <summary>Frees the key of an item whose row was gone or hidden at a reload, or whose reload may have failed.</summary>
     public void DetachMissing(OracleDb db, int id)
     {
         foreach (var item in _missing.Where(item => item.Id == id))
@@ -29,6 +30,7 @@ internal sealed class DescribedReload
     {
         foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.State is EntityState.Added or EntityState.Deleted).ToList())
             entry.State = EntityState.Detached;
+        _missing.UnionWith(db.ChangeTracker.Entries<Item>().Select(entry => entry.Entity));
         _ownValues.Clear();
         Run(db, dropsChanges: true);
     }

@@ -19,6 +19,8 @@ internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(o
 {
     private readonly ShopModel _shop = options.FindExtension<CoreOptionsExtension>()!.Interceptors!.OfType<CommandWatcher>().Single().Model;
 
+    public Mapping Mapping => _shop.Mapping;
+
     public DbSet<Item> Items => Set<Item>();
 
     public DbSet<Seller> Sellers => Set<Seller>();

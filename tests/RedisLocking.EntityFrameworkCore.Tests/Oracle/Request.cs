@@ -103,13 +103,14 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
     {
         foreach (var step in steps.TakeWhile(_ => !IsCut))
         {
+            var tracked = way.Fencing == Fencing.FencedAttribute ? TrackedItems() : [];
             try
             {
-                Outcomes.Add(new Outcome(step, (await way.RunAsync(new Call(this, step)))?.ToString(), null));
+                Outcomes.Add(new Outcome(step, (await way.RunAsync(new Call(this, step)))?.ToString(), null) { Tracked = tracked });
             }
             catch (Exception failure)
             {
-                Outcomes.Add(new Outcome(step, null, failure));
+                Outcomes.Add(new Outcome(step, null, failure) { Tracked = tracked });
                 throw;
             }
             finally
@@ -117,6 +118,14 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
                 pause.AfterStep(step);
             }
         }
+    }
+
+    private int[] TrackedItems()
+    {
+        Db.ChangeTracker.AutoDetectChangesEnabled = false;
+        int[] ids = [.. Db.ChangeTracker.Entries<Item>().Where(entry => entry.State != EntityState.Detached).Select(entry => entry.Entity.Id)];
+        Db.ChangeTracker.AutoDetectChangesEnabled = !handler.Has(Settings.NoAutoDetectChanges);
+        return ids;
     }
 
     private OracleDb Prepare(OracleDb db)

@@ -18,6 +18,9 @@ internal sealed class Rules(Runner runner)
     public async Task<Finding?> CheckAsync(Run plain, Handler handler, Fencing fencing, int? seed)
     {
         var alone = await runner.RunAsync(handler, new Way(fencing));
+        if (fencing == Fencing.OwnTransactions && FailsByOldSnapshot(alone))
+            return null;
+
         var difference = fencing == Fencing.FencedAttribute ? await AllowedDifferences.FindOtherAsync(runner, handler, alone, plain) : alone.Compare(plain);
         if (difference is not null)
             return new Finding(handler, fencing, "Alone, it differs from plain EF Core.", difference);
@@ -36,8 +39,13 @@ internal sealed class Rules(Runner runner)
     }
 
     // A snapshot that is older than the second holder fails with SQLSTATE 40001, as docs/fencing.md says under "Isolation levels".
-    private static bool ReportsLoss(Exception? failure) =>
-        failure is LockLostException || Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
+    private static bool IsOfOldSnapshot(Exception? failure) => Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
+
+    private static bool ReportsLoss(Exception? failure) => failure is LockLostException || IsOfOldSnapshot(failure);
+
+    // So does one that is older than the claim of the request's own second context.
+    private static bool FailsByOldSnapshot(Run alone) =>
+        alone.Outcomes.SkipWhile(outcome => outcome.Step.Operation != Reads.InSecondContext).Any(outcome => IsOfOldSnapshot(outcome.Failure));
 
     private async Task<Finding?> CheckPausedAsync(Run alone, Handler handler, Fencing fencing, int chance)
     {

@@ -31,6 +31,9 @@ internal sealed record Run(Request Request, Exception? Failure, string Rows, IRe
 /// <summary>How a step has ended. A block ends after its body.</summary>
 internal sealed record Outcome(Step Step, string? Value, Exception? Failure)
 {
+    /// <summary>The items that a run with <c>[Fenced]</c> tracked before the step.</summary>
+    public int[] Tracked { get; init; } = [];
+
     public static IEnumerable<Exception> Causes(Exception? failure)
     {
         for (; failure is not null; failure = failure.InnerException)

@@ -44,9 +44,10 @@ internal sealed class Shop : IAsyncDisposable
 
     public static async Task<Shop> CreateAsync(Databases databases, Provider provider)
     {
-        // Nothing else runs during a request, so a request that finds SQLite locked waits for itself. One second is the least timeout.
+        // Nothing else runs during a request, so a request that waits for a lock waits for itself. One second is the least timeout of SQLite.
         var database = await databases.NewAsync(provider);
-        var shop = new Shop(provider == Provider.Sqlite ? database with { ConnectionString = $"{database.ConnectionString};Default Timeout=1" } : database);
+        var timeout = provider switch { Provider.Sqlite => ";Default Timeout=1", Provider.PostgreSql => ";Options=-c lock_timeout=1000", _ => "" };
+        var shop = new Shop(database with { ConnectionString = database.ConnectionString + timeout });
         var options = new DbContextOptionsBuilder<OracleDb>();
         Applications.Configure(options, shop.Database, new ShopModel(Mapping.JsonAndConcurrencyToken, HasLockingTables: true), retries: false);
         await using var db = new OracleDb(options.Options);

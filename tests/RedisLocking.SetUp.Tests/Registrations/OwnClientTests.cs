@@ -20,10 +20,17 @@ public sealed class OwnClientTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _redis.DisposeAsync();
 
-    [Fact]
-    public async Task Endpoints_work_when_Redis_comes()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Endpoints_work_when_Redis_comes(bool placesMiddleware)
     {
-        await using var app = await StartAsync(services => services.AddSingleton(Connect).AddRedisLocking(Patient).AddEndpointLocking(), MapEndpoints);
+        await using var app = await StartAsync(services => services.AddSingleton(Connect).AddRedisLocking(Patient).AddEndpointLocking(), built =>
+        {
+            if (placesMiddleware)
+                built.UseIdempotency().UseLocking();
+            MapEndpoints(built);
+        });
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()), DefaultRequestHeaders = { { "Idempotency-Key", "one" } } };
 
         (await StatusesAsync()).ShouldBe([HttpStatusCode.OK, HttpStatusCode.InternalServerError, HttpStatusCode.InternalServerError]);
