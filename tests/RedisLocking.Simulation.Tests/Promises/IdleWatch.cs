@@ -15,6 +15,8 @@ internal sealed class IdleWatch(Run run)
     private static readonly string Queue = Lock + LockKeys.QueueSuffix;
 
     private readonly TimeSpan?[] _idleSince = new TimeSpan?[run.Processes.Length];
+    private readonly HashSet<string> _passedUnnoticed = [];
+    private string[] _places = [];
     private TimeSpan? _unusedSince;
     private int _tenures;
 
@@ -34,6 +36,7 @@ internal sealed class IdleWatch(Run run)
     private void CheckQueue()
     {
         var places = run.Servers[0].Keys[Queue]?.Members ?? [];
+        NoteJoinInFront([.. places.Select(place => place.Name)]);
         var hasRoom = places is [var head, ..] && HoldersInRedis(run.Servers[0]) is var holders
             && (holders.Count < (Scenario.Permits ?? 1) || (head.Name[^1] == 'r' && holders.TrueForAll(id => id[^1] == 'r')));
 
@@ -41,13 +44,22 @@ internal sealed class IdleWatch(Run run)
         var longest = (2 * WaitTimes.AskEvery) + (6 * Scenario.Latency) + TimeSpan.FromMilliseconds(30);
         foreach (var (index, process) in run.Processes.Index())
         {
-            var isIdle = hasRoom && process is { HasEnded: false, IsPaused: false } && Array.Exists(places, place => run.ProcessOf(place.Name) == process)
+            var isIdle = hasRoom && process is { HasEnded: false, IsPaused: false }
+                && Array.Exists(places, place => run.ProcessOf(place.Name) == process && !_passedUnnoticed.Contains(place.Name))
                 && run.Referee.OpenAttempts.Exists(attempt => attempt.Process == process && attempt.Request.Names is [Request.Main]);
             _idleSince[index] = isIdle ? _idleSince[index] ?? run.Now : null;
             if (run.Now - _idleSince[index] > longest)
                 throw new BrokenPromiseException(
                     $"a dead waiter costs a claim: {process.Name} still waits, and the lock has had room since {_idleSince[index]?.TotalMilliseconds:0} ms");
         }
+    }
+
+    // An older process that joins in front sends no alert, so the former head learns of it only from its next stay.
+    private void NoteJoinInFront(string[] places)
+    {
+        if (places is [var head, var passed, ..] && !_places.Contains(head) && run.ProcessOf(head).IsOlder)
+            _passedUnnoticed.Add(passed);
+        _places = places;
     }
 
     private void CheckRoomIsUsed()

@@ -13,14 +13,15 @@ internal sealed class Scenario
     public Scenario(Dice dice, int seed)
     {
         _dice = dice;
-        (StallsHandOffs, FillsMemory) = (seed % 50 == 0, seed % 50 == 25);
-        Load = StallsHandOffs ? Load.Patient : FillsMemory ? Load.Few
+        (StallsHandOffs, FillsMemory, PassesPermits) = (seed % 50 == 0, seed % 50 == 25, seed % 50 == 10);
+        Load = StallsHandOffs ? Load.Patient : FillsMemory ? Load.Few : PassesPermits ? Load.Crowded
             : dice.Chance(0.004) ? Load.Herd : dice.Chance(0.01) ? Load.Backlog
             : dice.Chance(0.02) ? Load.Upgrading : dice.Chance(0.06) ? Load.Impatient
             : dice.Chance(0.04) ? Load.Patient : dice.Chance(0.3) ? Load.Crowded : Load.Few;
         var upgrades = Load == Load.Upgrading;
-        IsQuorum = !upgrades && !StallsHandOffs && !FillsMemory && dice.Chance(0.12);
-        Permits = upgrades ? 1 : FillsMemory ? dice.Between(1, 3) : IsQuorum ? null : dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
+        IsQuorum = !upgrades && !StallsHandOffs && !FillsMemory && !PassesPermits && dice.Chance(0.12);
+        Permits = upgrades ? 1 : FillsMemory ? dice.Between(1, 3) : PassesPermits ? dice.Between(2, 3)
+            : IsQuorum ? null : dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
         HasReaders = upgrades || (Permits == 1 && dice.Chance(0.7));
         HasExchanges = upgrades || (HasReaders && dice.Chance(0.5));
         HasAllOf = Load is Load.Few or Load.Crowded or Load.Impatient && dice.Chance(0.2);
@@ -33,7 +34,7 @@ internal sealed class Scenario
         HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
         ReleasesInBackground = upgrades || dice.Chance(HasExchanges ? 0.6 : 0.25);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
-        LocalPassBudget = TimeSpan.FromMilliseconds(Load == Load.Backlog ? 0.005 : dice.OneOf(0, 2, 2, 500));
+        LocalPassBudget = TimeSpan.FromMilliseconds(Load == Load.Backlog ? 0.005 : PassesPermits ? 500 : dice.OneOf(0, 2, 2, 500));
         MaxOutage = TimeSpan.FromSeconds(dice.OneOf(0, 3, 30));
         Latency = TimeSpan.FromMilliseconds(Load switch { Load.Herd => 20, Load.Backlog => 0.002, _ => dice.OneOf(0.2, 2, 20) });
         ServerSpeed = dice.OneOf(0.99, 1, 1.01);
@@ -43,6 +44,7 @@ internal sealed class Scenario
         var possible = Load switch
         {
             _ when StallsHandOffs => [Fault.Pause],
+            _ when PassesPermits => [Fault.Late],
             _ when FillsMemory => [Fault.FullMemory],
             Load.Herd or Load.Impatient => [],
             Load.Upgrading => [Fault.LateMessage],
@@ -57,6 +59,9 @@ internal sealed class Scenario
 
     /// <summary>Whether a release pauses the process at the head of the queue. The next one must then end its claim, also without an alert.</summary>
     public bool StallsHandOffs { get; }
+
+    /// <summary>Whether permits pass on inside each process while answers are late. Their tokens must still rise.</summary>
+    public bool PassesPermits { get; }
 
     /// <summary>Whether a full memory is the only fault, so that permits must last through it.</summary>
     public bool FillsMemory { get; }
