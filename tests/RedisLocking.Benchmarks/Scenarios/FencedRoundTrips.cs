@@ -11,7 +11,7 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
 {
     private readonly TcpProxy _proxy;
     private readonly NpgsqlDataSource _source;
-    private readonly ServiceProvider _plain, _fenced;
+    private readonly ServiceProvider _plain, _fenced, _guarded;
 
     private FencedRoundTrips(PostgresServer postgres)
     {
@@ -19,6 +19,8 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         _source = NpgsqlDataSource.Create($"{postgres.ConnectionString};Port={_proxy.Port};Database=shop_{Guid.NewGuid():N}");
         _plain = new ServiceCollection().AddDbContext<ShopDb>(options => options.UseNpgsql(_source)).BuildServiceProvider();
         _fenced = new ServiceCollection().AddDbContext<ShopDb>(options => options.UseNpgsql(_source)).AddFencing<ShopDb>().BuildServiceProvider();
+        _guarded = new ServiceCollection().AddLogging().AddInMemoryLocking().AddDbContext<ShopDb>(options => options.UseNpgsql(_source))
+            .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true).BuildServiceProvider();
     }
 
     public static async Task<FencedRoundTrips> StartAsync(PostgresServer postgres)
@@ -47,6 +49,7 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
             ("SqlFence, three locks, idle limit", await CountAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, three, TimeSpan.FromSeconds(30)))), sql),
             ("EF Core, GuardAsync", await CountAsync(() => BuyInTransactionAsync(_fenced, one)), entities),
             ("EF Core, [Fenced]", await CountAsync(() => BuyAsHandlerAsync(one)), entities),
+            ("EF Core, GuardOwnTransactions", await CountAsync(BuyAsMessageAsync), entities),
         ];
     }
 
@@ -54,6 +57,7 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
     {
         await _plain.DisposeAsync();
         await _fenced.DisposeAsync();
+        await _guarded.DisposeAsync();
         await _source.DisposeAsync();
         await _proxy.DisposeAsync();
     }
@@ -88,6 +92,9 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         return true;
     }));
 
+    private Task BuyAsMessageAsync() => InScopeAsync(_guarded, (scope, _) =>
+        scope.GetRequiredService<IMessageLocks>().RunAsync(new Buy(), scope, _ => BuyInTransactionAsync(_guarded, lease: null)));
+
     private async Task BuyWithSqlAsync(Func<DbTransaction, Task> guard)
     {
         await using var connection = await _source.OpenConnectionAsync();
@@ -108,6 +115,9 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         await transaction();
         return _proxy.RoundTrips - before;
     }
+
+    [Locked("product:2")]
+    private sealed record Buy;
 
     private sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options)
     {

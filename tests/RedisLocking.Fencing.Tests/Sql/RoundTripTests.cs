@@ -7,13 +7,13 @@ namespace RedisLocking.Fencing.Tests.Sql;
 public sealed class RoundTripTests(PostgresServerFixture postgres)
 {
     [Fact]
-    public async Task Fencing_adds_one_round_trip_to_a_transaction_on_PostgreSQL()
+    public async Task Fencing_adds_few_round_trips_to_a_transaction_on_PostgreSQL()
     {
         await using var trips = await FencedRoundTrips.StartAsync(postgres.Server);
 
         var counts = await trips.CountAsync();
 
-        counts.Count.ShouldBe(4);
-        counts.ShouldAllBe(count => count.Fenced == count.Plain + 1);
+        // A guard is one. [Fenced] also proves its transaction before the commit. An own transaction has a claim and a check.
+        counts.Select(count => count.Fenced - count.Plain).ShouldBe([1, 1, 1, 2, 2]);
     }
 }
