@@ -25,8 +25,7 @@ internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Opt
         {
             var context = ContextIn(scope.ServiceProvider);
             _ = LockingTables.Of(context);
-            if (ContextSetUp.ManagerOf(context).Fence is null && Options.GuardOwnTransactions)
-                throw ContextSetUp.IgnoresOptions(context, alternative: "");
+            _ = ContextSetUp.ManagerOf(context, needsFence: Options.GuardOwnTransactions);
             if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced
                 && services.GetService<ILoggerFactory>() is { } loggers)
             {

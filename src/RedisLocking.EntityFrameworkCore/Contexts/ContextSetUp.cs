@@ -9,8 +9,9 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 internal static class ContextSetUp
 {
     /// <exception cref="FencingSetUpException">The context has another manager.</exception>
-    public static FencingTransactionManager ManagerOf(DbContext context) => context.GetService<IDbContextTransactionManager>() switch
+    public static FencingTransactionManager ManagerOf(DbContext context, bool needsFence = false) => context.GetService<IDbContextTransactionManager>() switch
     {
+        IRelationalConnection or FencingTransactionManager { Fence: null } when needsFence => throw IgnoresOptions(context, alternative: ""),
         FencingTransactionManager manager => manager,
         IRelationalConnection => throw IgnoresOptions(context, ", or call UseFencing() where you build its options"),
         var other => throw new FencingSetUpException(
@@ -18,7 +19,7 @@ internal static class ContextSetUp
             + $"Remove that, or guard with {nameof(SqlFence)} in place of AddFencing."),
     };
 
-    public static FencingSetUpException IgnoresOptions(DbContext context, string alternative) => new(
+    private static FencingSetUpException IgnoresOptions(DbContext context, string alternative) => new(
         $"{context.GetType().Name} does not use the options that AddFencing has configured. Give it a constructor that takes "
         + $"DbContextOptions<{context.GetType().Name}>{alternative}, and name that type in AddFencing, not its base class. "
         + "It cannot have an internal service provider of its own.");

@@ -114,7 +114,7 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
         step.Operation == Reads.InSecondContext || step.Operation == Reads.Connection || step.Operation == Reads.Find;
 
     private static bool UndoesWrites(Outcome outcome) => outcome.Failure is null
-        ? Blocks.RollsBack(outcome.Step)
+        ? Blocks.RollsBack(outcome.Step) && outcome.Value != Blocks.Skipped
         : Blocks.Transactions.Contains(outcome.Step.Operation) || outcome.Step.Operation.Code.StartsWith(Writes.Save.Code, StringComparison.Ordinal);
 
     private static int? KeyTrackedBy(Call call) => call.Step.Operation == Changes.AddNew ? 10 + call.Number

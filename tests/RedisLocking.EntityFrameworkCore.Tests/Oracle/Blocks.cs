@@ -7,6 +7,9 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// <summary>The steps that have a body.</summary>
 internal static class Blocks
 {
+    /// <summary>The value of a savepoint outside of a transaction.</summary>
+    public const string Skipped = "skipped";
+
     public static Operation Lock { get; } = Operation.Block("Send([Locked(\"lock#\")] request) =>", "}", call => call.Request.LockAsync(call));
 
     /// <summary>The same, but it is never <c>[Fenced]</c> itself if it is nested in another request.</summary>
@@ -90,9 +93,8 @@ internal static class Blocks
     private static Operation InStrategy(string code, string end, Func<Call, Task> runAsync) => Operation.Block(code, end, call =>
         call.Db.Database.CreateExecutionStrategy().ExecuteAsync(() => call.Request.Pause.InTransactionAsync(() => runAsync(call))));
 
-    private static Operation Savepoint(bool keeps) => Operation.Block(
+    private static Operation Savepoint(bool keeps) => new(
         "transaction?.CreateSavepoint~(name);",
-        keeps ? "} transaction?.ReleaseSavepoint~(name);" : "} transaction?.RollbackToSavepoint~(name);",
         async call =>
         {
             var (transaction, name) = (call.Request.Transaction, call.Request.NewSavepointName());
@@ -104,5 +106,7 @@ internal static class Blocks
                 await call.DoAsync(() => transaction.ReleaseSavepoint(name), token => transaction.ReleaseSavepointAsync(name, token));
             else if (transaction is not null)
                 await call.DoAsync(() => transaction.RollbackToSavepoint(name), token => transaction.RollbackToSavepointAsync(name, token));
-        });
+            return transaction is null ? Skipped : null;
+        },
+        keeps ? "} transaction?.ReleaseSavepoint~(name);" : "} transaction?.RollbackToSavepoint~(name);");
 }
