@@ -2,7 +2,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>
 /// Runs generated handlers with plain EF Core and with each way of fencing, alone and with a second holder. A seed repeats its handler.
-/// For a long run, set <c>ORACLE_HANDLERS</c> to their number and <c>ORACLE_SEED</c> to the first seed.
+/// For a long run, set <c>ORACLE_HANDLERS</c> to their number and <c>ORACLE_SEED</c> to the first seed. On PostgreSQL, run at most 2,500 at a
+/// time, because Npgsql never returns a connection to its pool that has failed to join a <c>TransactionScope</c>.
 /// </summary>
 public abstract class OracleTests(Databases databases, Provider provider, int usualHandlers)
 {
