@@ -50,6 +50,10 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
     {
         RepeatRefusal(call);
 
+        // 3. A second context is not refused if it finds nothing to change.
+        if (IsInHandler && call.Step.Operation == Writes.Beside && fenced.Outcomes.ElementAtOrDefault(call.Request.Outcomes.Count) is { Value: "0" })
+            return 0;
+
         // 3. A savepoint detects changes, as a save would.
         if (IsInHandler && (Blocks.Transactions.Contains(call.Step.Operation) || Blocks.Savepoints.Contains(call.Step.Operation)))
             _ = call.Db.ChangeTracker.Entries();

@@ -29,6 +29,8 @@ internal static class Blocks
 
     public static Operation Commit { get; } = Transaction("} transaction.Commit~();", CommitAsync);
 
+    public static Operation RepeatableRead { get; } = Transaction("} transaction.Commit~();", CommitAsync, IsolationLevel.RepeatableRead);
+
     public static Operation CommitWithoutEf { get; } = Transaction("} transaction.GetDbTransaction().Commit~();", async (call, transaction) =>
     {
         await call.DoAsync(transaction.GetDbTransaction().Commit, transaction.GetDbTransaction().CommitAsync);
@@ -47,7 +49,7 @@ internal static class Blocks
         Transaction("} db.Database.CommitTransaction~();", (call, transaction) => transaction is DescribedSavepoint
             ? CommitAsync(call, transaction)
             : call.DoAsync(call.Db.Database.CommitTransaction, call.Db.Database.CommitTransactionAsync)),
-        Transaction("} transaction.Commit~();", CommitAsync, IsolationLevel.RepeatableRead),
+        RepeatableRead,
         Rollback,
         NoCommit,
     ];

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
@@ -32,7 +33,14 @@ internal sealed class DescribedReload
             entry.State = EntityState.Detached;
         _missing.UnionWith(db.ChangeTracker.Entries<Item>().Select(entry => entry.Entity));
         _ownValues.Clear();
-        Run(db, dropsChanges: true);
+        try
+        {
+            Run(db, dropsChanges: true);
+        }
+        catch (DbException)
+        {
+            db.ChangeTracker.Clear(); // The transaction around the handler has failed.
+        }
     }
 
     public void Run(OracleDb db, bool dropsChanges = false)
@@ -70,7 +78,7 @@ internal sealed class DescribedReload
                 continue;
 
             property.CurrentValue = stored[property.Metadata];
-            if (hasOriginals)
+            if (hasOriginals || property.Metadata.IsForeignKey())
                 property.OriginalValue = stored[property.Metadata];
             property.IsModified = false;
         }

@@ -20,6 +20,8 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
         foreach (var seed in Enumerable.Range(Number("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < mostFindings))
         {
             var handler = generator.Generate(seed);
+            if (seed % 500 == 0)
+                TestContext.Current.TestOutputHelper!.WriteLine($"Seed {seed}, after {findings.Count} findings.");
             var plain = await runner.RunAsync(handler, new Way(Fencing.None));
             foreach (var fencing in Ways)
             {

@@ -16,7 +16,7 @@ internal static class Reads
 
     public static Operation Connection { get; } = new(
         "_ = (db.Database.CurrentTransaction is not null, db.Database.GetDbConnection().State)",
-        call => Task.FromResult<object?>((call.Db.Database.CurrentTransaction is not null, call.Db.Database.GetDbConnection().State)));
+        call => Task.FromResult<object?>((call.Db.Database.CurrentTransaction is not null, call.Request.ConnectionState)));
 
     public static Operation[] All { get; } =
     [

@@ -1,3 +1,4 @@
+using System.Data;
 using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
@@ -25,6 +26,9 @@ internal sealed class Request(Handler handler, Way way, IServiceProvider scope, 
     public IDbContextTransaction? Transaction { get; set; }
 
     public static bool IsInScope => System.Transactions.Transaction.Current is not null;
+
+    /// <summary>Null in a pool, where EF counts an open that an earlier user has not closed.</summary>
+    public ConnectionState? ConnectionState => handler.Has(Settings.PooledContexts) ? null : Db.Database.GetDbConnection().State;
 
     /// <summary>The step whose next write fails, unless one has failed before.</summary>
     public Step? FailingStep { get; set; }

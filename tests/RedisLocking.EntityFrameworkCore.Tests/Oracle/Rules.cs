@@ -21,7 +21,10 @@ internal sealed class Rules(Runner runner)
         if (fencing == Fencing.OwnTransactions && FailsByOldSnapshot(alone))
             return null;
 
-        var difference = fencing == Fencing.FencedAttribute ? await AllowedDifferences.FindOtherAsync(runner, handler, alone, plain) : alone.Compare(plain);
+        // The end of a lock detects changes. If the application then undoes one, a save still counts its row.
+        var difference = fencing == Fencing.FencedAttribute
+            ? await AllowedDifferences.FindOtherAsync(runner, handler, alone, plain)
+            : alone.Compare(plain, mayDiffer: step => step.Operation == Writes.Save);
         if (difference is not null)
             return new Finding(handler, fencing, "Alone, it differs from plain EF Core.", difference);
         if (alone.HeldLocks.Count > 0)
@@ -39,13 +42,13 @@ internal sealed class Rules(Runner runner)
     }
 
     // A snapshot that is older than the second holder fails with SQLSTATE 40001, as docs/fencing.md says under "Isolation levels".
-    private static bool IsOfOldSnapshot(Exception? failure) => Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
+    private static bool ReportsLoss(Exception? failure) =>
+        failure is LockLostException || Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
 
-    private static bool ReportsLoss(Exception? failure) => failure is LockLostException || IsOfOldSnapshot(failure);
-
-    // So does one that is older than the claim of the request's own second context.
-    private static bool FailsByOldSnapshot(Run alone) =>
-        alone.Outcomes.SkipWhile(outcome => outcome.Step.Operation != Reads.InSecondContext).Any(outcome => IsOfOldSnapshot(outcome.Failure));
+    // So does one that is older than the claim of the request's own second context. If that context holds the row, the failure is a timeout.
+    private static bool FailsByOldSnapshot(Run alone) => alone.Outcomes.Exists(outcome => outcome.Step.Operation == Blocks.RepeatableRead)
+        && alone.Outcomes.SkipWhile(outcome => outcome.Step.Operation != Reads.InSecondContext).SelectMany(outcome => Outcome.Causes(outcome.Failure))
+            .Any(cause => cause is DbException { SqlState: "40001" or "55P03" });
 
     private async Task<Finding?> CheckPausedAsync(Run alone, Handler handler, Fencing fencing, int chance)
     {

@@ -1,3 +1,5 @@
+using System.Data.Common;
+
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>Runs handlers one after the other, each from the same rows.</summary>
@@ -6,6 +8,7 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly Applications _first = new(main.Database, Start), _second = new(main.Database, Start.AddDays(1));
+    private (Handler? Handler, Way? Way) _lastRun;
 
     public static async Task<Runner> StartAsync(Databases databases, Provider provider) =>
         new(await Shop.CreateAsync(databases, provider), await Shop.CreateAsync(databases, provider));
@@ -16,7 +19,16 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
     public async Task<Run> RunAsync(Handler handler, Way way, int? pauseAt = null)
     {
         var shop = handler.Has(Settings.DatabaseOfTenant) ? tenant : main;
-        shop.Reset(handler.Has(Settings.FenceRowsExist));
+        try
+        {
+            shop.Reset(handler.Has(Settings.FenceRowsExist));
+        }
+        catch (DbException timeout)
+        {
+            throw new InvalidOperationException($"A run has left a transaction open. The last was {_lastRun.Way?.Fencing}:\n{_lastRun.Handler}", timeout);
+        }
+
+        _lastRun = (handler, way);
         var secondHolder = new SecondHolder(() => _second.Get(way.Fencing, Mapping.Simple, Settings.PooledContexts), way.Fencing, shop);
 
         var scope = _first.Get(way.Fencing, handler.Mapping, handler.Settings).CreateAsyncScope();

@@ -13,6 +13,8 @@ internal static class Writes
     public static Operation Buy { get; } =
         new("db.Items.Where(#).ExecuteUpdate~(Stock - 1)", call => SetAsync(call, call.Row(call.Db.Items), item => item.Stock, item => item.Stock - 1));
 
+    public static Operation Beside { get; } = new("if (not in own transaction) { second.Items.Single~(#).Stock--; second.SaveChanges~() }", BuyBesideAsync);
+
     /// <summary>The writes that pass the change tracker.</summary>
     public static Operation[] Direct { get; } =
     [
@@ -28,7 +30,7 @@ internal static class Writes
         new($"if (in own transaction) connection.Execute~(\"{BuySql}#\", transaction.GetDbTransaction())", BuyWithoutEfAsync),
         new("if (in own transaction) { second.UseTransaction~(transaction.GetDbTransaction()); second.Items.Single~(#).Stock--; second.SaveChanges~() }",
             JoinAsync),
-        new("if (not in own transaction) { second.Items.Single~(#).Stock--; second.SaveChanges~() }", BuyBesideAsync),
+        Beside,
     ];
 
     public static Operation[] Failing { get; } =
