@@ -21,10 +21,9 @@ internal sealed class Rules(Runner runner)
         if (fencing == Fencing.OwnTransactions && FailsByOldSnapshot(alone))
             return null;
 
-        // The end of a lock detects changes. If the application then undoes one, a save still counts its row.
         var difference = fencing == Fencing.FencedAttribute
             ? await AllowedDifferences.FindOtherAsync(runner, handler, alone, plain)
-            : alone.Compare(plain, mayDiffer: step => step.Operation == Writes.Save);
+            : alone.Compare(plain) is null ? null : alone.Compare(await runner.RunAsync(handler, new DetectsAtEndOfLock()));
         if (difference is not null)
             return new Finding(handler, fencing, "Alone, it differs from plain EF Core.", difference);
         if (alone.HeldLocks.Count > 0)

@@ -49,3 +49,13 @@ internal class Way(Fencing fencing)
     [Locked("lock{Number}", ShareHeld = true), Fenced<OracleDb>]
     private sealed record FencedRequest(int Number);
 }
+
+/// <summary>Plain EF Core, with the one difference that <c>GuardOwnTransactions</c> makes alone. It shows if the application undoes a change later.</summary>
+internal sealed class DetectsAtEndOfLock() : Way(Fencing.None)
+{
+    public override async Task LockAsync(Call call, bool isNested)
+    {
+        await base.LockAsync(call, isNested);
+        _ = call.Db.ChangeTracker.Entries();
+    }
+}
