@@ -10,6 +10,7 @@ internal sealed class History(Run run)
 {
     private readonly List<(TimeSpan At, Server Server, string Key, Entry? Entry)> _changes = [];
     private readonly List<(TimeSpan At, string Id)> _forgotten = [];
+    private readonly List<(TimeSpan At, string Id)> _evicted = [];
     private readonly HashSet<string> _mayStay = [];
     private readonly HashSet<string> _queuedAgain = [];
     private readonly HashSet<(Server, string)> _released = [];
@@ -39,6 +40,8 @@ internal sealed class History(Run run)
         Losses++;
         LastEviction = key is null ? LastEviction : run.Now;
         _forgotten.AddRange(IdsIn(server, key).Select(id => (run.Now, id)));
+        if (key is not null && IsLock(key))
+            _evicted.AddRange(IdsIn(server, key).Select(id => (run.Now, id)));
     }
 
     /// <summary>The server has gone back to an earlier state, and may have missed releases.</summary>
@@ -67,6 +70,10 @@ internal sealed class History(Run run)
     public TimeSpan? ForgottenAt(Hold hold) => ForgottenAt(id => IsFor(id, hold.Id) || id == hold.Session?.Id);
 
     public TimeSpan? ForgottenAt(Func<string, bool> isWanted) => _forgotten.FindLast(loss => isWanted(loss.Id)) is { Id: not null } last ? last.At : null;
+
+    /// <summary>Whether the key of a lock alone was deleted, after it had had this id for that long.</summary>
+    public bool WasEvictedAfter(TimeSpan age, string id) => _evicted.Exists(eviction => eviction.Id == id && _changes.Exists(change =>
+        change.At + age <= eviction.At && IsLock(change.Key) && IdsIn(change.Key, change.Entry).Any(held => held.Id == id)));
 
     /// <summary>Whether an id in Redis stands for this lease. A reader may have become an upgrade before its process knows it.</summary>
     public static bool IsFor(string stored, string leaseId) =>

@@ -89,7 +89,11 @@ internal sealed class Holders(Run run)
     }
 
     // A hold-off does not help against a single deleted key.
-    private bool MayHaveSecondHolder(RedisLease lease) => IsForgotten(lease) && (Scenario.HoldOff is null || run.Now < run.History.LastEviction + TtlOf(lease));
+    private bool MayHaveSecondHolder(RedisLease lease) =>
+        IsNoLongerConfirmed(lease) || (IsForgotten(lease) && (Scenario.HoldOff is null || run.Now < run.History.LastEviction + TtlOf(lease)));
+
+    // A session confirms a lease until it is a TTL old. If its key is deleted later, only a reconnect or a rare renewal shows that.
+    private bool IsNoLongerConfirmed(RedisLease lease) => lease.Hold.Session is not null && run.History.WasEvictedAfter(TtlOf(lease), lease.Hold.Id);
 
     // A lease that Redis has lost ends within its TTL. A replica's clock does not stand still while it takes over.
     private bool IsForgotten(RedisLease lease) => run.Now < run.History.ForgottenAt(lease.Hold) + TtlOf(lease);
@@ -99,7 +103,7 @@ internal sealed class Holders(Run run)
     {
         if (!_ends.TryGetValue(lease, out var known) || known.Version != run.History.Version)
             _ends[lease] = known = (run.History.Version, EndOf(lease.Hold));
-        if (known.Ends > lease.Hold.Until || IsForgotten(lease))
+        if (known.Ends > lease.Hold.Until || IsForgotten(lease) || IsNoLongerConfirmed(lease))
             return;
 
         var redis = known.Ends is { } ends ? $"keeps it until {ends.TotalMilliseconds:0} ms" : "no longer has it";

@@ -44,7 +44,7 @@ internal sealed class IdleWatch(Run run)
         var longest = (2 * WaitTimes.AskEvery) + (6 * Scenario.Latency) + TimeSpan.FromMilliseconds(30);
         foreach (var (index, process) in run.Processes.Index())
         {
-            var isIdle = hasRoom && process is { HasEnded: false, IsPaused: false }
+            var isIdle = hasRoom && process is { HasEnded: false, IsPaused: false } && !AwaitsAnnouncedEnd(process)
                 && Array.Exists(places, place => run.ProcessOf(place.Name) == process && !_passedUnnoticed.Contains(place.Name))
                 && run.Referee.OpenAttempts.Exists(attempt => attempt.Process == process && attempt.Request.Names is [Request.Main]);
             _idleSince[index] = isIdle ? _idleSince[index] ?? run.Now : null;
@@ -53,6 +53,10 @@ internal sealed class IdleWatch(Run run)
                     $"a dead waiter costs a claim: {process.Name} still waits, and the lock has had room since {_idleSince[index]?.TotalMilliseconds:0} ms");
         }
     }
+
+    // The message says in how long a MinHold ends, so a process that reads it after a pause waits that long again.
+    private bool AwaitsAnnouncedEnd(Process process) => Scenario.MinHold is not null && process.Messages.Exists(message =>
+        message.Text.Split(' ') is ["ends", var left, _] && run.Now < message.ArrivedAt + TimeSpan.FromMilliseconds(int.Parse(left)));
 
     // An older process that joins in front sends no alert, so the former head learns of it only from its next stay.
     private void NoteJoinInFront(string[] places)
