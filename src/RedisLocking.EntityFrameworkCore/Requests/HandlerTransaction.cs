@@ -7,6 +7,7 @@ using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.Sql;
 using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Requests;
@@ -32,12 +33,14 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
     private string Name => Context.GetType().Name;
 
+    private bool IsProvenBySavepoint => own is not null && watch.Tables.Provider.ReleasesSavepoints;
+
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
         watch.Writes.Begin(ownsTransaction: own is not null);
-        if (own is not null)
-            await watch.Local!.SaveAsync(Savepoint, cancellationToken).ConfigureAwait(false);
+        if (IsProvenBySavepoint)
+            await SetSavepointAsync(cancellationToken).ConfigureAwait(false);
         if (own is not null || _manager.Outer is not { } outer)
             return;
 
@@ -166,7 +169,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
             return;
 
         _isProven = true;
-        if (own is null || !watch.Tables.Provider.ReleasesSavepoints)
+        if (!IsProvenBySavepoint)
         {
             if (watch.Tables.Provider.Probe is not null)
                 await watch.ProbeAsync().ConfigureAwait(false);
@@ -175,13 +178,22 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
         try
         {
-            await watch.Local!.ReleaseAsync(Savepoint, CancellationToken.None).ConfigureAwait(false);
+            await ReleaseSavepointAsync().ConfigureAwait(false);
         }
         catch (DbException failure) when (!failure.IsTransient && watch.Connection.State == ConnectionState.Open)
         {
             throw watch.RolledBack(failure);
         }
     }
+
+    // Npgsql sends its savepoint with the next command. MySql.Data has no methods for savepoints.
+    private Task SetSavepointAsync(CancellationToken cancellationToken) => watch.Local!.SupportsSavepoints
+        ? watch.Local.SaveAsync(Savepoint, cancellationToken)
+        : new SqlSession(watch.Connection, watch.Local).ExecuteAsync($"SAVEPOINT {Savepoint}", [], cancellationToken);
+
+    private Task ReleaseSavepointAsync() => watch.Local!.SupportsSavepoints
+        ? watch.Local.ReleaseAsync(Savepoint, CancellationToken.None)
+        : new SqlSession(watch.Connection, watch.Local).ExecuteAsync($"RELEASE SAVEPOINT {Savepoint}", [], CancellationToken.None);
 
     private async Task OrFailAsync(Func<Task> act)
     {

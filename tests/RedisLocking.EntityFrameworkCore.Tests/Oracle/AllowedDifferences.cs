@@ -122,7 +122,8 @@ internal sealed class AllowedDifferences(Run fenced, bool leavesOutFailedHandler
         : Blocks.Transactions.Contains(outcome.Step.Operation) || outcome.Step.Operation.Code.StartsWith(Writes.Save.Code, StringComparison.Ordinal);
 
     private static int? KeyTrackedBy(Call call) => call.Step.Operation == Changes.AddNew ? 10 + call.Number
-        : call.Step.Operation.Code.StartsWith("item# =", StringComparison.Ordinal) || call.Request.Variables.GetValueOrDefault(call.Number) is null ? call.Number
+        : call.Step.Operation.Code.StartsWith("item# =", StringComparison.Ordinal)
+            || call.Request.Variables.GetValueOrDefault(call.Number) is null ? call.Number
         : null;
 
     private void RepeatRefusal(Call call)

@@ -55,7 +55,13 @@ internal sealed class DetectsAtEndOfLock() : Way(Fencing.None)
 {
     public override async Task LockAsync(Call call, bool isNested)
     {
-        await base.LockAsync(call, isNested);
-        _ = call.Db.ChangeTracker.Entries();
+        try
+        {
+            await base.LockAsync(call, isNested);
+        }
+        finally
+        {
+            _ = call.Db.ChangeTracker.Entries();
+        }
     }
 }
