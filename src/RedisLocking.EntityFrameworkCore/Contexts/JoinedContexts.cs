@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Guards;
@@ -26,9 +27,9 @@ internal sealed class JoinedContexts(TransactionWatch watch)
     }
 
     // A reload would discard unsaved changes, and only the application may save them. So such a context must be current already.
-    private static async Task<List<string>> FindStaleAsync(DbContext joined, CancellationToken cancellationToken)
+    private static async Task<List<string>> FindStaleAsync(DbContext joined, List<EntityEntry> unsaved, CancellationToken cancellationToken)
     {
-        var overwriting = new StaleChanges(joined, TrackedEntities.Unsaved(joined), new SavedMembers(), attached: []);
+        var overwriting = new StaleChanges(joined, unsaved, new SavedMembers(), attached: []);
         var stale = await overwriting.FindAsync(cancellationToken).ConfigureAwait(false);
         stale.AddRange(await TrackedEntities.FindOutdatedAsync(joined, cancellationToken).ConfigureAwait(false));
         return [.. stale.Select(entry => entry.Metadata.ShortName()).Distinct(StringComparer.Ordinal)];
@@ -39,11 +40,12 @@ internal sealed class JoinedContexts(TransactionWatch watch)
         try
         {
             TrackingHistory.Of(joined).NoteGuard(onRefusal: refusal => TransactionWatch.Find(watch.Context)?.Fail(refusal));
-            if (TrackedEntities.Unsaved(joined).Count == 0)
+            var unsaved = TrackedEntities.Unsaved(joined);
+            if (unsaved.Count == 0)
             {
                 await TrackedEntities.RefreshAsync(joined, new SavedMembers(), isFirstGuard, cancellationToken).ConfigureAwait(false);
             }
-            else if (await FindStaleAsync(joined, cancellationToken).ConfigureAwait(false) is [_, ..] stale)
+            else if (await FindStaleAsync(joined, unsaved, cancellationToken).ConfigureAwait(false) is [_, ..] stale)
             {
                 throw new InvalidOperationException(
                     $"The {joined.GetType().Name} that has joined the fenced transaction tracks entities whose rows have changed: {string.Join(", ", stale)}. "

@@ -32,8 +32,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public bool IsHeldBeside(HeldLock held, GuardedTransaction? own) => held.IsHeldBeside(Place, own);
 
     /// <summary>Whether the row has this lease. It waits for no transaction that shares the row.</summary>
-    public async Task<bool> IsClaimedAsync(HeldLock held, GuardedTransaction? transaction, CancellationToken cancellationToken) =>
-        await FindAsync(new SqlSession(Connection, transaction?.Local), DatabaseProvider.FindClaim, held, cancellationToken).ConfigureAwait(false);
+    public Task<bool> IsClaimedAsync(HeldLock held, CancellationToken cancellationToken) =>
+        FindAsync(new SqlSession(Connection), DatabaseProvider.FindClaim, held, cancellationToken);
 
     /// <summary>Raises the row in a statement that commits by itself.</summary>
     /// <exception cref="LockLostException">A later holder has raised it.</exception>

@@ -91,7 +91,7 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
     {
         try
         {
-            if (!held.WasRaised || !await Rows.IsClaimedAsync(held, transaction: null, cancellationToken).ConfigureAwait(false))
+            if (!held.WasRaised || !await Rows.IsClaimedAsync(held, cancellationToken).ConfigureAwait(false))
                 await Rows.RaiseAloneAsync(held, cancellationToken).ConfigureAwait(false);
         }
         catch (DbException failure) when (FenceRows.CannotWrite(failure))

@@ -58,7 +58,8 @@ internal sealed class TrackedUnderLocks(DbContext context)
             if (TrackedEntities.Unsaved(context) is not [_, ..] unsaved)
                 return false;
 
-            _unsaved.AddRange(locks.Select(held => (held, TrackedEntities.Objects(unsaved))));
+            var entities = TrackedEntities.Objects(unsaved);
+            _unsaved.AddRange(locks.Select(held => (held, entities)));
             return true;
         }
         catch (InvalidOperationException)
