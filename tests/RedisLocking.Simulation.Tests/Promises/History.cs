@@ -14,6 +14,7 @@ internal sealed class History(Run run)
     private readonly HashSet<string> _mayStay = [];
     private readonly HashSet<string> _queuedAgain = [];
     private readonly HashSet<(Server, string)> _released = [];
+    private readonly Dictionary<string, string> _readerOfWriter = [];
 
     /// <summary>How often a server has lost data.</summary>
     public int Losses { get; private set; }
@@ -61,13 +62,16 @@ internal sealed class History(Run run)
             _released.UnionWith(call.Ids.Select(id => (server, id.Split(' ')[0])));
         else if (call.Name == "Quorum/acquire")
             _mayStay.UnionWith(call.Ids.Select(id => id.TrimEnd('?')).Where(id => _released.Contains((server, id))));
+        else if (call.Name == "Permits/downgrade")
+            _readerOfWriter[call.Arguments[0]] = call.Arguments[1];
     }
 
     /// <summary>Whether the guarantees let this id stay for its TTL: after a failover, or as a vote that has arrived after its release.</summary>
     public bool MayStay(string id) => _mayStay.Contains(id);
 
-    /// <summary>When a server last lost data that had this hold, or its session. Null if none did.</summary>
-    public TimeSpan? ForgottenAt(Hold hold) => ForgottenAt(id => IsFor(id, hold.Id) || id == hold.Session?.Id);
+    /// <summary>When a server last lost data that had this hold, its session, or the reader that it was becoming. Null if none did.</summary>
+    public TimeSpan? ForgottenAt(Hold hold) =>
+        ForgottenAt(id => IsFor(id, hold.Id) || id == hold.Session?.Id || id == _readerOfWriter.GetValueOrDefault(hold.Id));
 
     public TimeSpan? ForgottenAt(Func<string, bool> isWanted) => _forgotten.FindLast(loss => isWanted(loss.Id)) is { Id: not null } last ? last.At : null;
 

@@ -54,9 +54,13 @@ internal sealed class IdleWatch(Run run)
         }
     }
 
-    // The message says in how long a MinHold ends, so a process that reads it after a pause waits that long again.
-    private bool AwaitsAnnouncedEnd(Process process) => Scenario.MinHold is not null && process.Messages.Exists(message =>
-        message.Text.Split(' ') is ["ends", var left, _] && run.Now < message.ArrivedAt + TimeSpan.FromMilliseconds(int.Parse(left)));
+    // A message says that a claim or a MinHold has begun, so a process that reads it after a pause waits that long again.
+    private bool AwaitsAnnouncedEnd(Process process) => process.Messages.Exists(message => run.Now < message.ArrivedAt + message.Text.Split(' ') switch
+    {
+        ["alert", _] => WaitTimes.Claim,
+        ["ends", var left, _] => TimeSpan.FromMilliseconds(int.Parse(left)),
+        _ => TimeSpan.Zero,
+    });
 
     // An older process that joins in front sends no alert, so the former head learns of it only from its next stay.
     private void NoteJoinInFront(string[] places)

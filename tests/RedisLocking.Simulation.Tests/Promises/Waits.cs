@@ -50,6 +50,8 @@ internal sealed class Waits(Run run)
     {
         if (run.Scenario.LocalPassBudget == TimeSpan.Zero || granted.Request.Wait == TimeSpan.Zero || MayAwaitCleanUp(granted))
             return;
+        if (granted.Request.Reads && run.Scenario.HasAllOf)
+            return; // A part of AllOf may stand between two readers, and each of them then has its own call.
         var attempts = run.Referee.Attempts;
         for (var index = attempts.LastIndexOf(granted) - 1; index >= 0; index--)
         {
