@@ -79,6 +79,15 @@ public sealed class PackageTests(PackedClone clone)
     }
 
     [Theory]
+    [MemberData(nameof(Libraries))]
+    public async Task A_library_accepts_every_patch_of_the_packages_of_Microsoft(string package)
+    {
+        await using var archive = clone.Open(package);
+
+        (await Nuspec.ReadAsync(archive)).Dependencies.ShouldAllBe(one => !one.Key.StartsWith("Microsoft.") || one.Value == "10.0.0");
+    }
+
+    [Theory]
     [MemberData(nameof(Tools))]
     public async Task A_tool_brings_all_that_it_runs_on_and_nothing_for_developers(string package)
     {
