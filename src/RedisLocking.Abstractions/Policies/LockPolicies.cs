@@ -61,6 +61,8 @@ public sealed class LockPolicies
             policy = Override(nameof(LockedAttribute.TtlMilliseconds), "between 100 (100 ms) and 86,400,000 (24 h)", ttl, () => policy with { Ttl = ttl });
         if (attribute.OwnMinHold is { } minHold)
             policy = Override(nameof(LockedAttribute.MinHoldMilliseconds), "between 0 and 86,400,000 (24 h)", minHold, () => policy with { MinHold = minHold });
+        if (attribute.OwnWhenValueIsMissing is { } whenMissing)
+            policy = policy with { WhenValueIsMissing = whenMissing };
         return attribute.OwnMode is null && attribute.OwnPermits is null ? policy : WithKind(policy, attribute);
     }
 

@@ -104,6 +104,15 @@ public sealed record LockPolicy
         init => field = Known(value, nameof(WhenUnavailable));
     }
 
+    /// <summary>What happens if the request has no value for a placeholder.</summary>
+    /// <value>Default: <see cref="WhenValueIsMissing.Reject"/>. Ignored for a message that computes the name of its lock.</value>
+    /// <exception cref="ArgumentOutOfRangeException">The value is not a member of the enumeration.</exception>
+    public WhenValueIsMissing WhenValueIsMissing
+    {
+        get;
+        init => field = Known(value, nameof(WhenValueIsMissing));
+    }
+
     /// <summary>What happens if the lease is lost while the request runs.</summary>
     /// <value>Default: <see cref="WhenLost.Signal"/>.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is not a member of the enumeration.</exception>

@@ -72,6 +72,25 @@ public sealed class LockedAttribute : Attribute
         set => OwnMinHold = TimeSpan.FromMilliseconds(value);
     }
 
+    /// <summary>What happens if the request has no value for a placeholder. Overrides the policy's <see cref="LockPolicy.WhenValueIsMissing"/>.</summary>
+    /// <value>Default: not set, the policy's value applies.</value>
+    public WhenValueIsMissing WhenValueIsMissing
+    {
+        get => OwnWhenValueIsMissing ?? WhenValueIsMissing.Reject;
+        set => OwnWhenValueIsMissing = value;
+    }
+
+    /// <summary>Whether a browser that meets a conflict gets the page with its form again. The handler of the page does not run.</summary>
+    /// <value>Default: false, which shows an error page. Only for a Razor Page or a Blazor page.</value>
+    public bool ShowConflictInForm { get; set; }
+
+    /// <summary>
+    /// The property of a wrapper that has the message inside of it: <c>[Locked(Inner = nameof(Command))]</c>. The wrapper takes the locks of that
+    /// message with its policy, and the message then runs under them.
+    /// </summary>
+    /// <value>Default: null. Only for messages, and it cannot be combined with a template or another setting.</value>
+    public string? Inner { get; set; }
+
     /// <summary>The HTTP methods whose requests take the lock, on an endpoint that serves several: <c>Methods = ["POST"]</c>.</summary>
     /// <value>
     /// Default: null, every method. Exceptions are a Razor Page and a Blazor page whose lock needs the form, which a GET does not have, and a SignalR
@@ -94,6 +113,8 @@ public sealed class LockedAttribute : Attribute
     internal int? OwnPermits { get; private set; }
 
     internal TimeSpan? OwnMinHold { get; private set; }
+
+    internal WhenValueIsMissing? OwnWhenValueIsMissing { get; private set; }
 
     /// <summary>The value of <see cref="WaitMilliseconds"/>, or null if it was not set.</summary>
     public TimeSpan? Wait { get; private set; }

@@ -17,6 +17,14 @@ internal static class Frameworks
         type.InheritsAttribute("Microsoft.AspNetCore.Mvc.RazorPages.Infrastructure.PageModelAttribute")
         || type.Is("Microsoft.AspNetCore.Mvc.RazorPages.PageBase", "Microsoft.AspNetCore.Components.IComponent");
 
+    public static bool IsComponent(INamedTypeSymbol type) => type.Is("Microsoft.AspNetCore.Components.IComponent");
+
+    /// <summary>A component with <c>@rendermode</c>.</summary>
+    public static bool IsInteractive(INamedTypeSymbol type) => type.InheritsAttribute("Microsoft.AspNetCore.Components.RenderModeAttribute");
+
+    /// <summary>A component with <c>@page</c>.</summary>
+    public static bool IsRoutable(INamedTypeSymbol type) => type.HasAttribute("Microsoft.AspNetCore.Components.RouteAttribute");
+
     public static bool IsHub(INamedTypeSymbol type) => type.Is("Microsoft.AspNetCore.SignalR.Hub", "Microsoft.AspNetCore.Connections.ConnectionHandler");
 
     public static bool IsGrpcService(INamedTypeSymbol type) => type.InheritsAttribute("Grpc.Core.BindServiceMethodAttribute");

@@ -22,6 +22,9 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
             return null;
         }
 
+        // Blazor makes a delegate of each event handler.
+        if (!method.IsStatic && family.Exists(Frameworks.IsComponent))
+            return Place.ComponentMethod;
         if (CanBeAction(method) && family.Exists(type => Frameworks.IsController(type) || Frameworks.IsGrpcService(type)))
             return Place.Endpoint;
         if ((CanBeAction(method) && family.Exists(Frameworks.IsNamedController)) || family.Exists(Frameworks.IsServiceContract))

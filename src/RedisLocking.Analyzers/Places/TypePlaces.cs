@@ -17,6 +17,10 @@ internal sealed class TypePlaces(AnalyzedProject project)
         var isRequest = family.Exists(Frameworks.IsRequest);
         if (isRequest && attribute is not AttributeKind.Idempotent)
             return Place.Request;
+        if (family.Exists(Frameworks.IsInteractive))
+            return Place.InteractiveComponent;
+        if (Frameworks.IsComponent(type) && !type.IsAbstract && !family.Exists(Frameworks.IsRoutable))
+            return Place.Component;
         if (family.Exists(IsEndpoint))
             return Place.Endpoint;
         if (CopiesAttributesOfUnknownTypes())

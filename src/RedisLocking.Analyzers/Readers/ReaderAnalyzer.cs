@@ -16,7 +16,7 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
 
     public override void Initialize(AnalysisContext context)
     {
-        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.Analyze | GeneratedCodeAnalysisFlags.ReportDiagnostics);
         context.EnableConcurrentExecution();
         context.RegisterCompilationStartAction(start =>
         {
@@ -32,12 +32,16 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
                 start.RegisterSyntaxNodeAction(
                     node =>
                     {
-                        if (find(node, types, check) is { } mistake)
+                        if (IsWrittenByUser(node) && find(node, types, check) is { } mistake)
                             node.ReportDiagnostic(mistake);
                     },
                     kind);
         });
     }
+
+    // The code of a .razor file reaches the compiler as generated code.
+    private static bool IsWrittenByUser(SyntaxNodeAnalysisContext context) =>
+        !context.IsGeneratedCode || context.Node.GetLocation().GetMappedLineSpan().Path.EndsWith(".razor", StringComparison.OrdinalIgnoreCase);
 
     private static Diagnostic? FindInAttribute(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
     {

@@ -32,7 +32,7 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
             if (IdempotentEndpoints.Effective(metadata) is { } idempotent && (description.HttpMethod is not { } method || IdempotentEndpoint.Includes(method)))
             {
                 AddProblems(description, ofKey);
-                AddKey(description, IdempotentEndpoints.Policy(metadata, idempotent, idempotency.Value).RequireKey);
+                AddKey(description, IdempotentEndpoints.Policy(metadata, idempotent, idempotency.Value));
             }
         }
     }
@@ -54,10 +54,14 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         }
     }
 
-    private static void AddKey(ApiDescription description, bool isRequired)
+    private static void AddKey(ApiDescription description, IdempotencyPolicy policy)
     {
-        if (!description.ParameterDescriptions.Any(static parameter => parameter.Name.Equals(KeyHeader.Name, StringComparison.OrdinalIgnoreCase)))
-            description.ParameterDescriptions.Add(new ApiParameterDescription { Name = KeyHeader.Name, Source = BindingSource.Header, Type = typeof(string), ModelMetadata = Text, IsRequired = isRequired });
+        var headers = policy.Key is null ? [KeyHeader.Name] : LockTemplate.Parse(policy.Key).Placeholders.Where(static one => one.Source is "header").Select(static one => one.Path);
+        foreach (var name in headers.Except(description.ParameterDescriptions.Select(static parameter => parameter.Name), StringComparer.OrdinalIgnoreCase).ToList())
+        {
+            description.ParameterDescriptions.Add(
+                new ApiParameterDescription { Name = name, Source = BindingSource.Header, Type = typeof(string), ModelMetadata = Text, IsRequired = policy.RequireKey });
+        }
     }
 
     private static ApiResponseType Problem(int statusCode) => new()

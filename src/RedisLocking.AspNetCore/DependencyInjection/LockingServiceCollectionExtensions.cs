@@ -12,6 +12,7 @@ using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.SetUp;
 using RedisLocking.AspNetCore.Transactions;
+using RedisLocking.Messages;
 using RedisLocking.Transactions;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -61,6 +62,7 @@ public static class LockingServiceCollectionExtensions
         services.AddSingleton<LockedRun>();
         services.AddSingleton<FencedEndpoints>();
         services.AddSingleton<FencedRequests>();
+        services.AddHttpContextAccessor().AddSingleton<HttpCaller, CurrentHttpCaller>();
         ScopeIdentity.Add(services);
         services.AddExceptionHandler<LockExceptionHandler>();
         EndpointGuards.Add(services);

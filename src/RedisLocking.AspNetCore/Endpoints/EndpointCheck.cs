@@ -12,6 +12,8 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// </summary>
 internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogger<EndpointCheck> logger) : IDisposable
 {
+    private const int MostListed = 20;
+
     private IDisposable? _changes;
 
     /// <exception cref="InvalidOperationException">The locks of some endpoints are wrong. The message names each of them.</exception>
@@ -24,6 +26,8 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
         var changes = ChangeToken.OnChange(endpoints.GetChangeToken, () => Report(endpoints));
         if (Interlocked.CompareExchange(ref _changes, changes, null) is not null)
             changes.Dispose(); // UseLocking was called in several branches. One check of the endpoints is enough.
+        else
+            WarnOfUnknownTypes(endpoints);
     }
 
     public void Dispose() => _changes?.Dispose();
@@ -32,6 +36,17 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
     {
         foreach (var mistake in FindMistakes(endpoints))
             logger.WrongEndpoint(mistake);
+    }
+
+    // One warning for all, because a locked group may have hundreds of endpoints.
+    private void WarnOfUnknownTypes(EndpointDataSource endpoints)
+    {
+        var unknown = (from endpoint in endpoints.Endpoints.Select(pages.Load).OfType<RouteEndpoint>()
+                       from value in locks.Find(endpoint)?.Names.Values ?? []
+                       where value.HasUnknownType
+                       select $"{value.Placeholder} of {EndpointLocks.Route(endpoint)}").Distinct(StringComparer.Ordinal).ToList();
+        if (unknown.Count > 0)
+            logger.UnknownTypes(string.Join(", ", unknown.Take(MostListed)) + (unknown.Count > MostListed ? " and others" : ""));
     }
 
     private List<string> FindMistakes(EndpointDataSource endpoints)

@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Values;
 using RedisLocking.Policies;
@@ -7,16 +6,15 @@ using RedisLocking.SetUp;
 namespace RedisLocking.AspNetCore.Endpoints;
 
 /// <summary>The locks of an endpoint, and how to take them. Created once per endpoint.</summary>
-internal sealed class EndpointLock(
-    LockedAttribute locked, IReadOnlyList<NamePattern> patterns, LockedMethods methods, LockPolicy policy, IServiceProvider services, RequestTags tags)
+internal sealed class EndpointLock(LockedAttribute locked, NameReader names, LockedMethods methods, LockPolicy policy, IServiceProvider services, RequestTags tags)
 {
-    private readonly bool _readsForm = patterns.Any(pattern => pattern.Reads("form"));
-    private readonly bool _readsBody = patterns.Any(pattern => pattern.Reads("body"));
-
     // Created by the first request, because the start must not wait for the application's own Redis client.
     private LockSet? _locks;
+    private int _isReported;
 
     public LockedAttribute Locked => locked;
+
+    public NameReader Names => names;
 
     public LockPolicy Policy => policy;
 
@@ -25,28 +23,9 @@ internal sealed class EndpointLock(
     /// <summary>Whether requests with this HTTP method take the lock.</summary>
     public bool IsTakenBy(string method) => methods.Include(method);
 
-    public ValueTask<LockSetAttempt> TryAcquireAsync(LockName[] names, CancellationToken cancellationToken) =>
-        (_locks ??= new LockSet(MissingProvider.Require(services), policy)).TryAcquireAsync(names, cancellationToken);
+    public ValueTask<LockSetAttempt> TryAcquireAsync(RequestNames wanted, CancellationToken cancellationToken) =>
+        (_locks ??= new LockSet(MissingProvider.Require(services), policy)).TryAcquireAsync(wanted.All, cancellationToken);
 
-    /// <summary>The names of the locks that the request needs. Reads the body if it contains a part of a name. The endpoint can read the body again.</summary>
-    /// <exception cref="UnusableRequestException">The body is invalid.</exception>
-    /// <exception cref="LockTemplateValueException">A value is missing or invalid.</exception>
-    public ValueTask<LockName[]> ReadNamesAsync(HttpContext context, int maxBodyBytes) =>
-        _readsForm || _readsBody ? ReadBodyAndNamesAsync(context, maxBodyBytes) : new ValueTask<LockName[]>(ReadNames(context, default));
-
-    private async ValueTask<LockName[]> ReadBodyAndNamesAsync(HttpContext context, int maxBodyBytes)
-    {
-        if (_readsForm)
-            await FormBody.ReadAsync(context).ConfigureAwait(false);
-        var body = _readsBody ? await JsonBody.ReadAsync(context.Request, maxBodyBytes, context.RequestAborted).ConfigureAwait(false) : default;
-        return ReadNames(context, body);
-    }
-
-    private LockName[] ReadNames(HttpContext context, ReadOnlyMemory<byte> body)
-    {
-        var names = new LockName[patterns.Count];
-        for (var index = 0; index < names.Length; index++)
-            names[index] = patterns[index].Read(context, body);
-        return names;
-    }
+    /// <summary>Returns true only once, so that a mistake in the endpoint is logged once.</summary>
+    public bool IsFirstReport() => Interlocked.Exchange(ref _isReported, 1) == 0;
 }

@@ -1,13 +1,9 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Values;
-using MinimalJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
-using MvcJsonOptions = Microsoft.AspNetCore.Mvc.JsonOptions;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
@@ -18,19 +14,11 @@ internal sealed class EndpointLocks
     private readonly ConditionalWeakTable<Endpoint, Known>.CreateValueCallback _learn;
     private readonly IServiceProvider _services;
     private readonly IOptions<LockPolicies> _policies;
-    private readonly IOptions<MinimalJsonOptions> _minimalJson;
-    private readonly IOptions<MvcJsonOptions> _mvcJson;
 
-    public EndpointLocks(
-        IServiceProvider services,
-        IOptions<LockPolicies> policies,
-        IOptions<MinimalJsonOptions> minimalJson,
-        IOptions<MvcJsonOptions> mvcJson)
+    public EndpointLocks(IServiceProvider services, IOptions<LockPolicies> policies)
     {
         _services = services;
         _policies = policies;
-        _minimalJson = minimalJson;
-        _mvcJson = mvcJson;
         _learn = endpoint => new Known(EffectiveLock.Of(endpoint.Metadata) is { } locked ? Make(endpoint, locked) : null);
     }
 
@@ -43,10 +31,17 @@ internal sealed class EndpointLocks
     {
         try
         {
-            var patterns = Patterns(endpoint, locked);
+            if (locked.Inner is not null)
+                throw new FormatException($"{nameof(LockedAttribute.Inner)} of [Locked] is for a message that wraps another one. Remove it.");
+            if (locked.Templates.Count == 0)
+                throw new FormatException("[Locked] has no name: write [Locked(\"order:{id}\")].");
+
             var (policy, policyName) = Policy(endpoint, locked);
-            var methods = LockedMethods.Of(endpoint, locked, readsForm: patterns.Any(pattern => pattern.Reads("form")));
-            return new EndpointLock(locked, patterns, methods, policy, _services, new RequestTags(Route(endpoint), policyName));
+            var names = new NameReader(locked.Templates, EndpointBindings.Of(endpoint, _services), policy.WhenValueIsMissing);
+            var methods = LockedMethods.Of(endpoint, locked, names);
+            if (locked.ShowConflictInForm)
+                RefusedForms.Prepare(endpoint, methods);
+            return new EndpointLock(locked, names, methods, policy, _services, new RequestTags(Route(endpoint), policyName));
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)
         {
@@ -54,24 +49,11 @@ internal sealed class EndpointLocks
         }
     }
 
-    private NamePattern[] Patterns(Endpoint endpoint, LockedAttribute locked)
-    {
-        if (locked.Templates.Count == 0)
-            throw new FormatException("[Locked] has no name: write [Locked(\"order:{id}\")].");
-
-        var route = (endpoint as RouteEndpoint)?.RoutePattern;
-        return [.. locked.Templates.Select(template => new NamePattern(template, route, Json(endpoint)))];
-    }
-
     private (LockPolicy Policy, string Name) Policy(Endpoint endpoint, LockedAttribute locked)
     {
         var own = endpoint.Metadata.GetOrderedMetadata<OwnPolicy>().LastOrDefault(own => own.Locked == locked);
         return own is not null ? (own.Policy, "own") : (_policies.Value.For(locked), locked.Policy ?? "default");
     }
-
-    // The name must contain the value that the handler's own binder reads.
-    private JsonSerializerOptions Json(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<ActionDescriptor>() is null ? _minimalJson.Value.SerializerOptions : _mvcJson.Value.JsonSerializerOptions;
 
     public static string Route(Endpoint endpoint) => (endpoint as RouteEndpoint)?.RoutePattern.RawText ?? endpoint.DisplayName ?? "";
 

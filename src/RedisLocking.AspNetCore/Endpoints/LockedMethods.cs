@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.SignalR;
+using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
@@ -28,17 +29,17 @@ internal sealed class LockedMethods
     }
 
     /// <exception cref="FormatException">The attribute has a method that the endpoint does not serve, or that cannot have the required form.</exception>
-    public static LockedMethods Of(Endpoint endpoint, LockedAttribute locked, bool readsForm)
+    public static LockedMethods Of(Endpoint endpoint, LockedAttribute locked, NameReader names)
     {
         if (locked.Methods is { } methods)
-            return new LockedMethods(Checked(endpoint, methods, readsForm), areLocked: true);
+            return new LockedMethods(Checked(endpoint, methods, names.ReadsForm), areLocked: true);
 
         // A connection is one long GET. The client's other requests belong to the same connection, and its own lock would refuse them.
         if (IsConnection(endpoint))
             return OnlyGet;
 
-        // A page is one endpoint for the GET that shows the form and the POST that sends it.
-        return readsForm && IsPage(endpoint) ? AllButGet : All;
+        // A page is one endpoint for the GET that shows the form and the POST that sends it. A route may have an endpoint for each.
+        return (names.ReadsForm && IsPage(endpoint)) || ((names.ReadsForm || names.ReadsJson) && ChosenRoutes.Include(endpoint)) ? AllButGet : All;
     }
 
     public bool Include(string method) => _methods.Contains(WithoutVariants(method), StringComparer.OrdinalIgnoreCase) == _areLocked;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.SetUp;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -10,7 +11,7 @@ internal sealed class AnswerStoreCheck(IServiceCollection registrations, IServic
     public void Run()
     {
         var unread = registrations.Select(static service => service.ServiceType).FirstOrDefault(static type => type.IsClass && type.IsAssignableTo(typeof(IAnswerStore)));
-        if (unread is not null && services.GetService<IAnswerStore>() is { } used && IsOfProvider(used))
+        if (unread is not null && !BuildTime.IsNow && services.GetService<IAnswerStore>() is { } used && IsOfProvider(used))
             logger.StoreUnread(unread.Name);
     }
 

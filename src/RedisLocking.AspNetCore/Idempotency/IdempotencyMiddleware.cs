@@ -5,7 +5,6 @@ using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Rejections;
-using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -32,8 +31,8 @@ internal sealed class IdempotencyMiddleware(
             return next(context);
 
         GuardedEndpoint.ThrowIfFenceIsOff(endpoint);
-        var hasKey = context.Request.Headers.ContainsKey(KeyHeader.Name);
-        return IdempotentEndpoint.Includes(context.Request.Method) && (hasKey || idempotent.Policy.RequireKey) && !IdempotentEndpoint.IsErrorPage(context)
+        var mayHaveKey = idempotent.Key is not null || context.Request.Headers.ContainsKey(KeyHeader.Name);
+        return IdempotentEndpoint.Includes(context.Request.Method) && (mayHaveKey || idempotent.Policy.RequireKey) && !IdempotentEndpoint.IsErrorPage(context)
             ? InvokeIdempotentAsync(context, idempotent)
             : RunWithoutKeyAsync(context);
     }
@@ -46,9 +45,25 @@ internal sealed class IdempotencyMiddleware(
 
     private async Task InvokeIdempotentAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
-        if (await ReadAsync(context, endpoint).ConfigureAwait(false) is not { } request)
+        IdempotentRequest? request;
+        try
+        {
+            request = await ReadAsync(context, endpoint).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
+        {
+            var reason = failure is LockTemplateValueException ? LockRejectionReason.InvalidKey : LockRejectionReason.InvalidRequest;
+            await RefuseAsync(context, endpoint, unusable, reason).ConfigureAwait(false);
             return;
+        }
 
+        await (request is not null ? RunOrAnswerAsync(context, endpoint, request)
+            : endpoint.Key is not null ? RunWithoutKeyAsync(context)
+            : RefuseAsync(context, endpoint, new UnusableRequest(StatusCodes.Status400BadRequest, KeyHeader.Rule), LockRejectionReason.InvalidKey)).ConfigureAwait(false);
+    }
+
+    private async Task RunOrAnswerAsync(HttpContext context, IdempotentEndpoint endpoint, IdempotentRequest request)
+    {
         var (tags, policy) = (endpoint.Tags, endpoint.Policy);
         ILockLease? lease;
         Verdict verdict;
@@ -135,7 +150,8 @@ internal sealed class IdempotencyMiddleware(
             Verdict.Reused => rejections.KeyReusedAsync(context),
             Verdict.Replay { Answer.IsOutcomeUnknown: true } => rejections.OutcomeUnknownAsync(context),
             Verdict.Replay { Answer.Body: null } => rejections.AnswerGoneAsync(context),
-            Verdict.Replay => rejections.InvalidAsync(context, StatusCodes.Status406NotAcceptable, "The request was processed. To get its answer, send the Accept-Encoding of the first request."),
+            Verdict.Replay => rejections.InvalidAsync(
+                context, new UnusableRequest(StatusCodes.Status406NotAcceptable, "The request was processed. To get its answer, send the Accept-Encoding of the first request.")),
             _ => rejections.ConflictAsync(context, endpoint.Policy.RetryAfter),
         };
     }
@@ -147,34 +163,17 @@ internal sealed class IdempotencyMiddleware(
         return KeptAnswer.SendBodyAsync(context, answer.Body!.Value);
     }
 
+    /// <summary>Returns null if the request has no key that can be used.</summary>
     private async ValueTask<IdempotentRequest?> ReadAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
-        if (KeyHeader.Find(context.Request) is not { } key)
-        {
-            metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Invalid);
-            logger.RefusedInvalid(endpoint.Tags.Route, StatusCodes.Status400BadRequest, KeyHeader.Rule);
-            await rejections.InvalidKeyAsync(context, KeyHeader.Rule).ConfigureAwait(false);
-            return null;
-        }
+        var key = endpoint.Key is null ? KeyHeader.Find(context.Request) : await endpoint.Key.ReadAsync(context, endpoint.Policy.MaxRequestBytes).ConfigureAwait(false);
+        return key is null ? null : await IdempotentRequest.ReadAsync(context, endpoint, callers.Of(context), key, antiforgery.Value).ConfigureAwait(false);
+    }
 
-        int statusCode;
-        string why;
-        try
-        {
-            return await IdempotentRequest.ReadAsync(context, endpoint, callers.Of(context), key, antiforgery.Value.FormFieldName).ConfigureAwait(false);
-        }
-        catch (UnusableRequestException unusable)
-        {
-            (statusCode, why) = (unusable.StatusCode, unusable.Message);
-        }
-        catch (BadHttpRequestException unreadable)
-        {
-            (statusCode, why) = (unreadable.StatusCode, "The body cannot be read.");
-        }
-
+    private Task RefuseAsync(HttpContext context, IdempotentEndpoint endpoint, UnusableRequest unusable, LockRejectionReason reason)
+    {
         metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Invalid);
-        logger.RefusedInvalid(endpoint.Tags.Route, statusCode, why);
-        await rejections.InvalidAsync(context, statusCode, why).ConfigureAwait(false);
-        return null;
+        logger.RefusedInvalid(endpoint.Tags.Route, unusable.StatusCode, unusable.Why);
+        return rejections.InvalidAsync(context, unusable, reason);
     }
 }

@@ -58,6 +58,7 @@ public sealed class IdempotencyOptions
             throw new ArgumentException($"{nameof(IdempotentAttribute.WaitMilliseconds)} of [Idempotent] must be 0 or more, or -1 to wait until the first request ends; it is {attribute.OwnWait}.");
         return policy with
         {
+            Key = attribute.Key ?? policy.Key,
             RequireKey = attribute.OwnRequireKey ?? policy.RequireKey,
             Wait = attribute.OwnWait is { } wait ? TimeSpan.FromMilliseconds(wait) : policy.Wait,
         };

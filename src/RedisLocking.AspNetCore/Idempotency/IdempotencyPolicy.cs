@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking;
@@ -14,7 +15,16 @@ public sealed record IdempotencyPolicy
     private const int TooEarly = 425;
     private const int LargestRequest = 1024 * 1024 * 1024;
 
-    /// <summary>Whether a request without an <c>Idempotency-Key</c> is refused with 400. Otherwise it runs as if the endpoint had no policy.</summary>
+    private static readonly FrozenSet<string> Cookies = FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "Set-Cookie");
+
+    /// <summary>
+    /// Where the key of a request is, in the syntax of <see cref="LockTemplate"/>: <c>{header:x-requestid}</c> or <c>{form:RequestId}</c>. A key in a form
+    /// belongs to its browser and its content, so a corrected form is a new request.
+    /// </summary>
+    /// <value>Default: null, which reads the header <c>Idempotency-Key</c>. A mistake in the template stops the start.</value>
+    public string? Key { get; init; }
+
+    /// <summary>Whether a request without a key is refused with 400. Otherwise it runs as if the endpoint had no policy.</summary>
     /// <value>Default: true.</value>
     public bool RequireKey { get; init; } = true;
 
@@ -85,7 +95,10 @@ public sealed record IdempotencyPolicy
     } = static status => status is not (StatusCodes.Status401Unauthorized or StatusCodes.Status423Locked);
 
     /// <summary>Headers that are not kept. Those of the connection, such as <c>Date</c>, are never kept.</summary>
-    /// <value>Default: <c>Set-Cookie</c>, because a cookie may sign the client in. Case does not matter.</value>
+    /// <value>
+    /// Default: <c>Set-Cookie</c>, because a cookie may sign the client in. But the default keeps cookies for a <see cref="Key"/> in a form, if the browser has
+    /// an antiforgery cookie. Case does not matter.
+    /// </value>
     /// <exception cref="ArgumentException">A name is empty.</exception>
     public IReadOnlyCollection<string> ExcludedHeaders
     {
@@ -97,7 +110,7 @@ public sealed record IdempotencyPolicy
                 throw new ArgumentException($"{nameof(ExcludedHeaders)} has an empty name.", nameof(ExcludedHeaders));
             field = value.ToHashSet(StringComparer.OrdinalIgnoreCase);
         }
-    } = new HashSet<string>(["Set-Cookie"], StringComparer.OrdinalIgnoreCase);
+    } = Cookies;
 
     /// <summary>What happens if the store does not answer: 503, or the request runs although an earlier one may have run.</summary>
     /// <value>Default: <see cref="WhenUnavailable.Reject"/>.</value>
@@ -126,6 +139,9 @@ public sealed record IdempotencyPolicy
     }
 
     internal LockPolicy Lock { get; private init; } = new();
+
+    // The browser of a double click never gets the first answer, so the replay must sign it in.
+    internal IReadOnlyCollection<string> ExcludedHeadersFor(bool isOneBrowser) => isOneBrowser && ExcludedHeaders == Cookies ? [] : ExcludedHeaders;
 
     internal bool Keeps(int status) =>
         status < StatusCodes.Status500InternalServerError

@@ -15,6 +15,10 @@ public sealed class IdempotentAttribute : Attribute
     /// <value>Default: null, which uses <see cref="IdempotencyOptions.DefaultPolicy"/>.</value>
     public string? Policy { get; set; }
 
+    /// <summary>Where the key of a request is: <c>{header:x-requestid}</c> or <c>{form:RequestId}</c>. Overrides <see cref="IdempotencyPolicy.Key"/>.</summary>
+    /// <value>Default: null, the policy's value applies.</value>
+    public string? Key { get; set; }
+
     /// <summary>Whether a request without a key is refused. Overrides <see cref="IdempotencyPolicy.RequireKey"/>.</summary>
     /// <value>Default: not set, the policy's value applies.</value>
     public bool RequireKey

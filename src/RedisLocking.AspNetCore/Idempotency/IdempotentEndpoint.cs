@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.AspNetCore.Endpoints;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -13,14 +14,17 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
 {
     private int _isReported;
 
+    /// <summary>Null if the key is the header <c>Idempotency-Key</c>.</summary>
+    public KeyTemplate? Key { get; init; }
+
     /// <summary>Whether requests with this method change something, so that they must not run twice.</summary>
     public static bool Includes(string method) =>
         !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && !HttpMethods.IsOptions(method) && !HttpMethods.IsTrace(method) && !HttpMethods.IsConnect(method)
         && !method.Equals("QUERY", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Whether the pipeline runs again to show an error. That page is no answer to the key, even if its controller or group is idempotent.</summary>
+    /// <summary>Whether the request shows an error page, or a form with its conflict. That is no answer to the key, even if the page is idempotent.</summary>
     public static bool IsErrorPage(HttpContext context) =>
-        context.Features.Get<IExceptionHandlerFeature>() is not null || context.Features.Get<IStatusCodeReExecuteFeature>() is not null;
+        context.Features.Get<IExceptionHandlerFeature>() is not null || context.Features.Get<IStatusCodeReExecuteFeature>() is not null || RefusedForms.IsShowing(context);
 
     /// <summary>Returns true only once, so that a mistake in the endpoint is logged once.</summary>
     public bool IsFirstReport() => Interlocked.Exchange(ref _isReported, 1) == 0;

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -14,6 +15,7 @@ internal sealed class IdempotentEndpoints
 {
     private readonly ConditionalWeakTable<Endpoint, Known> _known = [];
     private readonly ConditionalWeakTable<Endpoint, Known>.CreateValueCallback _read;
+    private readonly IServiceProvider _services;
     private readonly RazorPages _pages;
     private readonly IOptions<IdempotencyOptions> _options;
     private readonly AnswerStoreCheck _stores;
@@ -22,8 +24,15 @@ internal sealed class IdempotentEndpoints
     private readonly EndpointDataSource? _all;
 
     public IdempotentEndpoints(
-        RazorPages pages, IOptions<IdempotencyOptions> options, AnswerStoreCheck stores, ILogger<IdempotentEndpoints> logger, IHostEnvironment? host = null, EndpointDataSource? all = null)
+        IServiceProvider services,
+        RazorPages pages,
+        IOptions<IdempotencyOptions> options,
+        AnswerStoreCheck stores,
+        ILogger<IdempotentEndpoints> logger,
+        IHostEnvironment? host = null,
+        EndpointDataSource? all = null)
     {
+        _services = services;
         _pages = pages;
         _options = options;
         _stores = stores;
@@ -91,9 +100,12 @@ internal sealed class IdempotentEndpoints
                 throw Mistake("Its policy has AtMostOnce, but WhenUnavailable.Proceed would run a request again. Remove one of them.", innerException: null);
 
             var identity = new Lazy<EndpointIdentity>(() => Identify(endpoint), LazyThreadSafetyMode.PublicationOnly);
-            return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.Route(endpoint), name), identity);
+            return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.Route(endpoint), name), identity)
+            {
+                Key = policy.Key is { } key ? new KeyTemplate(key, EndpointBindings.Of(endpoint, _services), policy.RequireKey) : null,
+            };
         }
-        catch (ArgumentException mistake)
+        catch (Exception mistake) when (mistake is FormatException or ArgumentException)
         {
             throw Mistake(mistake.Message, mistake);
         }

@@ -107,7 +107,8 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
         }
     }
 
-    private AnswerToKeep ToKeep(KeptAnswer answer) => record.ToKeep(answer.Without(policy.ExcludedHeaders) with { Origin = request.Origin }, lease.FencingToken, policy.KeepFor);
+    private AnswerToKeep ToKeep(KeptAnswer answer) =>
+        record.ToKeep(answer.Without(policy.ExcludedHeadersFor(request.IsOfOneBrowser)) with { Origin = request.Origin }, lease.FencingToken, policy.KeepFor);
 
     private sealed class CapturedResult(KeptAnswer answer, ReadOnlyMemory<byte> body) : IResult
     {

@@ -2,6 +2,8 @@ using System.Text.Encodings.Web;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.AspNetCore.Problems;
@@ -23,7 +25,7 @@ internal static class ProblemPage
         response.StatusCode = problem.Status!.Value;
 
         // If the application has its own error pages (app.UseStatusCodePages…), they are shown when the response has no body.
-        if (context.Features.Get<IStatusCodePagesFeature>() is { Enabled: true })
+        if (context.Features.Get<IStatusCodePagesFeature>() is { Enabled: true } && !HasNotFoundPage(context))
             return Task.CompletedTask;
 
         var (title, detail) = (HtmlEncoder.Default.Encode(problem.Title ?? ""), HtmlEncoder.Default.Encode(problem.Detail ?? ""));
@@ -31,6 +33,11 @@ internal static class ProblemPage
         return response.WriteAsync(
             $"<!DOCTYPE html><html lang=\"en\"><meta charset=\"utf-8\"><title>{title}</title><h1>{title}</h1><p>{detail}</p></html>", context.RequestAborted);
     }
+
+    // Blazor's template shows such a page for every status, and "Not Found" would mislead. The path that the middleware uses is not visible.
+    private static bool HasNotFoundPage(HttpContext context) =>
+        context.RequestServices.GetService<EndpointDataSource>()?.Endpoints.OfType<RouteEndpoint>()
+            .Any(static endpoint => endpoint.RoutePattern.RawText?.Trim('/').ToUpperInvariant() is "NOT-FOUND" or "NOTFOUND") is true;
 
     private static double Quality(IList<MediaTypeHeaderValue> accepted, Func<MediaTypeHeaderValue, bool> isMeant) =>
         accepted.Where(isMeant).Select(type => type.Quality ?? 1).DefaultIfEmpty().Max();

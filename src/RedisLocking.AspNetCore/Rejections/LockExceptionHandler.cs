@@ -23,7 +23,7 @@ internal sealed class LockExceptionHandler(LockRejections rejections) : IExcepti
 
             // From a MediatR request that an endpoint sent. The message names the placeholder and never contains the value.
             case LockTemplateValueException unusable:
-                await rejections.InvalidAsync(httpContext, StatusCodes.Status400BadRequest, unusable.Message).ConfigureAwait(false);
+                await rejections.InvalidAsync(httpContext, UnusableRequest.Of(unusable)!).ConfigureAwait(false);
                 return true;
 
             default:

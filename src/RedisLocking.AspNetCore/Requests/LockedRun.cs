@@ -6,6 +6,7 @@ using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Responses;
 using RedisLocking.AspNetCore.Transactions;
+using RedisLocking.Policies;
 using RedisLocking.Transactions;
 
 namespace RedisLocking.AspNetCore.Requests;
@@ -19,7 +20,7 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
     // Asking the request's services would create a scope for an endpoint that needs none.
     private readonly bool _keepsLocks = services?.IsService(typeof(ApplicationTransactions)) ?? true;
 
-    public async Task RunAsync(HttpContext context, RequestDelegate next, ILockLease lease, EndpointLock endpointLock)
+    public async Task RunAsync(HttpContext context, RequestDelegate next, ILockLease lease, RequestNames names, EndpointLock endpointLock)
     {
         var grantedAt = metrics.Now();
         var response = HeldResponse.HoldEndOf(context, _time);
@@ -28,6 +29,7 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
         var request = new RunningRequest(endpointLock.Tags.Route, logger)
         {
             Lease = lease,
+            Names = names,
             Policy = endpointLock.Policy,
             IsFenced = context.GetEndpoint() is { } endpoint && FencedEndpoints.Includes(endpoint),
             Transactions = _keepsLocks ? ApplicationTransactions.Of(context.RequestServices) : null,

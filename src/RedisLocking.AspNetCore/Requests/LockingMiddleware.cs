@@ -5,7 +5,7 @@ using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
-using RedisLocking.AspNetCore.Values;
+using RedisLocking.Policies;
 
 namespace RedisLocking.AspNetCore.Requests;
 
@@ -28,9 +28,16 @@ internal sealed class LockingMiddleware(
             return next(context);
 
         GuardedEndpoint.ThrowIfFenceIsOff(endpoint);
-        if (endpointLock.IsTakenBy(context.Request.Method))
-            return InvokeLockedAsync(context, endpointLock);
+        return endpointLock.IsTakenBy(context.Request.Method) ? InvokeLockedAsync(context, endpointLock) : RunWithoutLockAsync(context, endpointLock);
+    }
 
+    // A page shows a failed validation with status 200.
+    private static bool HasSucceeded(HttpResponse response) =>
+        response.StatusCode < StatusCodes.Status400BadRequest
+        && (response.StatusCode != StatusCodes.Status200OK || response.ContentType?.StartsWith("text/html", StringComparison.OrdinalIgnoreCase) is not true);
+
+    private Task RunWithoutLockAsync(HttpContext context, EndpointLock endpointLock)
+    {
         context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked, Lease: null));
         return next(context);
     }
@@ -39,6 +46,11 @@ internal sealed class LockingMiddleware(
     {
         if (await ReadNamesAsync(context, endpointLock).ConfigureAwait(false) is not { } names)
             return;
+        if (names is { All.Count: 0, Missing: { } missing })
+        {
+            await RunWithoutValueAsync(context, endpointLock, missing).ConfigureAwait(false);
+            return;
+        }
 
         var (tags, policy) = (endpointLock.Tags, endpointLock.Policy);
         var askedAt = metrics.Now();
@@ -51,8 +63,7 @@ internal sealed class LockingMiddleware(
         {
             metrics.Asked(tags, RequestResults.Proceeded, askedAt);
             logger.Proceeds(tags.Route, tags.Policy, failure);
-            context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked, Lease: null));
-            await next(context).ConfigureAwait(false);
+            await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);
             return;
         }
         catch (LockUnavailableException failure)
@@ -73,39 +84,39 @@ internal sealed class LockingMiddleware(
         if (lease is not null)
         {
             metrics.Asked(tags, RequestResults.Granted, askedAt);
-            await run.RunAsync(context, next, lease, endpointLock).ConfigureAwait(false);
+            await run.RunAsync(context, next, lease, names, endpointLock).ConfigureAwait(false);
             return;
         }
 
         metrics.Asked(tags, RequestResults.Conflict, askedAt);
         logger.Refused(tags.Route);
-        await rejections.ConflictAsync(context, policy.RetryAfter).ConfigureAwait(false);
+        await rejections.ConflictAsync(context, policy.RetryAfter, FindForm(endpointLock)).ConfigureAwait(false);
     }
 
-    private async ValueTask<LockName[]?> ReadNamesAsync(HttpContext context, EndpointLock endpointLock)
+    private Func<LockRejectedContext, Task>? FindForm(EndpointLock endpointLock) =>
+        endpointLock.Locked.ShowConflictInForm ? refusal => RefusedForms.ShowAsync(refusal, context => RunWithoutLockAsync(context, endpointLock)) : null;
+
+    // With a wrong placeholder, no request would ever take the lock.
+    private async Task RunWithoutValueAsync(HttpContext context, EndpointLock endpointLock, LockPlaceholder missing)
     {
-        int statusCode;
-        string why;
+        metrics.Count(endpointLock.Tags, RequestResults.NoValue);
+        await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);
+        if (HasSucceeded(context.Response) && endpointLock.IsFirstReport())
+            logger.SucceededWithoutValue(endpointLock.Tags.Route, missing.Text);
+    }
+
+    private async ValueTask<RequestNames?> ReadNamesAsync(HttpContext context, EndpointLock endpointLock)
+    {
         try
         {
-            return await endpointLock.ReadNamesAsync(context, _maxBodyBytes).ConfigureAwait(false);
+            return await endpointLock.Names.ReadAsync(context, _maxBodyBytes).ConfigureAwait(false);
         }
-        catch (LockTemplateValueException unusable)
+        catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
         {
-            (statusCode, why) = (StatusCodes.Status400BadRequest, unusable.Message);
+            metrics.Count(endpointLock.Tags, RequestResults.Invalid);
+            logger.RefusedInvalid(endpointLock.Tags.Route, unusable.StatusCode, unusable.Why);
+            await rejections.InvalidAsync(context, unusable).ConfigureAwait(false);
+            return null;
         }
-        catch (UnusableRequestException unusable)
-        {
-            (statusCode, why) = (unusable.StatusCode, unusable.Message);
-        }
-        catch (BadHttpRequestException unreadable)
-        {
-            (statusCode, why) = (unreadable.StatusCode, "The body cannot be read.");
-        }
-
-        metrics.Count(endpointLock.Tags, RequestResults.Invalid);
-        logger.RefusedInvalid(endpointLock.Tags.Route, statusCode, why);
-        await rejections.InvalidAsync(context, statusCode, why).ConfigureAwait(false);
-        return null;
     }
 }

@@ -38,15 +38,14 @@ internal sealed class EndpointGuard(MissingMiddleware missing) : MatcherPolicy, 
             candidates.ReplaceEndpoint(index, _guarded.GetOrAdd(endpoint, Guard, missing), candidate.Values);
 
             // UseAntiforgery reads a form before the supplied middleware can compare it with that of a repeated request.
-            var request = httpContext.Request;
-            if (missing.Supplies && IdempotentEndpoints.Effective(endpoint.Metadata) is not null && request.Headers.ContainsKey(KeyHeader.Name) && FormBody.IsForm(request))
-                request.EnableBuffering();
+            if (missing.Supplies && missing.MayHaveKey(endpoint, httpContext.Request) && FormBody.IsForm(httpContext.Request))
+                httpContext.Request.EnableBuffering();
         }
 
         return Task.CompletedTask;
     }
 
-    private static bool NeedsMiddleware(Endpoint endpoint) =>
+    public static bool NeedsMiddleware(Endpoint endpoint) =>
         EffectiveLock.Of(endpoint.Metadata) is not null || IdempotentEndpoints.Effective(endpoint.Metadata) is not null || FencedEndpoints.Includes(endpoint);
 
     // The target of a fallback or of a dynamic route has no route of its own.

@@ -39,6 +39,10 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
         return callers is null ? run : WithIdempotency(endpoint, callers, run);
     }
 
+    public bool MayHaveKey(Endpoint endpoint, HttpRequest request) =>
+        IdempotentEndpoints.Effective(endpoint.Metadata) is not null
+        && (request.Headers.ContainsKey(KeyHeader.Name) || services.GetService<IdempotentEndpoints>()?.Find(endpoint)?.Key is not null);
+
     /// <summary>The attributes of the endpoint whose services are missing too.</summary>
     public IEnumerable<AttributeWithoutReader> FindUnregistered(Endpoint endpoint)
     {

@@ -24,11 +24,12 @@ internal sealed class SetUpCheck(IServiceProvider services, MissingMiddleware mi
     {
         var endpoints = source.Endpoints.Select(services.GetRequiredService<RazorPages>().Load).ToList();
         AttributeWithoutReader.Refuse(services, endpoints.SelectMany(missing.FindUnregistered).Concat(endpoints.SelectMany(FastEndpointClasses.FindUnread)));
+        InteractivePages.Check(services, endpoints.Where(EndpointGuard.NeedsMiddleware));
         if (missing.Supplies)
             CheckSupplied(source, endpoints);
 
         var fenced = endpoints.Where(FencedEndpoints.Includes).Select(endpoint => services.GetRequiredService<FencedEndpoints>().FindMistake(endpoint)).OfType<string>();
-        if (endpoints.SelectMany(FencedEndpoints.FindHandlerMistakes).Concat(fenced).ToList() is { Count: > 0 } mistakes)
+        if (endpoints.SelectMany(FencedEndpoints.FindHandlerMistakes).Concat(fenced).Concat(ChosenRoutes.FindMistakes(source.Endpoints)).ToList() is { Count: > 0 } mistakes)
             throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
     }
 

@@ -33,11 +33,12 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
 
         // The middleware of the lock has entered a request that has one.
         var request = lease is null ? new RunningRequest(endpoint.Route, logger) { IsFenced = true } : null;
+        using var abort = new AbortWatch(context);
         KeptAnswer answer;
         try
         {
             request?.Enter();
-            answer = await CaptureAsync(context, endpoint, lease, pending).ConfigureAwait(false);
+            answer = await CaptureAsync(context, endpoint, lease, pending, abort).ConfigureAwait(false);
         }
         catch (LockException failure) when (failure is LockLostException or LockUnavailableException)
         {
@@ -49,7 +50,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
                 await rejections.UnavailableAsync(context, endpoint.Lock?.Policy.RetryAfter ?? UsualHint).ConfigureAwait(false);
             return;
         }
-        catch (OperationCanceledException) when (pending is null && context.HasClientHungUp())
+        catch (OperationCanceledException) when (pending is null && (abort.IsAborted || context.HasClientHungUp()))
         {
             context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
             return;
@@ -62,7 +63,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         await KeptAnswer.SendBodyAsync(context, answer.Body!.Value).ConfigureAwait(false);
     }
 
-    private static async Task<KeptAnswer> CaptureAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending)
+    private static async Task<KeptAnswer> CaptureAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending, AbortWatch abort)
     {
         if (context.WebSockets.IsWebSocketRequest)
             RefuseStream();
@@ -93,6 +94,11 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
                 await run.MarkAsync(pending.OutcomeUnknown, context.RequestAborted).ConfigureAwait(false);
             await endpoint.Run(context).ConfigureAwait(false);
             var answer = await captured.EndAsync().ConfigureAwait(false);
+
+            // A client that hangs up does not undo a handler that has succeeded. It never cancels the token of an idempotent request.
+            var stop = pending is not null || context.HasTimedOut() ? context.RequestAborted : CancellationToken.None;
+            if (abort.IsAborted || stop.IsCancellationRequested)
+                throw new OperationCanceledException(stop);
             ThrowIfCutOff(context, answer);
             if (!answer.IsSuccess)
                 return answer;
@@ -103,7 +109,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
                 return answer;
             }
 
-            await run.CommitAsync(pending?.ForTransaction(answer), context.RequestAborted).ConfigureAwait(false);
+            await run.CommitAsync(pending?.ForTransaction(answer), stop).ConfigureAwait(false);
             pending?.OnCommitted();
             return answer;
         }
@@ -112,11 +118,14 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             $"The endpoint '{endpoint.Route}' is [Fenced], so its answer waits for the commit. It cannot be a stream, or larger than {MaxAnswerMiB} MiB. Send it from another endpoint.");
     }
 
-    // Many results return as if they were complete when they are cancelled.
+    // Many results return as if they were complete when they are cancelled. One that enumerates may have done half of the work by then.
     private static void ThrowIfCutOff(HttpContext context, KeptAnswer answer)
     {
+        var hasHungUp = context.RequestAborted.IsCancellationRequested;
+        if (HttpMethods.IsHead(context.Request.Method) || !CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, hasHungUp, hasHungUp))
+            return;
+
         context.RequestAborted.ThrowIfCancellationRequested();
-        if (!HttpMethods.IsHead(context.Request.Method) && CutOffAnswers.IsCutOff(answer, context.Response.ContentLength, cancelledBeforeStart: false, cancelled: false))
-            throw new InvalidOperationException("The answer of a [Fenced] endpoint was cut off, perhaps by an exception that a filter swallowed. Nothing is committed.");
+        throw new InvalidOperationException("The answer of a [Fenced] endpoint was cut off, perhaps by an exception that a filter swallowed. Nothing is committed.");
     }
 }

@@ -27,7 +27,7 @@ internal sealed class JsonValue
     /// <summary>The scalar at the path, as text. Null if it is missing or null.</summary>
     /// <exception cref="UnusableRequestException">The body is not JSON.</exception>
     /// <exception cref="LockTemplateValueException">The value is an array or an object.</exception>
-    public string? Read(ReadOnlySpan<byte> body)
+    public SentText? Read(ReadOnlySpan<byte> body)
     {
         if (body.StartsWith(Encoding.UTF8.Preamble))
             body = body[Encoding.UTF8.Preamble.Length..];
@@ -51,7 +51,7 @@ internal sealed class JsonValue
         }
     }
 
-    private string? Find(Utf8JsonReader reader)
+    private SentText? Find(Utf8JsonReader reader)
     {
         for (var step = 0; step < _names.Length; step++)
         {
@@ -65,10 +65,10 @@ internal sealed class JsonValue
 
         return reader.TokenType switch
         {
-            JsonTokenType.String => reader.GetString(),
-            JsonTokenType.Number => Canonical(ref reader),
-            JsonTokenType.True => "true",
-            JsonTokenType.False => "false",
+            JsonTokenType.String => new SentText(reader.GetString()!, CultureInfo.InvariantCulture),
+            JsonTokenType.Number => Literal(Canonical(ref reader)),
+            JsonTokenType.True => Literal("true"),
+            JsonTokenType.False => Literal("false"),
             JsonTokenType.Null => null,
             _ => throw new LockTemplateValueException(_placeholder, "is an array or an object"),
         };
@@ -98,6 +98,8 @@ internal sealed class JsonValue
 
     private bool IsNamed(ref Utf8JsonReader reader, int step) =>
         reader.ValueTextEquals(_names[step]) || (_ignoresCase && string.Equals(reader.GetString(), _names[step], StringComparison.OrdinalIgnoreCase));
+
+    private static SentText Literal(string text) => new(text, CultureInfo.InvariantCulture, IsJsonLiteral: true);
 
     // 5, 5.0 and 5e0 are the same number for a handler, so they name the same lock.
     private static string Canonical(ref Utf8JsonReader reader)

@@ -1,12 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using RedisLocking.Policies;
 using RedisLocking.Transactions;
 
 namespace RedisLocking.Messages;
 
 /// <summary>The lock settings of a message type. Read once, and checked as far as possible without a message.</summary>
 [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
-internal sealed class LockedMessage
+internal sealed record LockedMessage
 {
     // For each template, its placeholders.
     private readonly PlaceholderPath[][] _paths;
@@ -21,14 +22,20 @@ internal sealed class LockedMessage
         _paths = [.. templates.Select(template => template.Placeholders.Select(placeholder => new PlaceholderPath(type, placeholder)).ToArray())];
     }
 
-    public Type Type { get; }
+    public Type Type { get; private init; }
 
     public LockPolicy Policy { get; }
 
     public bool ShareHeld { get; }
 
     /// <summary>Null if the message has no transaction of its own.</summary>
-    public IFencedWork? Fenced { get; }
+    public IFencedWork? Fenced { get; private init; }
+
+    /// <summary>The property of a wrapper with the message whose locks it takes. Null for other messages.</summary>
+    public PropertyInfo? Inner { get; private init; }
+
+    /// <summary>Whether a wrapper takes these locks for the message inside of it.</summary>
+    public bool IsForInner { get; private init; }
 
     /// <summary>Empty if the message is an <see cref="ILockedMessage"/>.</summary>
     public IReadOnlyList<LockTemplate> Templates { get; }
@@ -43,6 +50,10 @@ internal sealed class LockedMessage
             return type.IsFenced() ? throw new LockedMessageException(type, "it is [Fenced], but has no lock that could guard its transaction; add [Locked(\"order:{Id}\")]") : null;
 
         attribute ??= new LockedAttribute();
+        if (attribute.ShowConflictInForm)
+            throw new LockedMessageException(type, $"only a page has a form; remove {nameof(LockedAttribute.ShowConflictInForm)} from [Locked]");
+        if (attribute.Inner is { } inner)
+            return OfWrapper(type, attribute, inner);
         if (saysItself == attribute.Templates.Count > 0)
         {
             throw new LockedMessageException(type, saysItself
@@ -64,17 +75,29 @@ internal sealed class LockedMessage
         }
     }
 
-    /// <summary>Returns the names of the locks in the order in which they are written. Two may be equal.</summary>
-    /// <exception cref="LockTemplateValueException">A value of the message cannot be part of a name.</exception>
-    public LockName[] NamesOf(object message)
-    {
-        if (_paths.Length == 0)
-            return [((ILockedMessage)message).LockName];
+    /// <summary>These settings for a wrapper. The transaction still belongs to the message inside of it.</summary>
+    public LockedMessage TakenBy(Type wrapper) => this with { Type = wrapper, Fenced = null, IsForInner = true };
 
-        var names = new LockName[_paths.Length];
-        for (var index = 0; index < names.Length; index++)
-            names[index] = Format(Templates[index], _paths[index], message);
+    /// <exception cref="LockTemplateValueException">A value of the message cannot be part of a name.</exception>
+    public RequestNames NamesOf(object message)
+    {
+        var names = new RequestNames(Policy.WhenValueIsMissing);
+        if (_paths.Length == 0)
+            names.Add(((ILockedMessage)message).LockName);
+        for (var index = 0; index < _paths.Length; index++)
+            names.Add(Templates[index], Array.ConvertAll(_paths[index], path => path.Read(message)));
         return names;
+    }
+
+    private static LockedMessage OfWrapper(Type type, LockedAttribute attribute, string inner)
+    {
+        var isBare = attribute is { Templates.Count: 0, Policy: null, Wait: null, Ttl: null, MinHoldMilliseconds: 0, Permits: 0, ShareHeld: false, Methods: null }
+            and { Mode: LockMode.Exclusive, WhenValueIsMissing: WhenValueIsMissing.Reject };
+        if (!isBare || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced())
+            throw new LockedMessageException(type, "it takes the locks of the message inside of it, so names, settings and [Fenced] belong on that message");
+
+        var property = PlaceholderPath.Property(type, type, inner, $"{nameof(LockedAttribute.Inner)} of [Locked]");
+        return new LockedMessage(type, new LockPolicy(), shareHeld: false, fenced: null, templates: []) { Inner = property };
     }
 
     private static IFencedWork? FindFenced(Type type, LockPolicy policy) => type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Distinct().ToArray() switch
@@ -85,15 +108,4 @@ internal sealed class LockedMessage
         _ when policy.WhenUnavailable == WhenUnavailable.Proceed => throw new LockedMessageException(type, FencingRules.Proceeds),
         [var only] => (IFencedWork)only,
     };
-
-    private static LockName Format(LockTemplate template, PlaceholderPath[] paths, object message)
-    {
-        if (paths is [var only])
-            return template.Format(only.Read(message));
-
-        var texts = new string?[paths.Length];
-        for (var index = 0; index < texts.Length; index++)
-            texts[index] = paths[index].Read(message);
-        return template.Format(texts);
-    }
 }

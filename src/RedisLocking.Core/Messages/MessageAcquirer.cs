@@ -16,7 +16,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
 
     private LockPolicy Policy => settings.Policy;
 
-    /// <summary>Returns the lease, or the conflict. Returns neither if the policy is to proceed without the store.</summary>
+    /// <summary>Returns the lease, or the conflict. Returns neither if the policy is to proceed without the store or a value.</summary>
     /// <param name="message">The message.</param>
     /// <param name="transaction">The transaction in which the message has its turn. The lease guards it.</param>
     /// <param name="kept">Keeps the lease until the transaction around the message has ended.</param>
@@ -24,13 +24,16 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
     public async ValueTask<MessageAttempt> TryAcquireAsync(object message, OpenTransaction? transaction, KeptLeases? kept, CancellationToken cancellationToken)
     {
         var names = settings.NamesOf(message);
+        if (names.All.Count == 0)
+            return default;
+
         var shared = FindHeld(names);
         MessageAttempt attempt;
         try
         {
             attempt = shared is null && kept is null
-                ? ToAttempt(await _locks.TryAcquireAsync(names, cancellationToken).ConfigureAwait(false))
-                : await AcquireOthersAsync([.. names.Distinct()], shared ?? [], kept, cancellationToken).ConfigureAwait(false);
+                ? ToAttempt(await _locks.TryAcquireAsync(names.All, cancellationToken).ConfigureAwait(false))
+                : await AcquireOthersAsync([.. names.All.Distinct()], shared ?? [], kept, cancellationToken).ConfigureAwait(false);
         }
         catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed)
         {
@@ -40,21 +43,33 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
 
         if (transaction is not null && attempt.Lease is { } lease)
             await GuardAsync(transaction, lease, cancellationToken).ConfigureAwait(false);
-        return attempt;
+        return attempt with { Names = names };
     }
 
-    private List<ILockLease>? FindHeld(LockName[] names)
+    // Before 0.4, two spellings were two locks, so a program could nest them without ShareHeld.
+    private static bool WasOtherLock(LockName name, RequestNames names)
+    {
+        var isRespelled = names.IsRespelled(name);
+        for (var request = RunningRequest.Innermost; request is not null; request = request.Around)
+            isRespelled |= request.Names?.IsRespelled(name) is true;
+        return isRespelled;
+    }
+
+    private static bool IsTakenByWrapper(LockName name) => RunningRequest.Innermost is { IsWrapper: true, Names: { } taken } && taken.All.Contains(name);
+
+    private List<ILockLease>? FindHeld(RequestNames names)
     {
         List<ILockLease>? held = null;
-        foreach (var name in names)
+        foreach (var name in names.All)
         {
             if (_flow.Find(name) is not { } lease)
                 continue;
-            if (!settings.ShareHeld)
+            if (!settings.ShareHeld && !IsTakenByWrapper(name))
             {
                 if (Policy.Permits > 0)
                     continue; // The request takes another permit. Permits of one semaphore do not wait for each other.
-                throw new LockHeldByFlowException(name, $"With {nameof(LockedAttribute.ShareHeld)} = true in its [Locked], request {settings.Type.FullName} runs under that lease.");
+                if (!WasOtherLock(name, names))
+                    throw new LockHeldByFlowException(name, $"With {nameof(LockedAttribute.ShareHeld)} = true in its [Locked], request {settings.Type.FullName} runs under that lease.");
             }
 
             (held ??= []).Add(SharedLease.Of(lease, LockAccess.Of(Policy), $"Request {settings.Type.FullName}"));
@@ -111,4 +126,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
 }
 
 /// <summary>The result of an attempt to take a message's locks.</summary>
-internal readonly record struct MessageAttempt(ILockLease? Lease, LockConflictException? Conflict);
+internal readonly record struct MessageAttempt(ILockLease? Lease, LockConflictException? Conflict)
+{
+    public RequestNames? Names { get; init; }
+}

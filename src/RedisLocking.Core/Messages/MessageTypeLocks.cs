@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Transactions;
@@ -6,10 +7,11 @@ namespace RedisLocking.Messages;
 
 /// <summary>Runs work under the locks of messages of one type, as their policy says, and in their transaction.</summary>
 [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
-internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, ILogger? logger)
+internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger)
 {
     private readonly MessageAcquirer _acquirer = new(settings, provider, logger);
     private readonly LockLeaseAccessor _flow = new();
+    private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _ofInner = new();
     private bool _isSetUpChecked;
 
     public LockPolicy Policy => settings.Policy;
@@ -19,7 +21,13 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     /// <summary>Returns null if messages of this type have no lock.</summary>
     /// <exception cref="LockedMessageException">The lock of the type is wrong.</exception>
     public static MessageTypeLocks? Find(Type type, ILockProvider locks, LockPolicies? policies, ILogger? logger) =>
-        LockedMessage.Find(type, policies ?? new LockPolicies()) is { } settings ? new MessageTypeLocks(settings, locks, logger) : null;
+        LockedMessage.Find(type, policies ?? new LockPolicies()) is { } settings ? new MessageTypeLocks(settings, locks, policies, logger) : null;
+
+    /// <summary>The locks to take, and the message that names them. Null for a wrapper around a message without a lock.</summary>
+    public (MessageTypeLocks Locks, object Message)? Unwrap(object message) =>
+        settings.Inner is null ? (this, message)
+        : settings.Inner.GetValue(message) is { } inner ? _ofInner.GetOrAdd(inner.GetType(), FindForInner)?.Unwrap(inner)
+        : null;
 
     /// <summary>Acquires the locks, runs the work, and releases them.</summary>
     /// <param name="message">The message.</param>
@@ -29,7 +37,9 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     /// <param name="cancellationToken">Cancels the wait and the work.</param>
     public Task<TResult> RunAsync<TResult>(
         object message, IServiceProvider? scope, Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict, CancellationToken cancellationToken) =>
-        TransactionFlow.Exists ? RunInTurnAsync(message, scope, work, onConflict, cancellationToken) : RunLockedAsync(message, scope, null, work, onConflict, cancellationToken);
+        Unwrap(message) is not var (locks, named) ? work(cancellationToken)
+        : TransactionFlow.Exists ? locks.RunInTurnAsync(named, scope, work, onConflict, cancellationToken)
+        : locks.RunLockedAsync(named, scope, null, work, onConflict, cancellationToken);
 
     /// <summary>For a stream. It has the turn only while it acquires, because its reader may send other requests between two items.</summary>
     public async ValueTask<MessageAttempt> TryAcquireAsync(object message, IServiceProvider? scope, CancellationToken cancellationToken)
@@ -46,8 +56,15 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         }
     }
 
-    public RunningRequest RequestUnder(ILockLease lease, ApplicationTransactions? transactions) =>
-        new(settings.Type.FullName!, logger) { Lease = lease, Policy = Policy, IsFenced = IsFenced, Transactions = transactions };
+    public RunningRequest RequestUnder(MessageAttempt granted, ApplicationTransactions? transactions) => new(settings.Type.FullName!, logger)
+    {
+        Lease = granted.Lease,
+        Names = granted.Names,
+        Policy = Policy,
+        IsFenced = IsFenced,
+        IsWrapper = settings.IsForInner,
+        Transactions = transactions,
+    };
 
     /// <summary>Runs the current flow under the lease of the request.</summary>
     public IDisposable Enter(RunningRequest request)
@@ -56,6 +73,9 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         var lease = request.Lease!;
         return _flow.Enter(lease, lease.Parts is { Count: > 1 } ? lease.Singles() : lease.Parts);
     }
+
+    private MessageTypeLocks? FindForInner(Type inner) =>
+        LockedMessage.Find(inner, policies ?? new LockPolicies()) is { } found ? new MessageTypeLocks(found.TakenBy(settings.Type), provider, policies, logger) : null;
 
     private async Task<TResult> RunInTurnAsync<TResult>(
         object message, IServiceProvider? scope, Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict, CancellationToken cancellationToken)
@@ -80,13 +100,14 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         object message, IServiceProvider? scope, OpenTransaction? around, Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict, CancellationToken cancellationToken)
     {
         var transactions = ApplicationTransactions.Of(scope);
-        var (lease, conflict) = await _acquirer.TryAcquireAsync(message, around, around?.Kept ?? transactions?.Kept, cancellationToken).ConfigureAwait(false);
+        var attempt = await _acquirer.TryAcquireAsync(message, around, around?.Kept ?? transactions?.Kept, cancellationToken).ConfigureAwait(false);
+        var (lease, conflict) = attempt;
         if (conflict is not null)
             return onConflict is null ? throw conflict : onConflict(conflict);
         if (lease is null)
-            return await work(cancellationToken).ConfigureAwait(false);
+            return await (IsFenced ? RunUnguardedAsync(message, scope!, around, work, cancellationToken) : work(cancellationToken)).ConfigureAwait(false);
 
-        var request = RequestUnder(lease, transactions);
+        var request = RequestUnder(attempt, transactions);
         try
         {
             using var held = new LeaseWatch(lease, Policy.WhenLost, cancellationToken);
@@ -116,8 +137,24 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         }
     }
 
+    // A fenced message that proceeds without a value still commits all or nothing.
+    private async Task<TResult> RunUnguardedAsync<TResult>(
+        object message, IServiceProvider scope, OpenTransaction? around, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
+    {
+        var request = RequestUnder(granted: default, transactions: null);
+        try
+        {
+            request.Enter();
+            return await RunFencedAsync(message, settings.Fenced!, scope, around, lease: null, work, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            request.End();
+        }
+    }
+
     private Task<TResult> RunFencedAsync<TResult>(
-        object message, IFencedWork fenced, IServiceProvider scope, OpenTransaction? around, ILockLease lease, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
+        object message, IFencedWork fenced, IServiceProvider scope, OpenTransaction? around, ILockLease? lease, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
     {
         if (around?.Find(fenced) is { } open)
             return open.JoinAsync(() => work(cancellationToken));
@@ -133,7 +170,8 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         async Task<TResult> WorkAndCommitAsync()
         {
             var result = await work(cancellationToken).ConfigureAwait(false);
-            await run.CommitAsync(answer: null, cancellationToken).ConfigureAwait(false);
+            var isStopped = cancellationToken.IsCancellationRequested && !HttpCaller.HasHungUpOn(scope);
+            await run.CommitAsync(answer: null, isStopped ? cancellationToken : CancellationToken.None).ConfigureAwait(false);
             MessageCommits.Add(message.GetType());
             return result;
         }

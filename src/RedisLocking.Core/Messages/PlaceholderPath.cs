@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
-using System.Runtime.CompilerServices;
+using RedisLocking.Policies;
 
 namespace RedisLocking.Messages;
 
@@ -15,9 +15,11 @@ internal sealed class PlaceholderPath
     public const string ReadsProperties = "The properties that a lock template names are found by reflection.";
 
     private static readonly Type[] Dates = [typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly)];
+    private static readonly Type[] WithSpellings = [typeof(bool), typeof(decimal), typeof(double), typeof(float), typeof(DateTime), typeof(DateTimeOffset)];
 
     private readonly List<MethodInvoker> _getters = [];
     private readonly bool _isFormattable;
+    private readonly bool _hasSpellings;
     private readonly string? _format;
 
     /// <exception cref="LockedMessageException">The path does not exist, or its value is not a single value.</exception>
@@ -29,41 +31,36 @@ internal sealed class PlaceholderPath
         var type = message;
         foreach (var name in placeholder.Path.Split('.'))
         {
-            var property = FindProperty(type, name)
-                ?? throw new LockedMessageException(message, $"{placeholder} asks for '{name}'; {type.Name} has {Properties(type)}");
+            var property = Property(message, type, name, placeholder.Text);
             _getters.Add(MethodInvoker.Create(property.GetMethod!));
             type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
         }
 
         _isFormattable = type.IsAssignableTo(typeof(IFormattable));
+        _hasSpellings = WithSpellings.Contains(type);
         _format = Dates.Contains(type) ? "O" : null;
-        if (type.IsByRefLike || (!_isFormattable && type != typeof(string) && !SaysItself(type)))
+        if (type.IsByRefLike || !ValueText.ExistsFor(type))
             throw new LockedMessageException(message, $"{placeholder} is a {type.Name}, which is not a single value; name a part of it: {{{placeholder.Path}.…}}, where it has {Properties(type)}");
     }
 
-    /// <summary>Returns the text of the value, or null if there is none.</summary>
-    public string? Read(object message)
+    /// <exception cref="LockedMessageException">The type has no such property.</exception>
+    public static PropertyInfo Property(Type message, Type type, string name, string asker) =>
+        Readable(type).FirstOrDefault(property => property.Name == name)
+        ?? throw new LockedMessageException(message, $"{asker} asks for '{name}'; {type.Name} has {Properties(type)}");
+
+    public PlaceholderValue Read(object message)
     {
         var value = message;
         foreach (var getter in _getters)
         {
             value = getter.Invoke(value);
             if (value is null)
-                return null;
+                return default;
         }
 
-        return _isFormattable ? ((IFormattable)value).ToString(_format, CultureInfo.InvariantCulture) : value.ToString();
+        var former = _isFormattable ? ((IFormattable)value).ToString(_format, CultureInfo.InvariantCulture) : value.ToString();
+        return new PlaceholderValue(_hasSpellings ? ValueText.Of(value) : former, former);
     }
-
-    // The generated ToString of a record changes when a property is added to it.
-    private static bool SaysItself(Type type) =>
-        type.GetMethod(nameof(ToString), Type.EmptyTypes) is { } method
-        && method.DeclaringType != typeof(object)
-        && method.DeclaringType != typeof(ValueType)
-        && method.GetCustomAttribute<CompilerGeneratedAttribute>() is null;
-
-    private static PropertyInfo? FindProperty(Type type, string name) =>
-        Readable(type).FirstOrDefault(property => property.Name == name);
 
     private static string Properties(Type type)
     {

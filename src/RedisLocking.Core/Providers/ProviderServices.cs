@@ -24,6 +24,7 @@ internal static class ProviderServices
 
         ScopeIdentity.Add(services);
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();
+        services.TryAddSingleton<IAfterCommit, AfterCommit>();
         services.TryAddSingleton<IMessageLocks>(static provider => new MessageLocks(
             provider, provider.GetRequiredService<ILockProvider>(), provider.GetService<IOptions<LockPolicies>>()?.Value, provider.GetService<ILoggerFactory>()));
     }

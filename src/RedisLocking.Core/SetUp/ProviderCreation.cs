@@ -13,8 +13,9 @@ internal sealed class ProviderCreation(object? key, bool callsApplication)
     private readonly object? _key = key;
     private volatile bool _mayBlock = callsApplication;
 
-    /// <summary>Whether asking for the provider would call the application's factory, or wait for it.</summary>
-    public static bool MayBlock(IServiceProvider services, object? key = null) => Find(services, key) is { _mayBlock: true };
+    /// <summary>Whether asking for the provider would call the application's factory, or wait for it. During a build there may be no Redis at all.</summary>
+    public static bool MayBlock(IServiceProvider services, object? key = null) =>
+        Find(services, key) is { } creation && (creation._mayBlock || BuildTime.IsNow);
 
     /// <summary>Records that the factory has returned a client.</summary>
     public static void OnConnected(IServiceProvider services, object? key) => Find(services, key)?._mayBlock = false;

@@ -32,6 +32,9 @@ internal abstract class ApplicationTransactions
     /// <summary>Where a request that begins now finds the leases of earlier ones, and leaves its own. Null if no open transaction is known.</summary>
     public KeptLeases? Kept => _kept is { HasEnded: false } kept ? kept : Ambient is { } ambient ? KeptBy(ambient) : null;
 
+    /// <summary>Whether a context of the scope has an open transaction.</summary>
+    public abstract bool IsAnyOpen { get; }
+
     public static ApplicationTransactions? Of(IServiceProvider? scope) => (ApplicationTransactions?)Find(scope, typeof(ApplicationTransactions));
 
     /// <summary>Call it in the flow of a request before its handler. It throws if the lease may not work in an open transaction.</summary>

@@ -37,6 +37,8 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
             if (_flow is not null && outer is null)
                 await _flow.Transaction.Kept.ReleaseAsync().ConfigureAwait(false);
             _flow?.End();
+            if (_flow?.Transaction is { } ended)
+                await ended.LaterWork.EndAsync(ended.HasCommitted).ConfigureAwait(false);
         }
 
         async Task<TResult> RunGuardedAsync(IFencedTransaction database)

@@ -28,6 +28,13 @@ internal sealed class OpenTransaction
     /// <summary>The leases of nested requests. The transactions of one scope share them, and the outermost releases them.</summary>
     public KeptLeases Kept { get; }
 
+    public LaterWork LaterWork { get; } = new();
+
+    /// <inheritdoc cref="IJoinsTransactions.IsJoined"/>
+    public bool IsJoined => _database is IJoinsTransactions { IsJoined: true };
+
+    public bool HasCommitted { get; private set; }
+
     public static LockUnavailableException Unavailable(ILockLease lease, Exception failure) =>
         new(lease.Name, $"The transaction under lock '{lease.Name}' failed in its database: {failure.Message}", failure);
 
@@ -116,6 +123,7 @@ internal sealed class OpenTransaction
 
             _isCommitSent = true;
             await _database.CommitAsync().ConfigureAwait(false);
+            HasCommitted = true;
         }
         catch (Exception failure) when (DatabaseErrors.IsOutage(failure) && (!_isCommitSent || MayRepeat(failure, answer)) && _leases is [var lease, ..])
         {

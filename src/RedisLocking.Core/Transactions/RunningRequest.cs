@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Transactions;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Policies;
 
 namespace RedisLocking.Transactions;
 
@@ -28,7 +29,12 @@ internal sealed class RunningRequest(string name, ILogger? logger)
     /// <summary>Null if the request has no lock of its own.</summary>
     public ILockLease? Lease { get; init; }
 
+    public RequestNames? Names { get; init; }
+
     public LockPolicy? Policy { get; init; }
+
+    /// <summary>Whether the request has taken its locks for the message inside of it.</summary>
+    public bool IsWrapper { get; init; }
 
     /// <summary>Whether the request has a fenced transaction, whose guard makes the next holder wait for the commit.</summary>
     public bool IsFenced { get; init; }

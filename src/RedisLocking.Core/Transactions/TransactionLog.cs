@@ -9,4 +9,7 @@ internal static partial class TransactionLog
         "The lock of {Request} is released while {Transaction} is still open, so the next holder may not see its writes. Take the lock outside "
         + "of the transaction, or call AddFencing<TContext>(options => options.GuardOwnTransactions = true), which keeps it until the commit")]
     public static partial void LockEndsBeforeCommit(ILogger logger, string request, string transaction);
+
+    [LoggerMessage(108, LogLevel.Error, "Work that waited for a commit has failed. The request is committed, and the work is not repeated")]
+    public static partial void WorkAfterCommitFailed(this ILogger logger, Exception failure);
 }

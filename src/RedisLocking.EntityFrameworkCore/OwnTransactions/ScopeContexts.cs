@@ -12,6 +12,8 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 {
     private readonly ConcurrentQueue<Type> _created = [];
 
+    public override bool IsAnyOpen => WithOpenTransaction().Any();
+
     /// <summary>Call it when the options of a context are built.</summary>
     public static void NoteOptions(IServiceProvider services, Type context)
     {

@@ -18,7 +18,7 @@ namespace RedisLocking.EntityFrameworkCore.Requests;
 /// </summary>
 /// <param name="watch">The watch of the transaction.</param>
 /// <param name="own">The transaction, if it was begun for the handler.</param>
-internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? own) : IFencedTransaction, IAnswerMarker
+internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? own) : IFencedTransaction, IAnswerMarker, IJoinsTransactions
 {
     private const string Savepoint = "fenced_handler", FailedTransaction = "25P02";
 
@@ -28,6 +28,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     private bool _isProven;
 
     public bool HasCommitted { get; private set; }
+
+    public bool IsJoined => own is null;
 
     private DbContext Context => watch.Context;
 

@@ -41,14 +41,15 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
     /// <exception cref="LockTemplateValueException">A value of the request cannot be part of a lock's name.</exception>
     /// <exception cref="LockHeldByFlowException">The flow that reads the stream already holds the lock.</exception>
     public IAsyncEnumerable<TResponse> Handle(TRequest request, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        _locks is null ? next() : StreamLockedAsync(_locks, request, next, cancellationToken);
+        _locks?.Unwrap(request) is var (locks, named) ? StreamLockedAsync(locks, named, next, cancellationToken) : next();
 
     private static async IAsyncEnumerable<TResponse> StreamLockedAsync(
-        MessageTypeLocks locks, TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
+        MessageTypeLocks locks, object request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var scope = SenderScope<TRequest>.Current;
         var transactions = ApplicationTransactions.Of(scope);
-        var (lease, conflict) = await locks.TryAcquireAsync(request, scope, cancellationToken).ConfigureAwait(false);
+        var attempt = await locks.TryAcquireAsync(request, scope, cancellationToken).ConfigureAwait(false);
+        var (lease, conflict) = attempt;
         if (conflict is not null)
             throw conflict;
 
@@ -59,7 +60,7 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
             yield break;
         }
 
-        var running = locks.RequestUnder(lease, transactions);
+        var running = locks.RequestUnder(attempt, transactions);
         try
         {
             using var held = new LeaseWatch(lease, locks.Policy.WhenLost, cancellationToken);

@@ -7,6 +7,7 @@ using RedisLocking.Configuration;
 using RedisLocking.DependencyInjection;
 using RedisLocking.Optimistic;
 using RedisLocking.Optimistic.Configuration;
+using RedisLocking.SetUp;
 using StackExchange.Redis;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -118,7 +119,8 @@ public static class RedisOptimisticServiceCollectionExtensions
 
     private static Action<RedisStoreOptions> With(string connectionString, Action<RedisStoreOptions>? configure)
     {
-        ArgumentNullException.ThrowIfNull(connectionString);
+        if (!BuildTime.IsNow)
+            ArgumentNullException.ThrowIfNull(connectionString);
         return options =>
         {
             options.ConnectionString = connectionString;

@@ -150,7 +150,8 @@ public static class RedisLockingServiceCollectionExtensions
 
     private static Action<RedisLockOptions> With(string connectionString, Action<RedisLockOptions>? configure)
     {
-        ArgumentNullException.ThrowIfNull(connectionString);
+        if (!BuildTime.IsNow)
+            ArgumentNullException.ThrowIfNull(connectionString);
         return options =>
         {
             options.ConnectionString = connectionString;

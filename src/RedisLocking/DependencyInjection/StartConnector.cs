@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using RedisLocking.Scripting;
+using RedisLocking.SetUp;
 
 namespace RedisLocking.DependencyInjection;
 
@@ -35,6 +36,9 @@ internal sealed class StartConnector(IServiceProvider services) : IHostedService
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
+        if (BuildTime.IsNow)
+            return;
+
         // On the thread pool, because a factory of the application may block while it connects.
         var connecting = Task.WhenAll(services.GetServices<Wanted>().Select(wanted => TryAsync(Task.Run(() => ConnectAsync(wanted), cancellationToken))));
         await TryAsync(connecting.WaitAsync(LongestDelay, TimeProvider.System, cancellationToken)).ConfigureAwait(false);

@@ -174,5 +174,5 @@ public sealed class RejectionTests
     }
 
     private static Task<TestApp> StartAsync(Action<LockingOptions>? locking = null, Action<IServiceCollection>? services = null) =>
-        TestApp.StartAsync(app => app.MapPost("/orders/{id}", () => "").RequireLock("order:{id}"), locking, services);
+        TestApp.StartAsync(app => app.MapPost("/orders/{id}", (string id) => "").RequireLock("order:{id}"), locking, services);
 }

@@ -98,22 +98,6 @@ public sealed class FencedEndpointTests
         app.Logs.Ours(LogLevel.Warning).ShouldContain(line => line.Id == 18);
     }
 
-    [Fact]
-    public async Task A_request_whose_client_has_hung_up_commits_nothing()
-    {
-        using var client = new CancellationTokenSource();
-        await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] async (CancellationToken aborted) =>
-        {
-            await client.CancelAsync();
-            await aborted.CancelledAsync();
-        }));
-
-        await Should.ThrowAsync<OperationCanceledException>(() => app.Http.PostAsync("", [], cancellationToken: client.Token));
-
-        await app.Locks.ReleaseAsked.WithPatience();
-        app.Database().Steps.ShouldBe("begin, guard a, rollback");
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -89,7 +89,7 @@ public sealed class JsonValueTests
         Should.Throw<UnusableRequestException>(() => Value().Read(body));
     }
 
-    private static string? Read(string body, JsonSerializerOptions? options = null) => Value(options).Read(Encoding.UTF8.GetBytes(body));
+    private static string? Read(string body, JsonSerializerOptions? options = null) => Value(options).Read(Encoding.UTF8.GetBytes(body))?.Text;
 
     private static JsonValue Value(JsonSerializerOptions? options = null) =>
         new(LockTemplate.Parse("{body:id}").Placeholders[0], options ?? new JsonSerializerOptions(JsonSerializerDefaults.Web));

@@ -25,8 +25,12 @@ public sealed class RequestNamesTests
         {
             CultureInfo.CurrentCulture = new CultureInfo("") { NumberFormat = { NumberDecimalSeparator = ",", NegativeSign = "~" } };
 
-            Names(new Everything(-1.5m, Id, DayOfWeek.Monday, true, 'x', Day, DateOnly.FromDateTime(Day.DateTime), new Uri("https://a.b/c"), 7, new Code("z")))
-                .ShouldBe([$"-1.5#{Id}#Monday#True#x#2030-01-02T03%3A04%3A05.6780000+01%3A00#2030-01-02#https%3A%2F%2Fa.b%2Fc#7#code z"]);
+            Names(new Everything(-1.50m, Id, DayOfWeek.Monday, true, 'x', Day, DateOnly.FromDateTime(Day.DateTime), new Uri("https://a.b/c"), 7, new Code("z")))
+                .ShouldBe(
+                [
+                    $"-1.5#{Id}#Monday#true#x#2030-01-02T02%3A04%3A05.6780000Z#2030-01-02#https%3A%2F%2Fa.b%2Fc#7#code z",
+                    $"-1.50#{Id}#Monday#True#x#2030-01-02T03%3A04%3A05.6780000+01%3A00#2030-01-02#https%3A%2F%2Fa.b%2Fc#7#code z", // As before 0.4.
+                ]);
         }
         finally
         {
@@ -76,7 +80,7 @@ public sealed class RequestNamesTests
 
     private static string[] Names<TRequest>(TRequest request)
         where TRequest : notnull =>
-        [.. LockedMessage.Find(typeof(TRequest), new LockPolicies())!.NamesOf(request).Select(name => name.Value)];
+        [.. LockedMessage.Find(typeof(TRequest), new LockPolicies())!.NamesOf(request).All.Select(name => name.Value)];
 
     [Locked("register:{UserName|trim|lower}/{User.Email}/{User.Address.Town}")]
     public sealed record Register(string? UserName, User? User) : IRequest<string>;

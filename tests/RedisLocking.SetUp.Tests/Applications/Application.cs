@@ -17,6 +17,9 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
     /// <summary>A package that the application does not have.</summary>
     public string? Without { get; init; }
 
+    /// <summary>The name of the entry assembly.</summary>
+    public string Name { get; init; } = "Shop";
+
     public string Source => $$"""
         using System;
         using System.Linq;

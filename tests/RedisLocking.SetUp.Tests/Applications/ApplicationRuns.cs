@@ -42,13 +42,13 @@ internal static class ApplicationRuns
         var folder = Directory.CreateTempSubdirectory("redislocking-set-up-").FullName;
         try
         {
-            Compile(application).Emit(Path.Combine(folder, "Shop.dll")).Success.ShouldBeTrue();
-            File.Copy(Path.ChangeExtension(Tests.Location, "runtimeconfig.json"), Path.Combine(folder, "Shop.runtimeconfig.json"));
+            Compile(application).Emit(Path.Combine(folder, $"{application.Name}.dll")).Success.ShouldBeTrue();
+            File.Copy(Path.ChangeExtension(Tests.Location, "runtimeconfig.json"), Path.Combine(folder, $"{application.Name}.runtimeconfig.json"));
             foreach (var path in LibrariesOf(application).Select(library => library.FilePath!).Where(path => path.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)))
                 File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(path)), path);
 
             await using var redis = await RedisServer.StartAsync();
-            await using var process = ServerProcess.Start(folder, "dotnet", Path.Combine(folder, "Shop.dll"), redis.ConnectionString);
+            await using var process = ServerProcess.Start(folder, "dotnet", Path.Combine(folder, $"{application.Name}.dll"), redis.ConnectionString);
             await Eventually.BecomesTrueAsync(() => process.HasExited, "the application has ended");
             return process.Log.Trim();
         }
@@ -84,7 +84,7 @@ internal static class ApplicationRuns
 
     private static CSharpCompilation Compile(Application application)
     {
-        var compilation = CSharpCompilation.Create("Shop", [CSharpSyntaxTree.ParseText(application.Source)], LibrariesOf(application));
+        var compilation = CSharpCompilation.Create(application.Name, [CSharpSyntaxTree.ParseText(application.Source)], LibrariesOf(application));
         compilation.GetDiagnostics().Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error).ShouldBeEmpty();
         return compilation;
     }

@@ -15,9 +15,12 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
     /// <summary>The origin of an answer to this request.</summary>
     public AnswerOrigin Origin { get; } = Identity.OriginOf(Convert.ToBase64String(Own.Content));
 
+    /// <summary>Whether only the browser that has sent the request can get its answer.</summary>
+    public bool IsOfOneBrowser { get; private init; }
+
     /// <exception cref="UnusableRequestException">The body is larger than the policy allows.</exception>
     /// <exception cref="InvalidOperationException">Other middleware has read the form, and its body is gone.</exception>
-    public static async ValueTask<IdempotentRequest> ReadAsync(HttpContext context, IdempotentEndpoint endpoint, string caller, string clientKey, string tokenField)
+    public static async ValueTask<IdempotentRequest> ReadAsync(HttpContext context, IdempotentEndpoint endpoint, string caller, string clientKey, AntiforgeryOptions antiforgery)
     {
         var request = context.Request;
         if (FormBody.IsForm(request) && !request.Body.CanSeek && IsFormRead(context.Features))
@@ -32,11 +35,22 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         // The lengths in front keep the parts apart.
         var (route, identity) = (endpoint.Tags.Route, endpoint.Identity.Value);
         var parts = $"{caller.Length}:{caller}{request.Method} {route.Length}:{route}{clientKey}";
+        var browser = endpoint.Key is { IsInForm: true } && antiforgery.Cookie.Name is { } cookie ? request.Cookies[cookie] : null;
+        if (endpoint.Key is { IsInForm: true })
+        {
+            // A person who goes back and corrects a form sends the same hidden field with it.
+            var form = await ContentDigest.OfAsync(request, new RecordKey($"form {parts}"), body, antiforgery.FormFieldName).ConfigureAwait(false);
+            parts = $"form {Convert.ToBase64String(form)} {browser?.Length}:{browser}{parts}";
+        }
+
         var (shared, own) = (new RecordKey($"endpoint {parts}"), new RecordKey($"own {identity.Place.Length}:{identity.Place}{parts}"));
 
         // Both digests use the shared key, so that the one in an origin stays valid when the endpoint gets another name.
-        var content = await ContentDigest.OfAsync(request, shared, body, tokenField).ConfigureAwait(false);
-        return new IdempotentRequest(caller, identity, new RecordAddress(shared, ByteDigest.Of(request, shared, body.Span)), new RecordAddress(own, content));
+        var content = await ContentDigest.OfAsync(request, shared, body, antiforgery.FormFieldName).ConfigureAwait(false);
+        return new IdempotentRequest(caller, identity, new RecordAddress(shared, ByteDigest.Of(request, shared, body.Span)), new RecordAddress(own, content))
+        {
+            IsOfOneBrowser = !string.IsNullOrEmpty(browser),
+        };
     }
 
     // After a wrong antiforgery token, the form itself must not be asked for.

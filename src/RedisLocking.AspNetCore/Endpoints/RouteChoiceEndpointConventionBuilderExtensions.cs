@@ -1,0 +1,26 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.AspNetCore.Routing.Patterns;
+using RedisLocking.AspNetCore.Endpoints;
+
+namespace Microsoft.AspNetCore.Builder;
+
+/// <summary>For endpoints and pages that other code maps together, such as those of ASP.NET Core Identity.</summary>
+public static class RouteChoiceEndpointConventionBuilderExtensions
+{
+    /// <summary>Returns a builder for only these routes: <c>app.MapIdentityApi&lt;User&gt;().ForRoute("/register").RequireLock(…)</c>.</summary>
+    /// <param name="builder">What <c>MapIdentityApi</c>, <c>MapRazorPages</c>, <c>MapRazorComponents</c>, <c>MapControllers</c> or a similar call has returned.</param>
+    /// <param name="routes">Whole routes, with the prefixes of their groups. Case, constraints and optional parameters do not count.</param>
+    /// <remarks>The start fails if a route matches no endpoint, or if a chosen page or action has another route that is not chosen.</remarks>
+    /// <exception cref="ArgumentException">There is no route.</exception>
+    public static IEndpointConventionBuilder ForRoute(this IEndpointConventionBuilder builder, [StringSyntax("Route")] params string[] routes)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(routes);
+        if (routes.Length == 0)
+            throw new ArgumentException("ForRoute needs a route, such as \"/register\".", nameof(routes));
+
+        var chosen = new ChosenRoutes(builder, routes.Select(static route => RoutePatternFactory.Parse(route)));
+        builder.WithMetadata(chosen);
+        return chosen;
+    }
+}

@@ -1,0 +1,30 @@
+using Microsoft.AspNetCore.Components;
+using Microsoft.AspNetCore.Components.Endpoints;
+using Microsoft.AspNetCore.Components.Endpoints.Infrastructure;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Diagnostics;
+
+namespace RedisLocking.AspNetCore.SetUp;
+
+/// <summary>Warns of attributes on Blazor pages whose clicks are no HTTP requests to their endpoint.</summary>
+internal static class InteractivePages
+{
+    public static void Check(IServiceProvider services, IEnumerable<Endpoint> guarded)
+    {
+        var pages = guarded.Select(static endpoint => endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type).OfType<Type>().Distinct().ToList();
+        if (pages.Count == 0 || services.GetService<ILoggerFactory>()?.CreateLogger(typeof(InteractivePages).FullName!) is not { } logger)
+            return;
+
+        // The render mode of the router or of a child is code in a .razor file, which no metadata shows.
+        var hasRenderModes = services.GetServices<RenderModeEndpointProvider>().Any();
+        foreach (var page in pages)
+        {
+            if (page.IsDefined(typeof(RenderModeAttribute), inherit: true))
+                logger.PageIsInteractive(page.FullName!);
+            else if (hasRenderModes && !page.IsDefined(typeof(ExcludeFromInteractiveRoutingAttribute), inherit: true))
+                logger.PageMayBeInteractive(page.FullName!);
+        }
+    }
+}

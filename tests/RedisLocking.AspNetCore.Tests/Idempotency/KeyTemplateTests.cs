@@ -1,0 +1,65 @@
+using System.Net;
+using System.Net.Http.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Mvc.ApiExplorer;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+public sealed class KeyTemplateTests
+{
+    private int _runs;
+
+    [Theory]
+    [InlineData("{header:x-requestid}")]
+    [InlineData("{body:id}")]
+    public async Task A_request_runs_once_for_the_key_that_the_template_names(string key)
+    {
+        await using var app = await StartAsync(new IdempotentAttribute { Key = key });
+
+        int[] answers = [await RunAsync(app, "a"), await RunAsync(app, "b"), await RunAsync(app, "a")];
+
+        answers.ShouldBe([1, 2, 1]);
+        (await SendAsync(app, "a", amount: 2)).StatusCode.ShouldBe(HttpStatusCode.UnprocessableEntity);
+    }
+
+    [Fact]
+    public async Task A_request_without_its_key_is_told_where_the_key_belongs()
+    {
+        await using var app = await StartAsync(new IdempotentAttribute { Key = "{header:x-requestid}" });
+
+        (await (await SendAsync(app, "")).ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldBe("The value of {header:x-requestid} is missing or empty.");
+        app.Services.GetRequiredService<IApiDescriptionGroupCollectionProvider>().ApiDescriptionGroups.Items.Single().Items.Single()
+            .ParameterDescriptions.Select(parameter => parameter.Name).ShouldBe(["payment", "x-requestid"]);
+    }
+
+    [Theory]
+    [InlineData("{header:x-requestid}")]
+    [InlineData("{form:id}")]
+    public async Task Without_an_optional_key_each_request_runs(string key)
+    {
+        await using var app = await StartAsync(new IdempotentAttribute { Key = key, RequireKey = false });
+
+        (await RunAsync(app, ""), await RunAsync(app, "")).ShouldBe((1, 2));
+    }
+
+    [Theory]
+    [InlineData("x-requestid", "has no placeholder")]
+    [InlineData("{cookie:id}", "whose source 'cookie' is unknown")]
+    public async Task A_wrong_template_stops_the_start(string key, string mistake) =>
+        (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(new IdempotentAttribute { Key = key }))).Message.ShouldContain(mistake);
+
+    private static async Task<HttpResponseMessage> SendAsync(TestApp app, string id, int amount = 1)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "") { Headers = { { "x-requestid", id } }, Content = JsonContent.Create(new Payment(id, amount)) };
+        return await app.Http.SendAsync(request);
+    }
+
+    private static async Task<int> RunAsync(TestApp app, string id) => await (await SendAsync(app, id)).Content.ReadFromJsonAsync<int>();
+
+    private Task<TestApp> StartAsync(IdempotentAttribute idempotent) => TestApp.StartBareAsync(
+        app => app.MapPost("/", (Payment payment) => ++_runs).RequireIdempotency(idempotent), services => services.AddEndpointLocking().AddEndpointsApiExplorer());
+
+    public sealed record Payment(string Id, int Amount);
+}

@@ -1,0 +1,81 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Values;
+
+namespace RedisLocking.AspNetCore.Tests.Pages;
+
+/// <summary>What a person sees whose form meets a conflict.</summary>
+public sealed class ConflictInFormTests
+{
+    private const string TryAgain = "Try again in a moment.";
+
+    private static readonly LockedAttribute InForm = new("{form:Name}") { ShowConflictInForm = true };
+
+    [Fact]
+    public async Task A_Razor_page_keeps_what_was_typed_and_can_be_sent_again_even_if_it_runs_at_most_once()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app => app.MapRazorPages().RequireLock(InForm).RequireIdempotency(new IdempotencyPolicy { Key = "{form:__RequestVerificationToken}", AtMostOnce = true }),
+            services => OnlyPages.Add("/Join")(services.AddEndpointLocking().AddSingleton<SeenValue>()));
+        var form = await BrowserForm.OpenAsync(app, "join");
+
+        var page = await ShouldConflictAsync(app, form);
+
+        page.ShouldContain($"{TryAgain}</li>");
+        page.ShouldContain("value=\"ann\"");
+        app.Services.GetRequiredService<SeenValue>().Value.ShouldBeNull();
+        (await form.SendAsync("ann")).StatusCode.ShouldBe(HttpStatusCode.Redirect);
+    }
+
+    [Fact]
+    public async Task A_Blazor_page_is_shown_without_its_handler()
+    {
+        await using var app = await StartBlazorAsync(app => app.MapRazorComponents<Club>().ForRoute("/club").RequireLock(InForm));
+
+        var page = await ShouldConflictAsync(app, await BrowserForm.OpenAsync(app, "club"));
+
+        page.ShouldContain($"{TryAgain}</p>");
+        page.ShouldContain("nothing yet");
+    }
+
+    [Theory]
+    [InlineData("/not-found", TryAgain)]
+    [InlineData("/error", "own page")]
+    public async Task The_status_page_of_the_application_is_used_unless_it_says_not_found(string statusPage, string shown)
+    {
+        await using var app = await StartBlazorAsync(app =>
+        {
+            app.UseStatusCodePagesWithReExecute(statusPage);
+            app.Map(statusPage, () => "own page");
+            app.MapRazorComponents<Club>().ForRoute("/club").RequireLock("{form:Name}");
+        });
+
+        (await ShouldConflictAsync(app, await BrowserForm.OpenAsync(app, "club"))).ShouldContain(shown);
+    }
+
+    [Fact]
+    public async Task An_endpoint_that_cannot_show_a_form_without_the_lock_stops_the_start()
+    {
+        var failure = await Should.ThrowAsync<InvalidOperationException>(() => StartBlazorAsync(app =>
+        {
+            app.MapPost("/", () => { }).RequireLock(InForm);
+            app.MapRazorComponents<Club>().ForRoute("/club").RequireLock(new LockedAttribute("a") { ShowConflictInForm = true });
+        }));
+
+        failure.Message.ShouldContain("works only on a Razor Page or a Blazor page");
+        failure.Message.ShouldContain("Add Methods = [\"POST\"].");
+    }
+
+    private static Task<TestApp> StartBlazorAsync(Action<WebApplication> map) =>
+        TestApp.StartBareAsync(app => map((WebApplication)app.UseAntiforgery()), services => services.AddEndpointLocking().AddRazorComponents());
+
+    private static async Task<string> ShouldConflictAsync(TestApp app, BrowserForm form)
+    {
+        await using var held = await app.Locks.Mutex("ann").AcquireAsync(TimeSpan.Zero);
+        using var response = await form.SendAsync("ann");
+        response.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        return await response.Content.ReadAsStringAsync();
+    }
+}

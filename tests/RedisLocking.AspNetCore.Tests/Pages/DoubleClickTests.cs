@@ -1,0 +1,82 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Values;
+
+namespace RedisLocking.AspNetCore.Tests.Pages;
+
+/// <summary>The antiforgery token of a form is its idempotency key.</summary>
+public sealed class DoubleClickTests
+{
+    private static readonly IdempotencyPolicy Once = new() { Key = "{form:__RequestVerificationToken}", Wait = Timeout.InfiniteTimeSpan };
+
+    [Fact]
+    public async Task The_second_click_gets_the_redirect_and_the_cookie_of_the_first()
+    {
+        await using var app = await StartAsync(Once);
+        var (form, seen) = (await BrowserForm.OpenAsync(app, "join"), app.Services.GetRequiredService<SeenValue>());
+        Task<HttpResponseMessage>? second = null;
+        seen.Meanwhile = () => Task.FromResult(second = form.SendAsync("ann"));
+
+        using var first = await form.SendAsync("ann");
+        using var shown = await second!;
+
+        (shown.StatusCode, shown.Headers.Location, IsReplay(shown)).ShouldBe((HttpStatusCode.Redirect, first.Headers.Location, true));
+        shown.Headers.GetValues("Set-Cookie").ShouldBe(first.Headers.GetValues("Set-Cookie"));
+    }
+
+    [Fact]
+    public async Task A_policy_that_names_its_headers_keeps_no_cookie()
+    {
+        await using var app = await StartAsync(Once with { ExcludedHeaders = ["Set-Cookie"] });
+        var form = await BrowserForm.OpenAsync(app, "join");
+        await form.SendAsync("ann");
+
+        using var shown = await form.SendAsync("ann");
+
+        (IsReplay(shown), shown.Headers.Contains("Set-Cookie")).ShouldBe((true, false));
+    }
+
+    [Fact]
+    public async Task A_corrected_form_is_a_new_request()
+    {
+        await using var app = await StartAsync(Once);
+        var form = await BrowserForm.OpenAsync(app, "join");
+        await form.SendAsync("ann");
+
+        (await form.SendAsync("anna")).StatusCode.ShouldBe(HttpStatusCode.Redirect);
+        app.Services.GetRequiredService<SeenValue>().Value.ShouldBe("anna");
+    }
+
+    [Fact]
+    public async Task Another_browser_gets_neither_the_answer_nor_its_cookie()
+    {
+        await using var app = await StartAsync(Once);
+        var (form, other) = (await BrowserForm.OpenAsync(app, "join"), await BrowserForm.OpenAsync(app, "join"));
+        await form.SendAsync("ann");
+
+        using var shown = await (form with { Cookie = other.Cookie }).SendAsync("ann");
+
+        (shown.StatusCode, shown.Headers.Contains("Set-Cookie")).ShouldBe((HttpStatusCode.BadRequest, false));
+    }
+
+    [Fact]
+    public async Task A_Blazor_form_is_replayed_although_antiforgery_has_read_it()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Club>().RequireIdempotency(Once), services => services.AddEndpointLocking().AddRazorComponents());
+        var form = await BrowserForm.OpenAsync(app, "club");
+        await form.SendAsync("chess");
+
+        using var shown = await form.SendAsync("chess");
+
+        IsReplay(shown).ShouldBeTrue();
+        (await shown.Content.ReadAsStringAsync()).ShouldContain("chess under club:chess");
+    }
+
+    private static bool IsReplay(HttpResponseMessage response) => response.Headers.Contains("Idempotent-Replayed");
+
+    private static Task<TestApp> StartAsync(IdempotencyPolicy policy) => TestApp.StartBareAsync(
+        app => app.MapRazorPages().RequireIdempotency(policy), services => OnlyPages.Add("/Join")(services.AddEndpointLocking().AddSingleton<SeenValue>()));
+}

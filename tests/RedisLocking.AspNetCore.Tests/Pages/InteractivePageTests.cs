@@ -1,0 +1,41 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Components;
+using Microsoft.AspNetCore.Components.Web;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Tests.Hosting;
+
+namespace RedisLocking.AspNetCore.Tests.Pages;
+
+public sealed class InteractivePageTests
+{
+    [Theory]
+    [InlineData("/interactive", false, 21)]
+    [InlineData("/routed", true, 22)]
+    [InlineData("/routed", false, null)]
+    [InlineData("/static", true, null)]
+    public async Task The_start_says_if_clicks_may_bypass_the_lock(string route, bool hasRenderModes, int? warning)
+    {
+        await using var app = await TestApp.StartAsync(
+            app => app.MapRazorComponents<Club>().DisableLocking().ForRoute(route).RequireLock("a"),
+            services: services => _ = hasRenderModes ? services.AddRazorComponents().AddInteractiveServerComponents() : services.AddRazorComponents());
+
+        app.Logs.Ours(LogLevel.Warning).Select(line => (int?)line.Id).SingleOrDefault().ShouldBe(warning);
+        app.Logs.Ours(LogLevel.Warning).ShouldAllBe(line => line.Text.Contains(nameof(InteractivePageTests)) && line.Text.Contains("TryRunAsync"));
+    }
+
+    [Route("/interactive"), InteractiveServer]
+    public sealed class Interactive : ComponentBase;
+
+    [Route("/routed")]
+    public sealed class Routed : ComponentBase;
+
+    [Route("/static"), ExcludeFromInteractiveRouting]
+    public sealed class NeverInteractive : ComponentBase;
+
+    // The compiler makes such a class of "@rendermode InteractiveServer".
+    private sealed class InteractiveServerAttribute : RenderModeAttribute
+    {
+        public override IComponentRenderMode Mode => RenderMode.InteractiveServer;
+    }
+}

@@ -1,0 +1,15 @@
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.RazorPages;
+using RedisLocking.AspNetCore.Tests.Values;
+
+namespace RedisLocking.AspNetCore.Tests.Pages;
+
+/// <summary>Tests give it its routes and its locks.</summary>
+[IgnoreAntiforgeryToken]
+public sealed class SpelledModel(SeenValue seen) : PageModel
+{
+    [BindProperty]
+    public AllTypes Input { get; set; } = new();
+
+    public Task OnPostAsync() => seen.NoteAsync(ModelState.IsValid ? Input.Only() : null);
+}

@@ -1,0 +1,94 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Pages;
+
+namespace RedisLocking.AspNetCore.Tests.Values;
+
+public sealed class MissingValueTests
+{
+    private static readonly LockPolicy Proceed = new() { WhenValueIsMissing = WhenValueIsMissing.Proceed };
+
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("""{"email":null}""")]
+    [InlineData("""{"email":" "}""")]
+    [InlineData("null")]
+    [InlineData(null)]
+    public async Task Without_a_value_the_validation_of_the_application_answers(string? json)
+    {
+        await using var app = await StartRegistrationAsync();
+
+        using var response = await (json is null ? app.Http.PostAsync("", null) : app.Http.PostJsonAsync("", json));
+
+        (response.StatusCode, await response.Content.ReadAsStringAsync()).ShouldBe((HttpStatusCode.UnprocessableEntity, "no lease"));
+        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("""{"email":["a"]}""", "application/json", 400)]
+    [InlineData("""{"email":"a\tb"}""", "application/json", 400)]
+    [InlineData("""{"email":"a" """, "application/json", 400)]
+    [InlineData("""{"email":"a"}""", "text/plain", 415)]
+    public async Task A_value_that_the_handler_might_read_never_goes_on_without_its_lock(string body, string type, int status)
+    {
+        await using var app = await StartRegistrationAsync();
+
+        await (await app.Http.PostJsonAsync("", body, type)).ProblemAsync((HttpStatusCode)status);
+    }
+
+    [Theory]
+    [InlineData("spelled", "Input.Text=", 200)]
+    [InlineData("spelled", "Text=a", 400)]
+    [InlineData("spelled?Input.Text=a", "", 400)]
+    public async Task Nor_does_one_that_MVC_finds_under_another_key(string path, string form, int status)
+    {
+        await using var app = await TestApp.StartAsync(
+            app => app.MapRazorPages().RequireLock("{form:Input.Text}", Proceed), services: services => OnlyPages.Add("/Spelled")(services.AddSingleton<SeenValue>()));
+
+        using var response = await app.Http.PostAsync(path, new StringContent(form, null, "application/x-www-form-urlencoded"));
+
+        ((int)response.StatusCode, app.Services.GetRequiredService<SeenValue>().Value).ShouldBe((status, null));
+        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task The_locks_whose_values_are_there_are_taken()
+    {
+        await using var app = await TestApp.StartAsync(app =>
+            app.MapPost("/", [Locked("coupon:{coupon}", "cart:{cart}", WhenValueIsMissing = WhenValueIsMissing.Proceed)] (string? coupon, string cart) => { }));
+
+        (await app.Http.PostAsync("?cart=1", null)).EnsureSuccessStatusCode();
+
+        app.Locks.Granted.ShouldBe(["cart:1"]);
+    }
+
+    [Fact]
+    public async Task A_request_that_succeeds_without_its_lock_is_reported_once()
+    {
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/", (string email) => email).RequireLock("{query:mail|lower}", Proceed));
+
+        await app.Http.PostAsync("?email=a", null);
+        await app.Http.PostAsync("?email=b", null);
+
+        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("had no value for {query:mail|lower}");
+    }
+
+    [Fact]
+    public async Task A_person_is_told_the_field_and_no_template()
+    {
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/", () => { }).RequireLock("register:{form:Input.Email|trim|upper}"));
+        app.Http.DefaultRequestHeaders.Add("Accept", "text/html");
+
+        using var response = await app.Http.PostAsync("", new FormUrlEncodedContent([]));
+
+        WebUtility.HtmlDecode(await response.Content.ReadAsStringAsync()).ShouldContain("<p>The value of 'Email' is missing or empty.</p>");
+    }
+
+    private static Task<TestApp> StartRegistrationAsync() => TestApp.StartAsync(app => app
+        .MapPost("/", (ILockLeaseAccessor held) => Results.Text(held.Lease is null ? "no lease" : "lease", statusCode: 422))
+        .RequireLock("register:{body:email|lower}", Proceed));
+}

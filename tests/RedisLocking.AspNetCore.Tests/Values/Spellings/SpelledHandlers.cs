@@ -1,0 +1,59 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Routing;
+
+namespace RedisLocking.AspNetCore.Tests.Values;
+
+/// <summary>What every handler calls with the value that it has got.</summary>
+public sealed class SeenValue
+{
+    public object? Value { get; set; }
+
+    /// <summary>Runs once, inside of the next handler.</summary>
+    public Func<Task>? Meanwhile { get; set; }
+
+    public async Task NoteAsync(object? value)
+    {
+        (Value, var meanwhile, Meanwhile) = (value, Meanwhile, null);
+        await (meanwhile?.Invoke() ?? Task.CompletedTask);
+    }
+}
+
+public sealed record Holder<T>(T Value);
+
+/// <summary>An action for each source. <see cref="MapMinimal"/> has the same as a minimal API.</summary>
+[Route("controller/[action]")]
+public sealed class SpelledController<T>(SeenValue seen) : ControllerBase
+{
+    [HttpPost("{value}"), Locked("v:{value}")]
+    public Task Route(T value) => NoteAsync(value);
+
+    [HttpPost, Locked("v:{query:q}")]
+    public Task Query([FromQuery(Name = "q")] T value) => NoteAsync(value);
+
+    [HttpPost, Locked("v:{header:X-Value}")]
+    public Task Header([FromHeader(Name = "X-Value")] T value) => NoteAsync(value);
+
+    [HttpPost, Locked("v:{form:value}")]
+    public Task Form(Holder<T> model) => NoteAsync(model is null ? null : model.Value);
+
+    [HttpPost, Locked("v:{body:value}")]
+    public Task Body([FromBody] Holder<T> model) => NoteAsync(model is null ? null : model.Value);
+
+    internal static void MapMinimal(IEndpointRouteBuilder app)
+    {
+        Map("route/{value}", [Locked("v:{value}")] (T value, SeenValue seen) => seen.NoteAsync(value));
+        Map("query", [Locked("v:{query:q}")] ([FromQuery(Name = "q")] T value, SeenValue seen) => seen.NoteAsync(value));
+        Map("header", [Locked("v:{header:X-Value}")] ([AsParameters] InHeader input, SeenValue seen) => seen.NoteAsync(input.Value));
+        Map("form", [Locked("v:{form:value}")] ([FromForm] T value, SeenValue seen) => seen.NoteAsync(value));
+        Map("body", [Locked("v:{body:value}")] (Holder<T> body, SeenValue seen) => seen.NoteAsync(body.Value));
+
+        // The analyzer of ASP.NET Core fails on a handler with a type parameter, so it must not see them.
+        void Map(string route, Delegate handler) => app.MapPost($"minimal/{route}", handler).DisableAntiforgery();
+    }
+
+    private Task NoteAsync(object? value) => seen.NoteAsync(ModelState.IsValid ? value : null);
+
+    internal sealed record InHeader([FromHeader(Name = "X-Value")] T Value);
+}

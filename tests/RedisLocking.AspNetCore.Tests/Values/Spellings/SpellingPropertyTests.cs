@@ -1,0 +1,125 @@
+using System.Net;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Mvc.Controllers;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Pages;
+
+namespace RedisLocking.AspNetCore.Tests.Values;
+
+/// <summary>Two requests exclude each other if, and only if, ASP.NET Core gives their handlers equal values.</summary>
+public sealed partial class SpellingPropertyTests
+{
+    private const int Seed = 56, SpellingsOfEach = 12;
+
+    private static readonly string[] Sources = ["route", "query", "header", "form", "body"];
+
+    public static TheoryData<string> Types => [.. Spellings.ByType.Keys];
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public async Task Equal_values_exclude_each_other_and_different_ones_do_not(string type)
+    {
+        var start = typeof(SpellingPropertyTests).GetMethod(nameof(StartAsync), BindingFlags.NonPublic | BindingFlags.Static)!;
+        await using var app = await (Task<TestApp>)start.MakeGenericMethod(typeof(AllTypes).GetProperty(type)!.PropertyType).Invoke(null, [type])!;
+        var dice = new Random(Seed);
+        (string Kind, string Source)[] places =
+            [.. Sources.Select(source => ("minimal", source)), .. Sources.Select(source => ("controller", source)), ("page", "route"), ("page", "query"), ("page", "form")];
+        var seen = app.Services.GetRequiredService<SeenValue>();
+
+        // All places have one template, so the two requests of a pair may come from different ones.
+        List<(Sent Request, object Value)> valid = [];
+        foreach (var request in places.SelectMany(place => Enumerable.Range(0, SpellingsOfEach).Select(_ => new Sent(place.Kind, place.Source, type, Spellings.ByType[type](dice)))))
+        {
+            seen.Value = null;
+            if (await request.SendAsync(app.Http) is HttpStatusCode.OK && seen.Value is { } value)
+                valid.Add((request, value));
+        }
+
+        var outcomes = new HashSet<bool>();
+        foreach (var (first, value) in valid)
+        {
+            var equal = valid.FindAll(other => other.Value.Equals(value));
+            foreach (var (second, otherValue) in new[] { equal[dice.Next(equal.Count)], valid[dice.Next(valid.Count)] })
+            {
+                HttpStatusCode? status = null;
+                seen.Meanwhile = async () => status = await second.SendAsync(app.Http);
+                await first.SendAsync(app.Http);
+                status.ShouldBe(value.Equals(otherValue) ? HttpStatusCode.Conflict : HttpStatusCode.OK, $"{first} and {second}, with seed {Seed}");
+                outcomes.Add(value.Equals(otherValue));
+            }
+        }
+
+        outcomes.Count.ShouldBe(2);
+        valid.Select(one => (one.Request.Kind, one.Request.Source)).Distinct().ShouldBe(places);
+        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+    }
+
+    private static Task<TestApp> StartAsync<T>(string type) => TestApp.StartAsync(
+        app =>
+        {
+            SpelledController<T>.MapMinimal(app);
+            app.MapControllers();
+            var pages = app.MapRazorPages();
+            pages.ForRoute($"/page/route/{{{type}}}").RequireLock($"v:{{{type}}}");
+            pages.ForRoute("/page/query").RequireLock($"v:{{query:{type}}}");
+            pages.ForRoute("/page/form", "/spelled").RequireLock($"v:{{form:Input.{type}}}");
+        },
+        services: services =>
+        {
+            services.AddSingleton<SeenValue>().ConfigureHttpJsonOptions(options => AddConverters(options.SerializerOptions));
+            OnlyPages.Add("/Spelled")(services);
+            services.AddRazorPages(pages => pages.Conventions.AddPageRoute("/Spelled", $"page/route/{{{type}}}").AddPageRoute("/Spelled", "page/query").AddPageRoute("/Spelled", "page/form"));
+            services.AddControllers().AddJsonOptions(options => AddConverters(options.JsonSerializerOptions)).ConfigureApplicationPartManager(parts =>
+            {
+                parts.FeatureProviders.Remove(parts.FeatureProviders.OfType<ControllerFeatureProvider>().Single());
+                parts.FeatureProviders.Add(new OneController(typeof(SpelledController<T>)));
+            });
+        });
+
+    private static void AddConverters(JsonSerializerOptions json)
+    {
+        json.Converters.Add(new JsonStringEnumConverter());
+        json.Converters.Add(new OrderIdConverter());
+    }
+
+    [GeneratedRegex(@"^(true|false|-?(0|[1-9]\d*)(\.\d+)?(e-\d)?)$")]
+    private static partial Regex JsonLiteral();
+
+    private sealed record Sent(string Kind, string Source, string Type, string Text)
+    {
+        public async Task<HttpStatusCode> SendAsync(HttpClient http)
+        {
+            var (path, escaped) = ($"{Kind}/{Source}", Uri.EscapeDataString(Text));
+            using var request = new HttpRequestMessage(HttpMethod.Post, Source switch
+            {
+                "route" => $"{path}/{escaped}",
+                "query" => $"{path}?{(Kind is "page" ? Type : "q")}={escaped}",
+                _ => path,
+            });
+            request.Headers.Add("X-Value", Text);
+            var json = Type is not nameof(AllTypes.Text) && JsonLiteral().IsMatch(Text) ? Text : JsonSerializer.Serialize(Text);
+            request.Content = Source switch
+            {
+                "form" => new FormUrlEncodedContent([new(Kind is "page" ? $"Input.{Type}" : "value", Text)]),
+                "body" => new StringContent($$"""{"value":{{json}}}""", null, "application/json"),
+                _ => null,
+            };
+            using var response = await http.SendAsync(request);
+            return response.StatusCode;
+        }
+    }
+
+    private sealed class OrderIdConverter : JsonConverter<OrderId>
+    {
+        public override OrderId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.TokenType is JsonTokenType.Number ? new OrderId(reader.GetInt32()) : OrderId.TryParse(reader.GetString(), out var id) ? id : throw new JsonException();
+
+        public override void Write(Utf8JsonWriter writer, OrderId value, JsonSerializerOptions options) => writer.WriteNumberValue(value.Value);
+    }
+}

@@ -1,0 +1,96 @@
+using MediatR;
+using RedisLocking.MediatR.Tests.Transactions;
+
+namespace RedisLocking.MediatR.Tests.Requests;
+
+/// <summary>A wrapper takes the locks of the request inside of it.</summary>
+public sealed class WrapperTests : IAsyncDisposable
+{
+    private readonly TestApp _app = FencedApp.Create();
+    private Func<Task> _afterInner = () => Task.CompletedTask;
+
+    public WrapperTests() => _app.Handle<Identified<IRequest<string>>, string>(async (wrapper, token) =>
+    {
+        var result = await _app.Sender.Send(wrapper.Command, token);
+        await _afterInner();
+        return result;
+    }).Handle<Unlocked, string>(_ => "done");
+
+    public ValueTask DisposeAsync() => _app.DisposeAsync();
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task The_locks_last_until_the_wrapper_ends(int wrappers)
+    {
+        _afterInner = () => _app.ShouldBeHeldAsync("b");
+        var request = Wrap(new Pair("a", "b", () => _app.ShouldBeHeldAsync("a")));
+
+        (await _app.Sender.Send(wrappers == 1 ? request : Wrap(request))).ShouldBe("done");
+
+        await _app.ShouldBeFreeAsync("b");
+    }
+
+    [Fact]
+    public async Task A_conflict_is_thrown_before_the_wrapper_could_catch_it()
+    {
+        _app.Handle<Identified<Plain>, string>(_ => "the wrapper has run");
+        await using var held = await _app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
+
+        await Should.ThrowAsync<LockConflictException>(_app.Sender.Send(new Identified<Plain>(new Plain("a", () => Task.CompletedTask))));
+    }
+
+    [Fact]
+    public async Task The_transaction_belongs_to_the_inner_request()
+    {
+        _afterInner = _app.Step("wrapper");
+
+        await _app.Sender.Send(Wrap(new Fence("a", _app.Step("write"))));
+
+        _app.Database().Steps.ShouldBe("begin, guard a, write, commit, wrapper");
+    }
+
+    [Fact]
+    public async Task A_wrapper_and_its_request_take_one_permit()
+    {
+        await using var other = await _app.Locks.Semaphore("a", 2).AcquireAsync(TimeSpan.Zero);
+
+        (await _app.Sender.Send(Wrap(new Permit("a", () => Task.CompletedTask)))).ShouldBe("done");
+    }
+
+    [Fact]
+    public async Task Around_a_request_without_a_lock_it_takes_none()
+    {
+        _afterInner = () => Task.Run(() => _app.Accessor.Lease.ShouldBeNull());
+
+        (await _app.Sender.Send(Wrap(new Unlocked()))).ShouldBe("done");
+    }
+
+    [Fact]
+    public Task The_handler_of_the_inner_request_still_cannot_take_the_lock_again() =>
+        Should.ThrowAsync<LockHeldByFlowException>(_app.Sender.Send(Wrap(new Plain("a", () => _app.Sender.Send(new Plain("a", () => Task.CompletedTask))))));
+
+    [Fact]
+    public async Task A_wrong_wrapper_stops_the_start()
+    {
+        _app.Handle<Misnamed, string>(_ => "").Handle<WithOwnWait, string>(_ => "");
+
+        var failure = await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync);
+
+        failure.Message.ShouldContain("Inner of [Locked] asks for 'Request'; Misnamed has the properties Command");
+        failure.Message.ShouldContain("names, settings and [Fenced] belong on that message");
+    }
+
+    private static Identified<IRequest<string>> Wrap(IRequest<string> command) => new(command);
+
+    [Locked(Inner = nameof(Command))]
+    private sealed record Identified<T>(T Command) : IRequest<string>;
+
+    private sealed record Unlocked : IRequest<string>;
+
+    [Locked(Inner = "Request")]
+    private sealed record Misnamed(Plain Command) : IRequest<string>;
+
+    [Locked(Inner = nameof(Command), WaitMilliseconds = 1)]
+    private sealed record WithOwnWait(Plain Command) : IRequest<string>;
+}
