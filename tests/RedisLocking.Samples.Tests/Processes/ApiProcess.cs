@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Reflection;
 using System.Text.RegularExpressions;
 using RedisLocking.TestSupport;
 
@@ -24,11 +25,13 @@ internal sealed partial class ApiProcess : IAsyncDisposable
     public HttpClient Http { get; } = new() { Timeout = TimeSpan.FromMinutes(2) };
 
     /// <typeparam name="TApi">Any type of the API's assembly.</typeparam>
-    public static async Task<ApiProcess> StartAsync<TApi>(IReadOnlyDictionary<string, string> settings)
+    public static Task<ApiProcess> StartAsync<TApi>(IReadOnlyDictionary<string, string> settings) => StartAsync(typeof(TApi).Assembly, settings);
+
+    public static async Task<ApiProcess> StartAsync(Assembly sample, IReadOnlyDictionary<string, string> settings)
     {
         string[] command =
         [
-            "-c", Launcher, "sh", $"{Environment.ProcessId}", "dotnet", typeof(TApi).Assembly.Location,
+            "-c", Launcher, "sh", $"{Environment.ProcessId}", "dotnet", sample.Location,
             "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default", "Warning", "--Logging:LogLevel:Microsoft.Hosting.Lifetime", "Information",
             .. settings.SelectMany(setting => new[] { $"--{setting.Key}", setting.Value }),
         ];

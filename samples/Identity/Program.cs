@@ -1,0 +1,45 @@
+using Microsoft.AspNetCore.Identity;
+using Microsoft.AspNetCore.Identity.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using RedisLocking;
+
+var builder = WebApplication.CreateBuilder(args);
+var settings = builder.Configuration;
+builder.WebHost.UseStaticWebAssets();
+builder.Services.AddDbContext<AccountsDb>(options => options.UseSqlite(settings.GetConnectionString("Sqlite") ?? "Data Source=accounts.db"));
+builder.Services.AddIdentityApiEndpoints<IdentityUser>().AddEntityFrameworkStores<AccountsDb>().AddDefaultUI();
+builder.Services.AddAuthentication().AddExternalCookie(); // For the login page.
+
+if (settings.GetConnectionString("Redis") is { Length: > 0 } redis)
+    builder.Services.AddRedisLocking(redis);
+else
+    builder.Services.AddInMemoryLocking(); // Enough for one server.
+
+// With the second call, the database refuses a server that has lost its lock.
+builder.Services.AddEndpointLocking().AddFencing<AccountsDb>(options => options.GuardOwnTransactions = true);
+
+var app = builder.Build();
+using (var scope = app.Services.CreateScope())
+    scope.ServiceProvider.GetRequiredService<AccountsDb>().Database.EnsureCreated();
+
+// The API and the form take one lock for an address. Without an address, Identity's own validation answers.
+var inTurn = new LockPolicy { Wait = TimeSpan.FromSeconds(10), WhenValueIsMissing = WhenValueIsMissing.Proceed };
+app.MapIdentityApi<IdentityUser>().ForRoute("/register").RequireLock("register:{body:email|trim|upper|hash}", inTurn);
+
+// The second click of a double click sends the same token, and gets the answer to the first.
+app.MapRazorPages().ForRoute("/Identity/Account/Register")
+    .RequireLock("register:{form:Input.Email|trim|upper|hash}", inTurn)
+    .RequireIdempotency(new IdempotencyPolicy { Key = "{form:__RequestVerificationToken}", Wait = inTurn.Wait });
+
+app.UseStaticFiles();
+app.MapGet("/", (AccountsDb db) => db.Users.Select(user => user.Email).ToListAsync());
+app.Run();
+
+internal sealed class AccountsDb(DbContextOptions<AccountsDb> options) : IdentityDbContext(options)
+{
+    protected override void OnModelCreating(ModelBuilder builder)
+    {
+        base.OnModelCreating(builder);
+        builder.AddLockingTables();
+    }
+}

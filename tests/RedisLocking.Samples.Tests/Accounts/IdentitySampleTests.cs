@@ -1,0 +1,103 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Reflection;
+using System.Text.RegularExpressions;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Samples.Tests.Accounts;
+
+/// <summary>samples/Identity, on two servers with one database and one Redis.</summary>
+public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) : IClassFixture<IdentitySampleTests.Site>
+{
+    private const string Password = "Right-1-password", Form = "Identity/Account/Register";
+
+    [Fact]
+    public async Task Of_two_registrations_by_API_one_wins_and_the_other_gets_the_error_of_Identity()
+    {
+        var answers = await Task.WhenAll(PostAsync(0, "register", "ann@example.com", Password), PostAsync(1, "register", "ANN@example.com", Password));
+
+        answers.Select(answer => answer.StatusCode).ShouldBe([HttpStatusCode.OK, HttpStatusCode.BadRequest], ignoreOrder: true);
+        (await answers.Single(answer => !answer.IsSuccessStatusCode).Content.ReadAsStringAsync()).ShouldContain("DuplicateUserName");
+    }
+
+    [Fact]
+    public async Task Both_clicks_of_a_double_click_get_the_redirect_and_the_sign_in()
+    {
+        using var browser = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false, UseCookies = false });
+        var send = await OpenFormAsync(browser);
+
+        var answers = await Task.WhenAll(send(0, "bob@example.com"), send(1, "bob@example.com"));
+
+        answers.ShouldAllBe(answer => answer.StatusCode == HttpStatusCode.Redirect && answer.Headers.GetValues("Set-Cookie").Any(cookie => cookie.Contains("Identity.Application")));
+        (await site.Servers[0].Http.GetFromJsonAsync<string[]>(""))!.Count(email => email == "bob@example.com").ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task An_empty_address_gets_the_message_of_Identity()
+    {
+        using var browser = new HttpClient(new HttpClientHandler { UseCookies = false });
+        var send = await OpenFormAsync(browser);
+
+        (await (await send(0, "")).Content.ReadAsStringAsync()).ShouldContain(">The Email field is required.<");
+        (await (await PostAsync(0, "register", "", Password)).Content.ReadAsStringAsync()).ShouldContain("InvalidEmail");
+    }
+
+    [Fact]
+    public async Task Login_and_lockout_work_as_without_locks()
+    {
+        await PostAsync(0, "register", "eve@example.com", Password);
+        (await site.Servers[0].Http.GetAsync("Identity/Account/Login")).EnsureSuccessStatusCode();
+        (await PostAsync(1, "login", "eve@example.com", Password)).EnsureSuccessStatusCode();
+
+        for (var attempt = 0; attempt < 5; attempt++)
+            await PostAsync(0, "login", "eve@example.com", "wrong");
+
+        (await (await PostAsync(1, "login", "eve@example.com", Password)).Content.ReadAsStringAsync()).ShouldContain("LockedOut");
+    }
+
+    [GeneratedRegex("__RequestVerificationToken\"[^>]* value=\"([^\"]+)")]
+    private static partial Regex TokenField();
+
+    private Task<HttpResponseMessage> PostAsync(int server, string path, string email, string password) => site.Servers[server].Http.PostAsJsonAsync(path, new { email, password });
+
+    private async Task<Func<int, string, Task<HttpResponseMessage>>> OpenFormAsync(HttpClient browser)
+    {
+        using var page = await browser.GetAsync(new Uri(site.Servers[0].Http.BaseAddress!, Form));
+        var token = TokenField().Match(await page.Content.ReadAsStringAsync()).Groups[1].Value;
+        browser.DefaultRequestHeaders.Add("Cookie", page.Headers.GetValues("Set-Cookie").Single(cookie => cookie.Contains("Antiforgery")).Split(';')[0]);
+        return (server, email) => browser.PostAsync(new Uri(site.Servers[server].Http.BaseAddress!, Form), new FormUrlEncodedContent(
+            [new("Input.Email", email), new("Input.Password", Password), new("Input.ConfirmPassword", Password), new("__RequestVerificationToken", token)]));
+    }
+
+    public sealed class Site : IAsyncLifetime
+    {
+        private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-identity-");
+        private RedisServer _redis = null!;
+
+        internal List<ApiProcess> Servers { get; } = [];
+
+        public async ValueTask InitializeAsync()
+        {
+            _redis = await RedisServer.StartAsync();
+            var settings = new Dictionary<string, string>
+            {
+                ["ConnectionStrings:Redis"] = _redis.ConnectionString,
+                ["ConnectionStrings:Sqlite"] = $"Data Source={_folder.FullName}/accounts.db",
+                ["contentRoot"] = _folder.FullName,
+            };
+
+            // The second server reads the keys of data protection that the first has created by its first page.
+            Servers.Add(await ApiProcess.StartAsync(Assembly.Load("Identity"), settings));
+            (await Servers[0].Http.GetAsync(Form)).EnsureSuccessStatusCode();
+            Servers.Add(await ApiProcess.StartAsync(Assembly.Load("Identity"), settings));
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            foreach (var server in Servers)
+                await server.DisposeAsync();
+            await _redis.DisposeAsync();
+            _folder.Delete(recursive: true);
+        }
+    }
+}
