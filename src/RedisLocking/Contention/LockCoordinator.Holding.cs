@@ -89,7 +89,13 @@ internal partial class LockCoordinator : IHoldOwner
     /// <summary>It is unknown whether the release has run. Makes sure that the id does not keep the lock.</summary>
     public void Sweep(Hold hold) => _kind.SweepReleased(Keys, hold.Id);
 
-    public void OnLost(Hold hold) => EndTurn(hold);
+    public void OnLost(Hold hold)
+    {
+        // From now on, a late message or answer about its grant would be taken for a grant that no caller has got.
+        if (hold.Loss == LossCause.Shutdown && hold.Lease is { KeepsMinHold: true } lease && _kind.FindMinHoldEnd(lease) is not null)
+            _kind.AwaitRelease(hold.Id);
+        EndTurn(hold);
+    }
 
     private void EndTurn(Hold hold)
     {

@@ -24,9 +24,12 @@ internal partial class LockCoordinator
                 _openJoins--;
             if (_hold?.Id == id)
                 return;
+
+            // A join that Redis has refused in a hold-off has its place, and the leave may have overtaken it.
             var mayBeLate = joins && failure.MayHaveRun;
             step = IsAsking_NeedsGate(id) ? RepeatAsk_NeedsGate(failure, mayBeLate, deadline)
                 : mayBeLate ? Step.Sweep(id)
+                : joins && failure.IsLasting ? Step.Leave(id)
                 : Step.Nothing;
         }
 

@@ -44,10 +44,10 @@ internal sealed class Conflicts(Run run)
             && run.Referee.Attempts.Exists(other => IsRival(other, refused, name) && !(other.EndedAt < since)
                 && !(other.EndedAt <= refused.Began && other.Cancellation.IsCancellationRequested)));
 
-    // A caller of AllOf holds the earlier locks while it waits for a later one, and has no lease yet.
+    // A caller of AllOf holds the earlier locks while it waits for a later one, and has no lease yet. It notices a loss within a TTL.
     private bool HadLocalPart(Attempt refused, string name, TimeSpan since) =>
         run.Referee.OpenAttempts.Exists(other => other.Request.Names.Length > 1 && IsRival(other, refused, name))
-        && run.History.IdsSince(name, since, withWaiters: false).Any(id => run.ProcessOf(id) == refused.Process);
+        && run.History.IdsSince(name, Scenario.LosesData ? since - Scenario.Ttl : since, withWaiters: false).Any(id => run.ProcessOf(id) == refused.Process);
 
     private static bool IsRival(Attempt other, Attempt refused, string name) =>
         other.Process == refused.Process && other.Request.Names.Contains(name)

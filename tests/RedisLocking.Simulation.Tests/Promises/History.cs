@@ -67,7 +67,7 @@ internal sealed class History(Run run)
     }
 
     /// <summary>Whether the guarantees let this id stay for its TTL: after a failover, or as a vote that has arrived after its release.</summary>
-    public bool MayStay(string id) => _mayStay.Contains(id);
+    public bool MayStay(string id) => _mayStay.Any(stored => IsFor(stored, id));
 
     /// <summary>When a server last lost data that had this hold, its session, or the reader that it was becoming. Null if none did.</summary>
     public TimeSpan? ForgottenAt(Hold hold) =>

@@ -42,6 +42,10 @@ internal sealed class IdleWatch(Run run)
 
         // After a pause, a call may time out and be repeated an interval later. A stay and an ask follow.
         var longest = (2 * WaitTimes.AskEvery) + (6 * Scenario.Latency) + TimeSpan.FromMilliseconds(30);
+
+        // An older process tells no waiter that it has replaced its claim by a shorter TTL.
+        if (Scenario.Ttl < WaitTimes.Claim && Array.Exists(run.Processes, process => process.IsOlder))
+            longest += WaitTimes.Claim - Scenario.Ttl;
         foreach (var (index, process) in run.Processes.Index())
         {
             var isIdle = hasRoom && process is { HasEnded: false, IsPaused: false } && !AwaitsAnnouncedEnd(process)
