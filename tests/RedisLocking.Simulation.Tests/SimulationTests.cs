@@ -13,6 +13,12 @@ public sealed class SimulationTests
         output.Trim().ShouldBe("10000 passed, 0 failed", output);
     }
 
+    [Theory]
+    [InlineData("338561")] // A message about a grant arrives while its provider closes.
+    [InlineData("434333")] // So does an answer.
+    [InlineData("458937")] // A join arrives in a hold-off, after its leave.
+    public async Task A_seed_with_a_rare_race_keeps_them_too(string seed) => (await OutputOfAsync("play", seed, "1", "40")).Trim().ShouldBe("1 passed, 0 failed");
+
     [Fact]
     public async Task A_seed_repeats_its_run_in_another_process_and_after_other_seeds()
     {

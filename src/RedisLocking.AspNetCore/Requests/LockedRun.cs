@@ -24,7 +24,8 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
     {
         var grantedAt = metrics.Now();
         var response = HeldResponse.HoldEndOf(context, _time);
-        context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked, lease));
+        var ofHandler = names.ForHandler(lease);
+        context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked, ofHandler) { WithFormerNames = lease });
         var abort = endpointLock.Policy.WhenLost == WhenLost.Abort ? new AbortOnLoss(context, lease) : null;
         var request = new RunningRequest(endpointLock.Tags.Route, logger)
         {
@@ -37,7 +38,7 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
         try
         {
             request.Enter();
-            using (_flow.Enter(lease, lease.Parts))
+            using (_flow.Enter(ofHandler, lease.Parts))
                 await next(context).ConfigureAwait(false);
         }
         finally

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.Transactions;
 
@@ -20,7 +21,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
 
     public Task RunAsync(HttpContext context, FencedEndpoint endpoint)
     {
-        var lease = endpoint.Lock is null ? null : context.Features.Get<ILockLeaseFeature>()?.Lease;
+        var feature = endpoint.Lock is null ? null : context.Features.Get<ILockLeaseFeature>();
+        var lease = (feature as LockLeaseFeature)?.WithFormerNames ?? feature?.Lease;
         return lease is not null || (IdempotentEndpoint.Includes(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context))
             ? RunFencedAsync(context, endpoint, lease, PendingAnswer.Of(context))
             : endpoint.Run(context);

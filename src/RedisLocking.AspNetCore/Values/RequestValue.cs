@@ -96,7 +96,10 @@ internal abstract class RequestValue(LockPlaceholder placeholder, Binding? bindi
 
             // MVC reads a form in the request's culture, except for the fields that its tag helpers list.
             var hasCulture = isMvc && !form["__Invariant"].Contains(Name, StringComparer.OrdinalIgnoreCase);
-            return new SentText(Single(form[Name]), hasCulture ? CultureInfo.CurrentCulture : CultureInfo.InvariantCulture);
+
+            // A checkbox that is set also sends the hidden field beside it, and MVC reads the first value.
+            var sent = isMvc && form[Name] is ["true", "false"] ? "true" : Single(form[Name]);
+            return new SentText(sent, hasCulture ? CultureInfo.CurrentCulture : CultureInfo.InvariantCulture);
         }
     }
 

@@ -71,7 +71,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     {
         request.Enter();
         var lease = request.Lease!;
-        return _flow.Enter(lease, lease.Parts is { Count: > 1 } ? lease.Singles() : lease.Parts);
+        return _flow.Enter(request.Names!.ForHandler(lease), lease.Parts is { Count: > 1 } ? lease.Singles() : lease.Parts);
     }
 
     private MessageTypeLocks? FindForInner(Type inner) =>

@@ -1,3 +1,5 @@
+using RedisLocking.MultiLocks;
+
 namespace RedisLocking.Policies;
 
 /// <summary>The names of the locks that one request takes.</summary>
@@ -19,6 +21,17 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
 
     /// <summary>Whether releases before 0.4 took another name in place of this one.</summary>
     public bool IsRespelled(LockName name) => _respelled?.Contains(name) is true;
+
+    /// <summary>The lease that the handler gets. It lacks the former names, because upgrades and comparisons need the lease of one lock.</summary>
+    /// <param name="all">The lease of <see cref="All"/>.</param>
+    public ILockLease ForHandler(ILockLease all)
+    {
+        if (_respelled is null || all.Parts.Count < 2)
+            return all;
+
+        ILockLease[] current = [.. all.Parts.Where(part => _all.IndexOf(part.Name) < _current)];
+        return current is [var only] ? only : new JointLease(current);
+    }
 
     public void Add(LockName name) => _all.Insert(_current++, name);
 

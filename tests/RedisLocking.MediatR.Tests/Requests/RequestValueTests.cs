@@ -22,6 +22,13 @@ public sealed class RequestValueTests : IAsyncDisposable
         Should.ThrowAsync<LockConflictException>(OutsideOfTheFlow.RunAsync(() => _app.Sender.Send(new Price(1.500m, Nothing))))));
 
     [Fact]
+    public Task The_handler_gets_the_lease_of_its_value_while_the_former_name_is_held_too() => _app.Sender.Send(new Price(1.50m, () =>
+    {
+        (_app.Accessor.Lease!.Name.Value, _app.Accessor.Lease.Parts.Count).ShouldBe(("price:1.5", 0));
+        return _app.ShouldBeHeldAsync("price:1.50");
+    }));
+
+    [Fact]
     public async Task A_request_that_had_another_lock_than_its_sender_before_0_4_shares_the_lock()
     {
         (await _app.Sender.Send(new Price(1.50m, () => _app.Sender.Send(new Price(1.5m, Nothing))))).ShouldBe("done");

@@ -7,6 +7,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Transactions;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
@@ -48,6 +50,26 @@ public sealed class SpellingTests
         (await response.Content.ReadAsStringAsync()).ShouldBe(names[0]);
         app.Locks.Granted.ShouldBe(names);
         app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task The_handler_gets_the_lease_of_one_lock_and_its_transaction_is_guarded_by_both()
+    {
+        await using var app = await FencedApp.StartAsync(app => app.MapPost("{id}", [Locked("{id}"), Fenced] (int id, ILockLeaseAccessor held) => held.Lease!.Parts.Count));
+
+        (await (await app.Http.PostAsync("07", null)).Content.ReadAsStringAsync()).ShouldBe("0");
+        app.Database().Steps.ShouldBe("begin, guard 7+07, commit");
+    }
+
+    [Fact]
+    public async Task A_checkbox_of_MVC_has_one_value()
+    {
+        await using var app = await TestApp.StartAsync(
+            app => app.MapControllers(), services: services => OneController.Add<SpelledController<bool>>(services.AddSingleton<SeenValue>()));
+
+        await app.Http.PostAsync("controller/form", new FormUrlEncodedContent([new("value", "true"), new("value", "false")]));
+
+        (app.Locks.Granted.Single(), app.Services.GetRequiredService<SeenValue>().Value).ShouldBe(("v:true", true));
     }
 
     [Fact]
