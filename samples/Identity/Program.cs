@@ -8,7 +8,6 @@ var settings = builder.Configuration;
 builder.WebHost.UseStaticWebAssets();
 builder.Services.AddDbContext<AccountsDb>(options => options.UseSqlite(settings.GetConnectionString("Sqlite") ?? "Data Source=accounts.db"));
 builder.Services.AddIdentityApiEndpoints<IdentityUser>().AddEntityFrameworkStores<AccountsDb>().AddDefaultUI();
-builder.Services.AddAuthentication().AddExternalCookie(); // For the login page.
 
 if (settings.GetConnectionString("Redis") is { Length: > 0 } redis)
     builder.Services.AddRedisLocking(redis);

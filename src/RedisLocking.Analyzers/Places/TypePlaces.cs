@@ -19,7 +19,7 @@ internal sealed class TypePlaces(AnalyzedProject project)
             return Place.Request;
         if (family.Exists(Frameworks.IsInteractive))
             return Place.InteractiveComponent;
-        if (Frameworks.IsComponent(type) && !type.IsAbstract && !family.Exists(Frameworks.IsRoutable))
+        if (Frameworks.IsComponent(type) && !project.Exports(type) && !family.Exists(Frameworks.IsRoutable))
             return Place.Component;
         if (family.Exists(IsEndpoint))
             return Place.Endpoint;

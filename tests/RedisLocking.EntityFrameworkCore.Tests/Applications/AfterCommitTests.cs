@@ -1,0 +1,52 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.Logging;
+using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
+
+public sealed class AfterCommitTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
+{
+    [Theory]
+    [InlineData("fenced", HttpStatusCode.OK, 98)]
+    [InlineData("fenced?ownTransaction=inside", HttpStatusCode.OK, 98)]
+    [InlineData("fenced?ownTransaction=around", HttpStatusCode.InternalServerError, 100)]
+    [InlineData("locked", HttpStatusCode.OK, 98)]
+    [InlineData("locked?ownTransaction=inside", HttpStatusCode.InternalServerError, 100)]
+    public async Task The_work_sees_the_commit_and_may_write_or_it_is_refused(string path, HttpStatusCode status, int stock)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddSingleton<ILoggerFactory>(Log).AddDbContext<ShopDb>(Database.Configure);
+        builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
+        var app = Own(builder.Build());
+        app.Use((context, next) => InTransactionIfAsync(context.Request.Query["ownTransaction"] == "around", context.RequestServices.GetRequiredService<ShopDb>(), () => next(context)));
+        app.MapPost("/fenced", BuyTwiceAsync).RequireLock("product").WithMetadata(new FencedAttribute<ShopDb>());
+        app.MapPost("/locked", BuyTwiceAsync).RequireLock("product");
+        await app.StartAsync();
+
+        using var http = new HttpClient { BaseAddress = new(app.Urls.Single()) };
+        using var response = await http.PostAsync(path, content: null);
+
+        response.StatusCode.ShouldBe(status);
+        await StockShouldBeAsync(stock);
+    }
+
+    private static async Task InTransactionIfAsync(bool begins, ShopDb db, Func<Task> work)
+    {
+        await using var transaction = begins ? await db.Database.BeginTransactionAsync() : null;
+        await work();
+        await (transaction?.CommitAsync() ?? Task.CompletedTask);
+    }
+
+    private Task BuyTwiceAsync(string? ownTransaction, ShopDb db, IAfterCommit afterCommit) => InTransactionIfAsync(ownTransaction is "inside", db, async () =>
+    {
+        await BuyAsync(db);
+        await afterCommit.RunAsync(async () =>
+        {
+            await StockShouldBeAsync(99);
+            await BuyAsync(db);
+        });
+    });
+}
