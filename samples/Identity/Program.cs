@@ -28,7 +28,7 @@ app.MapIdentityApi<IdentityUser>().ForRoute("/register").RequireLock("register:{
 // The second click of a double click sends the same token, and gets the answer to the first.
 app.MapRazorPages().ForRoute("/Identity/Account/Register")
     .RequireLock("register:{form:Input.Email|trim|upper|hash}", inTurn)
-    .RequireIdempotency(new IdempotencyPolicy { Key = "{form:__RequestVerificationToken}", Wait = inTurn.Wait });
+    .RequireIdempotency(new IdempotencyPolicy { Key = "{form:__RequestVerificationToken}", RequireKey = false, Wait = inTurn.Wait });
 
 app.UseStaticFiles();
 app.MapGet("/", (AccountsDb db) => db.Users.Select(user => user.Email).ToListAsync());

@@ -11,6 +11,6 @@ public interface IAfterCommit
     /// If it throws, that is logged. Anywhere else, the work runs at once.
     /// </summary>
     /// <param name="work">The work. It is lost if the process dies after the commit.</param>
-    /// <exception cref="InvalidOperationException">A transaction that the application has begun is known to be open. Only the application sees its commit.</exception>
+    /// <exception cref="InvalidOperationException">The application has begun a transaction itself, whose commit this call cannot wait for.</exception>
     Task RunAsync(Func<Task> work);
 }

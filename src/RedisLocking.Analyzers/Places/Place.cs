@@ -10,7 +10,7 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? ForLock
     private const string UseEndpoint = "only endpoints can be idempotent, so put it on the endpoint";
     private const string TakeLock = "take the lock in the method with locks.Mutex(name).RunAsync(…)";
     private const string MoveOrTakeLock = $"put it on the endpoint or the request, or {TakeLock}";
-    private const string MoveOrTakeLockInHandler = $"let the event handler send a locked request, or {TakeLock}";
+    private const string TakeLockInHandler = "take the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a locked request from it";
 
     public static readonly Place Endpoint = new(AttributePlaces.Endpoints, "an endpoint", ForLocked: null, ForIdempotent: null);
 
@@ -38,7 +38,8 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? ForLock
 
     public static readonly Place PageMethod = InsideOfEndpoint("a method of a page", "put it on the class of the page");
 
-    public static readonly Place InteractiveComponent = new(AttributePlaces.Services, "the clicks and forms of an interactive component", MoveOrTakeLockInHandler);
+    public static readonly Place InteractiveComponent = new(
+        AttributePlaces.Services, "the clicks and forms of an interactive component", TakeLockInHandler, "remove it, because it needs an HTTP request");
 
     public static readonly Place Component = InteractiveComponent with { Name = "a component that is not a page" };
 

@@ -11,7 +11,9 @@ internal sealed class TypePlaces(AnalyzedProject project)
     public Place? Find(INamedTypeSymbol type, AttributeKind attribute)
     {
         var family = project.WithDerivedTypes(type).ToList();
-        if (family.Exists(Frameworks.IsIncomplete))
+
+        // The compiler copies the attributes of _Imports.razor to each component of its folder.
+        if (family.Exists(Frameworks.IsIncomplete) || type.Name == "_Imports")
             return null;
 
         var isRequest = family.Exists(Frameworks.IsRequest);

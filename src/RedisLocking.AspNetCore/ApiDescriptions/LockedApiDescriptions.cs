@@ -56,12 +56,10 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
 
     private static void AddKey(ApiDescription description, IdempotencyPolicy policy)
     {
-        var headers = policy.Key is null ? [KeyHeader.Name] : LockTemplate.Parse(policy.Key).Placeholders.Where(static one => one.Source is "header").Select(static one => one.Path);
-        foreach (var name in headers.Except(description.ParameterDescriptions.Select(static parameter => parameter.Name), StringComparer.OrdinalIgnoreCase).ToList())
-        {
-            description.ParameterDescriptions.Add(
-                new ApiParameterDescription { Name = name, Source = BindingSource.Header, Type = typeof(string), ModelMetadata = Text, IsRequired = policy.RequireKey });
-        }
+        var headers = policy.Key is { } key ? from one in LockTemplate.Parse(key).Placeholders where one.Source is "header" select one.Path : [KeyHeader.Name];
+        var parameters = description.ParameterDescriptions;
+        foreach (var name in headers.Except(parameters.Select(static parameter => parameter.Name), StringComparer.OrdinalIgnoreCase).ToList())
+            parameters.Add(new() { Name = name, Source = BindingSource.Header, Type = typeof(string), ModelMetadata = Text, IsRequired = policy.RequireKey });
     }
 
     private static ApiResponseType Problem(int statusCode) => new()

@@ -5,7 +5,7 @@ namespace RedisLocking.AspNetCore.Diagnostics;
 /// <summary>All log messages of this package. The ids are stable, because alerts may use them. No message contains the name of a lock. The provider logs it.</summary>
 internal static partial class RequestLog
 {
-    private const string LockInHandler = "Take the lock in the event handler with locks.Mutex(name).TryRunAsync(…), or send a [Locked] request from it";
+    private const string LockInHandler = "Take the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a [Locked] request from it";
 
     [LoggerMessage(1, LogLevel.Debug, "A request to {Route} is refused: somebody else holds its lock")]
     public static partial void Refused(this ILogger logger, string route);
@@ -65,8 +65,8 @@ internal static partial class RequestLog
     public static partial void AnswerBesideCommit(this ILogger logger, string route, string message);
 
     [LoggerMessage(20, LogLevel.Warning,
-        "The type of these values is unknown, so two spellings of one value, such as 7 and 07, take two locks: {Placeholders}. Let the handler take the value as "
-        + "a parameter, give the route a constraint, or override ToString of your own type. If the value is text, add the modifier trim, lower or upper")]
+        "It is unknown how handlers parse these values, so two spellings of one value, such as 7 and 07, take two locks: {Placeholders}. Let the handler "
+        + "take the value as a parameter, give the route a constraint, or lock a message that the handler sends. If the value is text, add the modifier trim")]
     public static partial void UnknownTypes(this ILogger logger, string placeholders);
 
     [LoggerMessage(21, LogLevel.Warning, $"The page {{Page}} is interactive, so its lock attributes do not cover its clicks and forms. {LockInHandler}")]
@@ -74,10 +74,16 @@ internal static partial class RequestLog
 
     [LoggerMessage(22, LogLevel.Warning,
         $"If the router or a child makes the page {{Page}} interactive, its lock attributes do not cover its clicks and forms. {LockInHandler}. "
-        + "If the page is static, say so with @attribute [ExcludeFromInteractiveRouting]")]
+        + "If the page and its children are static, say so with @attribute [ExcludeFromInteractiveRouting]")]
     public static partial void PageMayBeInteractive(this ILogger logger, string page);
 
     [LoggerMessage(23, LogLevel.Warning,
         "A request to {Route} had no value for {Placeholder}, ran without a lock, and has succeeded. Check that the placeholder names what the handler reads")]
     public static partial void SucceededWithoutValue(this ILogger logger, string route, string placeholder);
+
+    [LoggerMessage(24, LogLevel.Warning, "The bodies of these handlers have no such property: {Placeholders}. A placeholder needs the name that JSON has")]
+    public static partial void NotInModel(this ILogger logger, string placeholders);
+
+    [LoggerMessage(25, LogLevel.Warning, "A form that was sent to {Route} is refused with 413. Raise IdempotencyPolicy.MaxRequestBytes, which is {MaxBytes}")]
+    public static partial void FormTooLarge(this ILogger logger, string route, int maxBytes);
 }

@@ -8,12 +8,14 @@ using Microsoft.AspNetCore.Routing.Patterns;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
-/// <summary>Applies conventions to some routes of a builder. Each endpoint of that builder has this object as metadata, so that the start can check it.</summary>
+/// <summary>Applies conventions to some routes of a builder. All its endpoints have this object as metadata, so that the start can check it.</summary>
 internal sealed class ChosenRoutes(IEndpointConventionBuilder all, IEnumerable<RoutePattern> routes) : IEndpointConventionBuilder
 {
     private const int MostListed = 50;
 
     private readonly HashSet<string> _routes = new(routes.Select(TextOf), StringComparer.OrdinalIgnoreCase);
+
+    public IEndpointConventionBuilder All => all;
 
     public static bool Include(Endpoint endpoint) =>
         endpoint is RouteEndpoint routed && endpoint.Metadata.GetOrderedMetadata<ChosenRoutes>().Any(chosen => chosen.Include(routed.RoutePattern));
@@ -67,7 +69,8 @@ internal sealed class ChosenRoutes(IEndpointConventionBuilder all, IEnumerable<R
         foreach (var route in _routes.Except(known, StringComparer.OrdinalIgnoreCase))
         {
             var likely = known.OrderByDescending(one => one.EndsWith(route[route.LastIndexOf('/')..], StringComparison.OrdinalIgnoreCase)).Take(MostListed);
-            yield return $"ForRoute(\"{route}\") matches no endpoint. Write the whole route, with the prefix of its group. Its builder has: {string.Join(", ", likely)}.";
+            yield return $"ForRoute(\"{route}\") matches no endpoint. Write the whole route, with the prefix of its group. "
+                + $"Its builder has: {string.Join(", ", likely)}.";
         }
 
         var handlers = endpoints.Where(endpoint => Include(endpoint.RoutePattern)).Select(HandlerOf).OfType<object>().ToHashSet();

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
@@ -12,8 +13,6 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// </summary>
 internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogger<EndpointCheck> logger) : IDisposable
 {
-    private const int MostListed = 20;
-
     private IDisposable? _changes;
 
     /// <exception cref="InvalidOperationException">The locks of some endpoints are wrong. The message names each of them.</exception>
@@ -25,9 +24,13 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
 
         var changes = ChangeToken.OnChange(endpoints.GetChangeToken, () => Report(endpoints));
         if (Interlocked.CompareExchange(ref _changes, changes, null) is not null)
+        {
             changes.Dispose(); // UseLocking was called in several branches. One check of the endpoints is enough.
-        else
-            WarnOfUnknownTypes(endpoints);
+            return;
+        }
+
+        WarnOf(endpoints, static value => value.HasUnknownType, logger.UnknownTypes);
+        WarnOf(endpoints, static value => value.IsNotInModel, logger.NotInModel);
     }
 
     public void Dispose() => _changes?.Dispose();
@@ -39,14 +42,13 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
     }
 
     // One warning for all, because a locked group may have hundreds of endpoints.
-    private void WarnOfUnknownTypes(EndpointDataSource endpoints)
+    private void WarnOf(EndpointDataSource endpoints, Func<RequestValue, bool> isDoubtful, Action<string> warn)
     {
-        var unknown = (from endpoint in endpoints.Endpoints.Select(pages.Load).OfType<RouteEndpoint>()
-                       from value in locks.Find(endpoint)?.Names.Values ?? []
-                       where value.HasUnknownType
-                       select $"{value.Placeholder} of {EndpointLocks.Route(endpoint)}").Distinct(StringComparer.Ordinal).ToList();
-        if (unknown.Count > 0)
-            logger.UnknownTypes(string.Join(", ", unknown.Take(MostListed)) + (unknown.Count > MostListed ? " and others" : ""));
+        var places = (from endpoint in endpoints.Endpoints.Select(pages.Load).OfType<RouteEndpoint>()
+                      from value in locks.Find(endpoint)?.Names.Values.Where(isDoubtful) ?? []
+                      select $"{value.Placeholder} of {EndpointLocks.Route(endpoint)}").Distinct(StringComparer.Ordinal).ToList();
+        if (places.Count > 0)
+            warn(string.Join(", ", places));
     }
 
     private List<string> FindMistakes(EndpointDataSource endpoints)

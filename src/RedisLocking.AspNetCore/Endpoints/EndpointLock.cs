@@ -6,7 +6,8 @@ using RedisLocking.SetUp;
 namespace RedisLocking.AspNetCore.Endpoints;
 
 /// <summary>The locks of an endpoint, and how to take them. Created once per endpoint.</summary>
-internal sealed class EndpointLock(LockedAttribute locked, NameReader names, LockedMethods methods, LockPolicy policy, IServiceProvider services, RequestTags tags)
+internal sealed class EndpointLock(
+    LockedAttribute locked, NameReader names, LockedMethods methods, LockPolicy policy, IServiceProvider services, RequestTags tags)
 {
     // Created by the first request, because the start must not wait for the application's own Redis client.
     private LockSet? _locks;

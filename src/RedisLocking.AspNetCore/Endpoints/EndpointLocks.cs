@@ -37,7 +37,7 @@ internal sealed class EndpointLocks
                 throw new FormatException("[Locked] has no name: write [Locked(\"order:{id}\")].");
 
             var (policy, policyName) = Policy(endpoint, locked);
-            var names = new NameReader(locked.Templates, EndpointBindings.Of(endpoint, _services), policy.WhenValueIsMissing);
+            var names = new NameReader(locked.Templates, new EndpointBindings(endpoint, _services), policy.WhenValueIsMissing);
             var methods = LockedMethods.Of(endpoint, locked, names);
             if (locked.ShowConflictInForm)
                 RefusedForms.Prepare(endpoint, methods);

@@ -8,7 +8,7 @@ namespace Microsoft.AspNetCore.Builder;
 public static class RouteChoiceEndpointConventionBuilderExtensions
 {
     /// <summary>Returns a builder for only these routes: <c>app.MapIdentityApi&lt;User&gt;().ForRoute("/register").RequireLock(…)</c>.</summary>
-    /// <param name="builder">What <c>MapIdentityApi</c>, <c>MapRazorPages</c>, <c>MapRazorComponents</c>, <c>MapControllers</c> or a similar call has returned.</param>
+    /// <param name="builder">What <c>MapIdentityApi</c>, <c>MapRazorPages</c>, <c>MapControllers</c> or a similar call has returned.</param>
     /// <param name="routes">Whole routes, with the prefixes of their groups. Case, constraints and optional parameters do not count.</param>
     /// <remarks>The start fails if a route matches no endpoint, or if a chosen page or action has another route that is not chosen.</remarks>
     /// <exception cref="ArgumentException">There is no route.</exception>
@@ -19,8 +19,10 @@ public static class RouteChoiceEndpointConventionBuilderExtensions
         if (routes.Length == 0)
             throw new ArgumentException("ForRoute needs a route, such as \"/register\".", nameof(routes));
 
-        var chosen = new ChosenRoutes(builder, routes.Select(static route => RoutePatternFactory.Parse(route)));
-        builder.WithMetadata(chosen);
+        // In a chain of calls, each chooses among all endpoints.
+        var all = (builder as ChosenRoutes)?.All ?? builder;
+        var chosen = new ChosenRoutes(all, routes.Select(static route => RoutePatternFactory.Parse(route)));
+        all.WithMetadata(chosen);
         return chosen;
     }
 }

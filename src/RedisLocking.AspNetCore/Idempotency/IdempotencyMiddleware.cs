@@ -21,6 +21,10 @@ internal sealed class IdempotencyMiddleware(
     IOptions<AntiforgeryOptions> antiforgery,
     ILogger<IdempotencyMiddleware> logger)
 {
+    private static readonly UnusableRequest WithoutHeader = new(StatusCodes.Status400BadRequest, KeyHeader.Rule);
+    private static readonly UnusableRequest WithOtherCoding = new(
+        StatusCodes.Status406NotAcceptable, "The request was processed. To get its answer, send the Accept-Encoding of the first request.");
+
     /// <summary>Whether it runs directly around the endpoint. All other middleware, such as that of request timeouts, then comes before it.</summary>
     public bool IsInnermost { get; set; }
 
@@ -59,7 +63,7 @@ internal sealed class IdempotencyMiddleware(
 
         await (request is not null ? RunOrAnswerAsync(context, endpoint, request)
             : endpoint.Key is not null ? RunWithoutKeyAsync(context)
-            : RefuseAsync(context, endpoint, new UnusableRequest(StatusCodes.Status400BadRequest, KeyHeader.Rule), LockRejectionReason.InvalidKey)).ConfigureAwait(false);
+            : RefuseAsync(context, endpoint, WithoutHeader, LockRejectionReason.InvalidKey)).ConfigureAwait(false);
     }
 
     private async Task RunOrAnswerAsync(HttpContext context, IdempotentEndpoint endpoint, IdempotentRequest request)
@@ -150,8 +154,7 @@ internal sealed class IdempotencyMiddleware(
             Verdict.Reused => rejections.KeyReusedAsync(context),
             Verdict.Replay { Answer.IsOutcomeUnknown: true } => rejections.OutcomeUnknownAsync(context),
             Verdict.Replay { Answer.Body: null } => rejections.AnswerGoneAsync(context),
-            Verdict.Replay => rejections.InvalidAsync(
-                context, new UnusableRequest(StatusCodes.Status406NotAcceptable, "The request was processed. To get its answer, send the Accept-Encoding of the first request.")),
+            Verdict.Replay => rejections.InvalidAsync(context, WithOtherCoding),
             _ => rejections.ConflictAsync(context, endpoint.Policy.RetryAfter),
         };
     }
@@ -166,7 +169,9 @@ internal sealed class IdempotencyMiddleware(
     /// <summary>Returns null if the request has no key that can be used.</summary>
     private async ValueTask<IdempotentRequest?> ReadAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
-        var key = endpoint.Key is null ? KeyHeader.Find(context.Request) : await endpoint.Key.ReadAsync(context, endpoint.Policy.MaxRequestBytes).ConfigureAwait(false);
+        var key = endpoint.Key is null
+            ? KeyHeader.Find(context.Request)
+            : await endpoint.Key.ReadAsync(context, endpoint.Policy.MaxRequestBytes).ConfigureAwait(false);
         return key is null ? null : await IdempotentRequest.ReadAsync(context, endpoint, callers.Of(context), key, antiforgery.Value).ConfigureAwait(false);
     }
 
@@ -174,6 +179,8 @@ internal sealed class IdempotencyMiddleware(
     {
         metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Invalid);
         logger.RefusedInvalid(endpoint.Tags.Route, unusable.StatusCode, unusable.Why);
+        if (unusable.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.Key is { IsInForm: true } && endpoint.IsFirstReport())
+            logger.FormTooLarge(endpoint.Tags.Route, endpoint.Policy.MaxRequestBytes);
         return rejections.InvalidAsync(context, unusable, reason);
     }
 }

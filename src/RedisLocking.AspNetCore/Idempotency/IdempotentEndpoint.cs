@@ -24,7 +24,8 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
 
     /// <summary>Whether the request shows an error page, or a form with its conflict. That is no answer to the key, even if the page is idempotent.</summary>
     public static bool IsErrorPage(HttpContext context) =>
-        context.Features.Get<IExceptionHandlerFeature>() is not null || context.Features.Get<IStatusCodeReExecuteFeature>() is not null || RefusedForms.IsShowing(context);
+        context.Features.Get<IExceptionHandlerFeature>() is not null || context.Features.Get<IStatusCodeReExecuteFeature>() is not null
+        || RefusedForms.IsShowing(context);
 
     /// <summary>Returns true only once, so that a mistake in the endpoint is logged once.</summary>
     public bool IsFirstReport() => Interlocked.Exchange(ref _isReported, 1) == 0;

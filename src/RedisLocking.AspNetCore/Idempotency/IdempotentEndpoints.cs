@@ -102,7 +102,7 @@ internal sealed class IdempotentEndpoints
             var identity = new Lazy<EndpointIdentity>(() => Identify(endpoint), LazyThreadSafetyMode.PublicationOnly);
             return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.Route(endpoint), name), identity)
             {
-                Key = policy.Key is { } key ? new KeyTemplate(key, EndpointBindings.Of(endpoint, _services), policy.RequireKey) : null,
+                Key = policy.Key is { } key ? new KeyTemplate(key, new EndpointBindings(endpoint, _services), policy.RequireKey) : null,
             };
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)

@@ -15,7 +15,7 @@ internal sealed class KeyTemplate
         _reader = new NameReader([template], bindings, isRequired ? WhenValueIsMissing.Reject : WhenValueIsMissing.Proceed);
         _isRequired = isRequired;
         if (!_reader.Values.Any())
-            throw new FormatException($"Its Key '{template}' has no placeholder, so all requests would have one key. Write it as {{header:x-requestid}} or {{form:RequestId}}.");
+            throw new FormatException($"Its Key '{template}' has no placeholder, so all requests would have one key. Write it as {{header:x-requestid}}.");
     }
 
     public bool IsInForm => _reader.ReadsForm;

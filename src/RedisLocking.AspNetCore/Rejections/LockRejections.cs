@@ -23,8 +23,11 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
         context, LockRejectionReason.Unavailable, StatusCodes.Status503ServiceUnavailable, retryAfter,
         "Locking is unavailable", "It is unknown whether this request may be processed now. Try again in a moment.");
 
-    public Task InvalidAsync(HttpContext context, UnusableRequest unusable, LockRejectionReason reason = LockRejectionReason.InvalidRequest) =>
-        AnswerAsync(context, reason, unusable.StatusCode, retryAfter: null, title: null, ProblemPage.IsFor(context.Request) ? unusable.WhyForPeople : unusable.Why);
+    public Task InvalidAsync(HttpContext context, UnusableRequest unusable, LockRejectionReason reason = LockRejectionReason.InvalidRequest)
+    {
+        var detail = ProblemPage.IsFor(context.Request) ? unusable.WhyForPeople : unusable.Why;
+        return AnswerAsync(context, reason, unusable.StatusCode, retryAfter: null, title: null, detail);
+    }
 
     public Task KeyReusedAsync(HttpContext context) => AnswerAsync(
         context, LockRejectionReason.KeyReused, StatusCodes.Status422UnprocessableEntity, retryAfter: null,
@@ -39,7 +42,8 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
         "The outcome is unknown", "The request with this Idempotency-Key was begun, but has no answer. It is not processed again. Check whether it had an effect before you send it with a new key.");
 
     private async Task AnswerAsync(
-        HttpContext context, LockRejectionReason reason, int statusCode, TimeSpan? retryAfter, string? title, string detail, Func<LockRejectedContext, Task>? showForm = null)
+        HttpContext context, LockRejectionReason reason, int statusCode, TimeSpan? retryAfter, string? title, string detail,
+        Func<LockRejectedContext, Task>? showForm = null)
     {
         var response = context.Response;
         response.StatusCode = statusCode;

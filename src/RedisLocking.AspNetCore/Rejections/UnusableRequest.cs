@@ -3,7 +3,7 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
-/// <summary>Why the name of a lock or a key cannot be read from a request.</summary>
+/// <summary>Why a request cannot be served as it was sent.</summary>
 /// <param name="StatusCode">The status of the refusal.</param>
 /// <param name="Why">Names a placeholder or a rule, and never a value.</param>
 /// <param name="Placeholder">The placeholder that it names, if any.</param>

@@ -31,10 +31,8 @@ internal sealed class LockingMiddleware(
         return endpointLock.IsTakenBy(context.Request.Method) ? InvokeLockedAsync(context, endpointLock) : RunWithoutLockAsync(context, endpointLock);
     }
 
-    // A page shows a failed validation with status 200.
-    private static bool HasSucceeded(HttpResponse response) =>
-        response.StatusCode < StatusCodes.Status400BadRequest
-        && (response.StatusCode != StatusCodes.Status200OK || response.ContentType?.StartsWith("text/html", StringComparison.OrdinalIgnoreCase) is not true);
+    private static bool IsPage(HttpResponse response) =>
+        response.StatusCode == StatusCodes.Status200OK && response.ContentType?.StartsWith("text/html", StringComparison.OrdinalIgnoreCase) is true;
 
     private Task RunWithoutLockAsync(HttpContext context, EndpointLock endpointLock)
     {
@@ -46,9 +44,9 @@ internal sealed class LockingMiddleware(
     {
         if (await ReadNamesAsync(context, endpointLock).ConfigureAwait(false) is not { } names)
             return;
-        if (names is { All.Count: 0, Missing: { } missing })
+        if (names.All.Count == 0)
         {
-            await RunWithoutValueAsync(context, endpointLock, missing).ConfigureAwait(false);
+            await RunWithoutValueAsync(context, endpointLock, names).ConfigureAwait(false);
             return;
         }
 
@@ -97,12 +95,15 @@ internal sealed class LockingMiddleware(
         endpointLock.Locked.ShowConflictInForm ? refusal => RefusedForms.ShowAsync(refusal, context => RunWithoutLockAsync(context, endpointLock)) : null;
 
     // With a wrong placeholder, no request would ever take the lock.
-    private async Task RunWithoutValueAsync(HttpContext context, EndpointLock endpointLock, LockPlaceholder missing)
+    private async Task RunWithoutValueAsync(HttpContext context, EndpointLock endpointLock, RequestNames names)
     {
         metrics.Count(endpointLock.Tags, RequestResults.NoValue);
         await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);
-        if (HasSucceeded(context.Response) && endpointLock.IsFirstReport())
-            logger.SucceededWithoutValue(endpointLock.Tags.Route, missing.Text);
+
+        // A page shows the failed validation of an empty field with status 200.
+        var isRefused = context.Response.StatusCode >= StatusCodes.Status400BadRequest || (IsPage(context.Response) && !names.IsAnyAbsent);
+        if (!isRefused && endpointLock.IsFirstReport())
+            logger.SucceededWithoutValue(endpointLock.Tags.Route, names.Missing!.Text);
     }
 
     private async ValueTask<RequestNames?> ReadNamesAsync(HttpContext context, EndpointLock endpointLock)

@@ -29,7 +29,8 @@ internal sealed class SetUpCheck(IServiceProvider services, MissingMiddleware mi
             CheckSupplied(source, endpoints);
 
         var fenced = endpoints.Where(FencedEndpoints.Includes).Select(endpoint => services.GetRequiredService<FencedEndpoints>().FindMistake(endpoint)).OfType<string>();
-        if (endpoints.SelectMany(FencedEndpoints.FindHandlerMistakes).Concat(fenced).Concat(ChosenRoutes.FindMistakes(source.Endpoints)).ToList() is { Count: > 0 } mistakes)
+        List<string> mistakes = [.. endpoints.SelectMany(FencedEndpoints.FindHandlerMistakes), .. fenced, .. ChosenRoutes.FindMistakes(source.Endpoints)];
+        if (mistakes.Count > 0)
             throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
     }
 

@@ -14,8 +14,24 @@ internal static class FormBody
         MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
         && (type.MediaType.Equals("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase) || type.MediaType.Equals("multipart/form-data", StringComparison.OrdinalIgnoreCase));
 
+    /// <summary>For a form that no placeholder needs. Returns null for an upload, which the handler may stream, and for a form that it will refuse.</summary>
+    public static async ValueTask<IFormCollection?> ReadIfHarmlessAsync(HttpContext context)
+    {
+        if (context.Request.ContentType!.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase))
+            return null;
+
+        try
+        {
+            return await ReadAsync(context).ConfigureAwait(false);
+        }
+        catch (UnusableRequestException)
+        {
+            return null;
+        }
+    }
+
     /// <exception cref="UnusableRequestException">The body is not a form, or the handler would not accept it.</exception>
-    public static async ValueTask ReadAsync(HttpContext context)
+    public static async ValueTask<IFormCollection> ReadAsync(HttpContext context)
     {
         // Reading the form would then throw an exception that looks like a mistake of the application.
         if (context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false })
@@ -28,6 +44,7 @@ internal static class FormBody
         {
             if (context.Features.Get<IFormFeature>()?.Form is null)
                 await ReadAsync(context.Request, context.RequestAborted).ConfigureAwait(false);
+            return context.Request.Form;
         }
         catch (Exception broken) when (broken is InvalidDataException or (IOException and not BadHttpRequestException))
         {

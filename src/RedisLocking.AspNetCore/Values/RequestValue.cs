@@ -18,7 +18,10 @@ internal abstract class RequestValue(LockPlaceholder placeholder, Binding? bindi
     /// <summary>Whether two spellings of one value may take two locks. A modifier that changes text says that the value is text.</summary>
     public bool HasUnknownType => binding is null && placeholder.Modifiers.All(static modifier => modifier is "hash");
 
-    protected string Name => placeholder.Path;
+    public bool IsNotInModel => binding == Binding.NotInModel;
+
+    /// <summary>Whether the handler would prefer a field of a form to the source of the placeholder.</summary>
+    public virtual bool MayComeFromForm => false;
 
     /// <summary>Creates the reader for a placeholder.</summary>
     /// <exception cref="FormatException">The source is unknown, or the route does not have the parameter.</exception>
@@ -29,77 +32,56 @@ internal abstract class RequestValue(LockPlaceholder placeholder, Binding? bindi
         var isInRoute = route is null || route.GetParameter(path) is not null || route.RequiredValues.ContainsKey(path);
         return placeholder.Source switch
         {
-            null when isInRoute => new FromRouteOrQuery(placeholder, bindings.Find("route", path) ?? bindings.Find("query", path)),
-            null or "query" => new FromQuery(placeholder, bindings.Find("query", path)),
-            "route" when isInRoute => new FromRoute(placeholder, bindings.Find("route", path)),
-            "route" => throw Mistake($"but the route '{route?.RawText}' has no parameter of that name"),
-            "header" => new FromHeader(placeholder, bindings.Find("header", path)),
+            null when isInRoute => In("route", "query"),
+            null => In("query"),
+            "route" when !isInRoute => throw Mistake($"but the route '{route?.RawText}' has no parameter of that name"),
+            "route" or "query" or "header" or "form" => In(placeholder.Source),
             "claim" => new FromClaim(placeholder),
-            "form" => new FromForm(placeholder, bindings.Find("form", path), bindings.IsMvc),
             "body" when path.Split('.').Contains("") => throw Mistake("whose path has an empty step. Write it as {body:user.email}"),
-            "body" => new FromBody(placeholder, bindings.Find("body", path), new JsonValue(placeholder, bindings.Json)),
+            "body" => new FromBody(placeholder, bindings.FindInBody(path), new JsonValue(placeholder, bindings.Json)),
             _ => throw Mistake($"whose source '{placeholder.Source}' is unknown; the sources are {Sources}"),
         };
+
+        FromKeys In(params string[] sources) =>
+            new(placeholder, [.. sources.Select(source => new ValuePlace(source, path))], bindings.Find(path, sources), bindings.IsMvc);
 
         FormatException Mistake(string what) => new($"The lock template '{template}' has the placeholder {placeholder}, {what}.");
     }
 
-    /// <param name="context">The request.</param>
-    /// <param name="body">The bytes of the body, if a placeholder of the endpoint reads it.</param>
-    public PlaceholderValue Read(HttpContext context, ReadOnlyMemory<byte> body) =>
-        ReadSent(context, body) is { } sent && !string.IsNullOrWhiteSpace(sent.Text) ? new(binding?.TextOf(sent) ?? sent.Text, sent.Text) : default;
+    public abstract PlaceholderValue Read(HttpContext context, RequestBody body);
 
-    /// <summary>Returns null if there is no value.</summary>
-    protected abstract SentText? ReadSent(HttpContext context, ReadOnlyMemory<byte> body);
-
-    private static SentText? Invariant(string? text) => text is null ? null : new SentText(text, CultureInfo.InvariantCulture);
+    private string TextOf(SentText sent) => string.IsNullOrWhiteSpace(sent.Text) ? sent.Text : binding?.TextOf(sent) ?? sent.Text;
 
     // If there are several values, it depends on the handler's binding which one it uses. None of them can name the lock.
     private string Single(StringValues values) =>
         values.Count <= 1 ? values.ToString() : throw new LockTemplateValueException(placeholder, "occurs more than once");
 
-    private string? RouteValue(HttpContext context) =>
-        context.Request.RouteValues.TryGetValue(Name, out var value) ? Convert.ToString(value, CultureInfo.InvariantCulture) : null;
-
-    private string QueryValue(HttpContext context) => Single(context.Request.Query[Name]);
-
-    private sealed class FromRoute(LockPlaceholder placeholder, Binding? binding) : RequestValue(placeholder, binding)
+    /// <summary>If the handler finds its value in another place than the placeholder names, the locks of both values are taken.</summary>
+    private sealed class FromKeys(LockPlaceholder placeholder, ValuePlace[] named, BoundValue bound, bool isMvc) : RequestValue(placeholder, bound.Binding)
     {
-        protected override SentText? ReadSent(HttpContext context, ReadOnlyMemory<byte> body) => Invariant(RouteValue(context));
-    }
+        public override bool MayComeFromForm { get; } = Array.Exists(bound.Places, static place => place.Source is "form");
 
-    private sealed class FromRouteOrQuery(LockPlaceholder placeholder, Binding? binding) : RequestValue(placeholder, binding)
-    {
-        protected override SentText? ReadSent(HttpContext context, ReadOnlyMemory<byte> body) => Invariant(RouteValue(context) ?? QueryValue(context));
-    }
-
-    private sealed class FromQuery(LockPlaceholder placeholder, Binding? binding) : RequestValue(placeholder, binding)
-    {
-        protected override SentText? ReadSent(HttpContext context, ReadOnlyMemory<byte> body) => Invariant(QueryValue(context));
-    }
-
-    private sealed class FromHeader(LockPlaceholder placeholder, Binding? binding) : RequestValue(placeholder, binding)
-    {
-        protected override SentText? ReadSent(HttpContext context, ReadOnlyMemory<byte> body) => Invariant(Single(context.Request.Headers[Name]));
-    }
-
-    private sealed class FromForm(LockPlaceholder placeholder, Binding? binding, bool isMvc) : RequestValue(placeholder, binding)
-    {
-        private readonly string _withoutModel = placeholder.Path[(placeholder.Path.IndexOf('.') + 1)..];
-
-        protected override SentText? ReadSent(HttpContext context, ReadOnlyMemory<byte> body)
+        public override PlaceholderValue Read(HttpContext context, RequestBody body)
         {
-            // MVC would find the value under these keys too, so the request must not go on as one without a value.
-            var (form, query) = (context.Request.Form, context.Request.Query);
-            if (isMvc && !form.ContainsKey(Name) && (form.ContainsKey(_withoutModel) || query.ContainsKey(Name) || query.ContainsKey(_withoutModel)))
-                throw new LockTemplateValueException(Placeholder, "is missing or empty");
+            var (place, values) = First(named, context.Request, body.Form);
 
-            // MVC reads a form in the request's culture, except for the fields that its tag helpers list.
-            var hasCulture = isMvc && !form["__Invariant"].Contains(Name, StringComparer.OrdinalIgnoreCase);
+            // A checkbox that is set also sends the hidden field beside it.
+            var sent = isMvc && values is ["true", "false"] ? "true" : Single(values);
+            var (preferred, ofHandler) = First(bound.Places, context.Request, body.Form);
+            var culture = isMvc ? (preferred ?? place)?.CultureInMvc(body.Form) : null;
+            var text = TextOf(new SentText(ofHandler is [{ } first, ..] ? first : sent, culture ?? CultureInfo.InvariantCulture));
+            return (preferred ?? place) is null ? default : new PlaceholderValue(string.IsNullOrWhiteSpace(text) ? sent : text, sent);
+        }
 
-            // A checkbox that is set also sends the hidden field beside it, and MVC reads the first value.
-            var sent = isMvc && form[Name] is ["true", "false"] ? "true" : Single(form[Name]);
-            return new SentText(sent, hasCulture ? CultureInfo.CurrentCulture : CultureInfo.InvariantCulture);
+        private static (ValuePlace? Place, StringValues Values) First(ValuePlace[] places, HttpRequest request, IFormCollection? form)
+        {
+            foreach (var place in places)
+            {
+                if (place.Read(request, form) is { Count: > 0 } values)
+                    return (place, values);
+            }
+
+            return default;
         }
     }
 
@@ -108,10 +90,11 @@ internal abstract class RequestValue(LockPlaceholder placeholder, Binding? bindi
         // JWT handlers rename 'sub' by default.
         private readonly string? _renamed = placeholder.Path == "sub" ? ClaimTypes.NameIdentifier : null;
 
-        protected override SentText? ReadSent(HttpContext context, ReadOnlyMemory<byte> body)
+        public override PlaceholderValue Read(HttpContext context, RequestBody body)
         {
-            var values = Claims(context.User, Name);
-            return Invariant(Single(values.Count == 0 && _renamed is not null ? Claims(context.User, _renamed) : values));
+            var values = Claims(context.User, Placeholder.Path);
+            var text = Single(values.Count == 0 && _renamed is not null ? Claims(context.User, _renamed) : values);
+            return new PlaceholderValue(text, text);
         }
 
         private static StringValues Claims(ClaimsPrincipal user, string type) =>
@@ -120,6 +103,10 @@ internal abstract class RequestValue(LockPlaceholder placeholder, Binding? bindi
 
     private sealed class FromBody(LockPlaceholder placeholder, Binding? binding, JsonValue value) : RequestValue(placeholder, binding)
     {
-        protected override SentText? ReadSent(HttpContext context, ReadOnlyMemory<byte> body) => value.Read(body.Span);
+        public override PlaceholderValue Read(HttpContext context, RequestBody body) =>
+            body.Json is { } json && value.Read(json.Span) is { } sent ? new PlaceholderValue(TextOf(sent), sent.Text) : default;
     }
 }
+
+/// <summary>What was read of the body of a request.</summary>
+internal readonly record struct RequestBody(IFormCollection? Form, ReadOnlyMemory<byte>? Json);

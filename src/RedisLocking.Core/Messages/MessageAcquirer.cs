@@ -69,7 +69,10 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
                 if (Policy.Permits > 0)
                     continue; // The request takes another permit. Permits of one semaphore do not wait for each other.
                 if (!WasOtherLock(name, names))
-                    throw new LockHeldByFlowException(name, $"With {nameof(LockedAttribute.ShareHeld)} = true in its [Locked], request {settings.Type.FullName} runs under that lease.");
+                {
+                    throw new LockHeldByFlowException(
+                        name, $"With {nameof(LockedAttribute.ShareHeld)} = true in its [Locked], request {settings.Type.FullName} runs under that lease.");
+                }
             }
 
             (held ??= []).Add(SharedLease.Of(lease, LockAccess.Of(Policy), $"Request {settings.Type.FullName}"));

@@ -75,7 +75,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     }
 
     private MessageTypeLocks? FindForInner(Type inner) =>
-        LockedMessage.Find(inner, policies ?? new LockPolicies()) is { } found ? new MessageTypeLocks(found.TakenBy(settings.Type), provider, policies, logger) : null;
+        LockedMessage.Find(inner, policies ?? new LockPolicies()) is { } found ? new(found.TakenBy(settings.Type), provider, policies, logger) : null;
 
     private async Task<TResult> RunInTurnAsync<TResult>(
         object message, IServiceProvider? scope, Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict, CancellationToken cancellationToken)
@@ -154,7 +154,8 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     }
 
     private Task<TResult> RunFencedAsync<TResult>(
-        object message, IFencedWork fenced, IServiceProvider scope, OpenTransaction? around, ILockLease? lease, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
+        object message, IFencedWork fenced, IServiceProvider scope, OpenTransaction? around, ILockLease? lease,
+        Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
     {
         if (around?.Find(fenced) is { } open)
             return open.JoinAsync(() => work(cancellationToken));

@@ -19,6 +19,9 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
     /// <summary>The first placeholder without a value. Its template has added no name.</summary>
     public LockPlaceholder? Missing { get; private set; }
 
+    /// <summary>Whether such a value was not even sent empty, as a browser does for each text field of its form.</summary>
+    public bool IsAnyAbsent { get; private set; }
+
     /// <summary>Whether releases before 0.4 took another name in place of this one.</summary>
     public bool IsRespelled(LockName name) => _respelled?.Contains(name) is true;
 
@@ -40,7 +43,7 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
     {
         var texts = Array.ConvertAll(values, static value => value.Text);
         if (whenMissing is WhenValueIsMissing.Proceed && Array.FindIndex(texts, string.IsNullOrWhiteSpace) is >= 0 and var missing)
-            Missing ??= template.Placeholders[missing];
+            (Missing, IsAnyAbsent) = (Missing ?? template.Placeholders[missing], IsAnyAbsent || texts[missing] is null);
         else if (Array.TrueForAll(values, static value => value.Text == value.Former))
             Add(template.Format(texts));
         else

@@ -14,7 +14,8 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
         if (transaction?.IsJoined ?? (ApplicationTransactions.Ambient is not null || RunningRequest.Innermost is { Transactions.IsAnyOpen: true }))
         {
             throw new InvalidOperationException(
-                $"{nameof(IAfterCommit)} cannot wait for a transaction that the application has begun. Run the work after that commit, or let [Fenced] begin the transaction.");
+                $"{nameof(IAfterCommit)} cannot wait for a transaction that the application has begun. "
+                + "Run the work after that commit, or let [Fenced] begin the transaction.");
         }
 
         return transaction is null ? work() : transaction.LaterWork.AddAsync(() => RunOrLogAsync(work));

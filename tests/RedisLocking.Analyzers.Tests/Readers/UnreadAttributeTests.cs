@@ -31,7 +31,7 @@ public sealed class UnreadAttributeTests
         { $"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Locked}] public void Send() {{ }} }}", AttributePlaces.Services, $"on a method of a hub; {TakeLock}" },
         { $"public class Orders : ControllerBase {{ [{Locked}, HttpPost] private void Pay() {{ }} }}", AttributePlaces.Services, "put it on the action" },
         { $"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Idempotent}] public void OnPost() {{ }} }}", AttributePlaces.Services, "put it on the class of the page" },
-        { $"[{Route}, {Locked}, Server] class Pay : {Component}; {Mode}", AttributePlaces.Services, $"an interactive component; let the event handler send a locked request, or {TakeLock}" },
+        { $"[{Route}, {Locked}, Server] class Pay : {Component}; {Mode}", AttributePlaces.Services, "component; take the lock in the event handler" },
         { $"[{Locked}] class Pay : {Component};", AttributePlaces.Services, "on a component that is not a page" },
         { $"[{Route}] class Pay : {Component} {{ [{Locked}] void Click() {{ }} Action OnClick => Click; }}", AttributePlaces.Services, "on a method of a component" },
         { $"class Pay : FastEndpoints.BaseEndpoint {{ [{Locked}] public void HandleAsync() {{ }} }} {FastEndpoints}", AttributePlaces.Services, "put it on the class of the endpoint" },
@@ -70,7 +70,7 @@ public sealed class UnreadAttributeTests
 
     [Fact]
     public Task A_static_page_of_Blazor_and_its_base_class_are_endpoints() =>
-        Verify.FoundAsync($"""[Locked("a")] class Page : {Component}; [{Route}, Idempotent] class Pay : Page;""");
+        Verify.FoundAsync($"""[Locked("a")] class _Imports; [Locked("a")] class Page : {Component}; [{Route}, Idempotent] class Pay : Page;""");
 
     [Fact]
     public async Task A_notification_is_reported() =>

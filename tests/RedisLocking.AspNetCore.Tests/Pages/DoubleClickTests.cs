@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Tests.Hosting;
 using RedisLocking.AspNetCore.Tests.Values;
 
@@ -75,8 +76,53 @@ public sealed class DoubleClickTests
         (await shown.Content.ReadAsStringAsync()).ShouldContain("chess under club:chess");
     }
 
+    [Fact]
+    public async Task So_is_one_whose_rendering_is_streamed()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Streamed>().RequireIdempotency(Once),
+            services => services.AddEndpointLocking().AddSingleton<SeenValue>().AddRazorComponents());
+        var form = await BrowserForm.OpenAsync(app, "streamed");
+        app.Services.GetRequiredService<SeenValue>().Meanwhile = () => Task.Delay(50);
+        var first = await (await form.SendAsync("")).Content.ReadAsStringAsync();
+
+        using var shown = await form.SendAsync("");
+
+        (IsReplay(shown), await shown.Content.ReadAsStringAsync()).ShouldBe((true, first));
+        first.ShouldContain("joined");
+    }
+
+    [Fact]
+    public async Task A_replay_has_the_content_security_policy_of_its_body()
+    {
+        var nonce = 0;
+        await using var app = await StartAsync(Once, app => app.Use((context, next) =>
+        {
+            context.Response.Headers.ContentSecurityPolicy = $"script-src 'nonce-{++nonce}'";
+            return next(context);
+        }));
+        var form = await BrowserForm.OpenAsync(app, "join");
+        await form.SendAsync("ann");
+
+        (await form.SendAsync("ann")).Headers.GetValues("Content-Security-Policy").ShouldBe(["script-src 'nonce-2'"]);
+    }
+
+    [Fact]
+    public async Task A_form_above_the_limit_is_logged_with_the_option()
+    {
+        await using var app = await StartAsync(Once with { MaxRequestBytes = 10 });
+
+        (await (await BrowserForm.OpenAsync(app, "join")).SendAsync("ann")).StatusCode.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
+        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("MaxRequestBytes, which is 10");
+    }
+
     private static bool IsReplay(HttpResponseMessage response) => response.Headers.Contains("Idempotent-Replayed");
 
-    private static Task<TestApp> StartAsync(IdempotencyPolicy policy) => TestApp.StartBareAsync(
-        app => app.MapRazorPages().RequireIdempotency(policy), services => OnlyPages.Add("/Join")(services.AddEndpointLocking().AddSingleton<SeenValue>()));
+    private static Task<TestApp> StartAsync(IdempotencyPolicy policy, Action<WebApplication>? pipeline = null) => TestApp.StartBareAsync(
+        app =>
+        {
+            pipeline?.Invoke(app);
+            app.MapRazorPages().RequireIdempotency(policy);
+        },
+        services => OnlyPages.Add("/Join")(services.AddEndpointLocking().AddSingleton<SeenValue>()));
 }

@@ -21,7 +21,7 @@ public sealed class InteractivePageTests
             services: services => _ = hasRenderModes ? services.AddRazorComponents().AddInteractiveServerComponents() : services.AddRazorComponents());
 
         app.Logs.Ours(LogLevel.Warning).Select(line => (int?)line.Id).SingleOrDefault().ShouldBe(warning);
-        app.Logs.Ours(LogLevel.Warning).ShouldAllBe(line => line.Text.Contains(nameof(InteractivePageTests)) && line.Text.Contains("TryRunAsync"));
+        app.Logs.Ours(LogLevel.Warning).ShouldAllBe(line => line.Text.Contains(nameof(InteractivePageTests)) && line.Text.Contains("TryAcquireAsync"));
     }
 
     [Route("/interactive"), InteractiveServer]

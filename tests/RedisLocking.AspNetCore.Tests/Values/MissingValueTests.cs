@@ -41,17 +41,19 @@ public sealed class MissingValueTests
     }
 
     [Theory]
-    [InlineData("spelled", "Input.Text=", 200)]
-    [InlineData("spelled", "Text=a", 400)]
-    [InlineData("spelled?Input.Text=a", "", 400)]
-    public async Task Nor_does_one_that_MVC_finds_under_another_key(string path, string form, int status)
+    [InlineData("Input.Text", "", "Input.Text=", null)]
+    [InlineData("Input.Text", "", "Text=a", "a")]
+    [InlineData("Input.Text", "?Input.Text=a", "", "a")]
+    [InlineData("Text", "", "Input.Text=a", "a")]
+    public async Task Nor_does_one_that_MVC_finds_under_another_key(string key, string query, string form, string? value)
     {
         await using var app = await TestApp.StartAsync(
-            app => app.MapRazorPages().RequireLock("{form:Input.Text}", Proceed), services: services => OnlyPages.Add("/Spelled")(services.AddSingleton<SeenValue>()));
+            app => app.MapRazorPages().RequireLock($"{{form:{key}}}", Proceed),
+            services: services => OnlyPages.Add("/Spelled")(services.AddSingleton<SeenValue>()));
 
-        using var response = await app.Http.PostAsync(path, new StringContent(form, null, "application/x-www-form-urlencoded"));
+        using var response = await app.Http.PostAsync($"spelled{query}", new StringContent(form, null, "application/x-www-form-urlencoded"));
 
-        ((int)response.StatusCode, app.Services.GetRequiredService<SeenValue>().Value).ShouldBe((status, null));
+        (response.StatusCode, app.Services.GetRequiredService<SeenValue>().Value, app.Locks.Granted.SingleOrDefault()).ShouldBe((HttpStatusCode.OK, value, value));
         app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
     }
 
@@ -75,6 +77,18 @@ public sealed class MissingValueTests
         await app.Http.PostAsync("?email=b", null);
 
         app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("had no value for {query:mail|lower}");
+    }
+
+    [Fact]
+    public async Task So_is_a_page_whose_form_has_no_such_field()
+    {
+        await using var app = await TestApp.StartAsync(
+            app => app.MapRazorPages().RequireLock("{form:Input.Mail|trim}", Proceed),
+            services: services => OnlyPages.Add("/Spelled")(services.AddSingleton<SeenValue>()));
+
+        await app.Http.PostAsync("spelled", new FormUrlEncodedContent([new("Input.Text", "a")]));
+
+        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Id.ShouldBe(23);
     }
 
     [Fact]

@@ -21,8 +21,8 @@ internal static class Forms
     {
         #region forms-razor
         app.MapRazorPages().WithStaticAssets().ForRoute("/Identity/Account/Register")
-            .RequireLock("register:{form:Input.Email|trim|upper|hash}", new() { Wait = TimeSpan.FromSeconds(10), WhenValueIsMissing = WhenValueIsMissing.Proceed })
-            .RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}", WaitMilliseconds = 30_000 });
+            .RequireLock("register:{form:Input.Email|trim|upper|hash}", new LockPolicy { Wait = TimeSpan.FromSeconds(10), WhenValueIsMissing = WhenValueIsMissing.Proceed })
+            .RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}", RequireKey = false, WaitMilliseconds = 30_000 });
         #endregion
     }
 
@@ -30,16 +30,18 @@ internal static class Forms
     {
         #region forms-api
         app.MapIdentityApi<IdentityUser>().ForRoute("/register")
-            .RequireLock("register:{body:email|trim|upper|hash}", new() { Wait = TimeSpan.FromSeconds(10), WhenValueIsMissing = WhenValueIsMissing.Proceed });
+            .RequireLock("register:{body:email|trim|upper|hash}", new LockPolicy { Wait = TimeSpan.FromSeconds(10), WhenValueIsMissing = WhenValueIsMissing.Proceed });
         #endregion
     }
 
-    public static async Task RedeemAsync(ILockProvider locks, string code, Func<string, ILockLease, CancellationToken, Task> redeemAsync, Action<string> show)
+    public static async Task<string> ClickAsync(ILockProvider locks, Guid voucherId)
     {
+        string message;
         #region forms-interactive
-        if (!await locks.Mutex(LockName.Format($"voucher:{code}")).TryRunAsync((lease, ct) => redeemAsync(code, lease, ct)))
-            show("This voucher is being redeemed.");
+        await using var lease = await locks.Mutex(LockName.Format($"voucher:{voucherId}")).TryAcquireAsync();
+        message = lease is null ? "This voucher is being redeemed." : await RedeemAsync(voucherId, lease);
         #endregion
+        return message;
     }
 
     public static async Task WelcomeAsync(IAfterCommit afterCommit, IMails mails, string address)
@@ -55,6 +57,8 @@ internal static class Forms
         app.MapPost("/orders", [Idempotent(Key = "{header:x-requestid}")] () => Results.Created());
         #endregion
     }
+
+    private static Task<string> RedeemAsync(Guid voucherId, ILockLease lease) => Task.FromResult($"{voucherId} under {lease.Name}");
 
     public interface IMails
     {

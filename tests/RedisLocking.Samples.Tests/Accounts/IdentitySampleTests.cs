@@ -28,7 +28,8 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
 
         var answers = await Task.WhenAll(send(0, "bob@example.com"), send(1, "bob@example.com"));
 
-        answers.ShouldAllBe(answer => answer.StatusCode == HttpStatusCode.Redirect && answer.Headers.GetValues("Set-Cookie").Any(cookie => cookie.Contains("Identity.Application")));
+        answers.ShouldAllBe(answer => answer.StatusCode == HttpStatusCode.Redirect);
+        answers.ShouldAllBe(answer => answer.Headers.GetValues("Set-Cookie").Any(cookie => cookie.Contains("Identity.Application")));
         (await site.Servers[0].Http.GetFromJsonAsync<string[]>(""))!.Count(email => email == "bob@example.com").ShouldBe(1);
     }
 
@@ -58,7 +59,8 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
     [GeneratedRegex("__RequestVerificationToken\"[^>]* value=\"([^\"]+)")]
     private static partial Regex TokenField();
 
-    private Task<HttpResponseMessage> PostAsync(int server, string path, string email, string password) => site.Servers[server].Http.PostAsJsonAsync(path, new { email, password });
+    private Task<HttpResponseMessage> PostAsync(int server, string path, string email, string password) =>
+        site.Servers[server].Http.PostAsJsonAsync(path, new { email, password });
 
     private async Task<Func<int, string, Task<HttpResponseMessage>>> OpenFormAsync(HttpClient browser)
     {

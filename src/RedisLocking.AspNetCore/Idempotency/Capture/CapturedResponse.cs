@@ -1,6 +1,8 @@
+using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
+using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -59,6 +61,10 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
 
     public override void DisableBuffering()
     {
+        // Blazor streams the rendering of a page, which ends like any other answer.
+        if (_context.GetEndpoint()?.Metadata.GetMetadata<ComponentTypeMetadata>() is not null)
+            return;
+
         _stream.BeginStream();
         base.DisableBuffering();
     }
@@ -72,9 +78,10 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         if (IsPassedOn)
             return WithoutBody;
 
+        // Middleware sets its headers for a replay too. But the nonce of a content security policy must be the one in the body.
         var headers = _innerHead.Headers.Where(header =>
-            !OfConnection.Contains(header.Key)
-            && !(_headersBefore.TryGetValue(header.Key, out var before) && before == header.Value));
+            header.Key.StartsWith(HeaderNames.ContentSecurityPolicy, StringComparison.OrdinalIgnoreCase)
+            || (!OfConnection.Contains(header.Key) && !(_headersBefore.TryGetValue(header.Key, out var before) && before == header.Value)));
         return new KeptAnswer(_innerHead.StatusCode, [.. headers], _stream.Held);
     }
 

@@ -20,7 +20,8 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
 
     /// <exception cref="UnusableRequestException">The body is larger than the policy allows.</exception>
     /// <exception cref="InvalidOperationException">Other middleware has read the form, and its body is gone.</exception>
-    public static async ValueTask<IdempotentRequest> ReadAsync(HttpContext context, IdempotentEndpoint endpoint, string caller, string clientKey, AntiforgeryOptions antiforgery)
+    public static async ValueTask<IdempotentRequest> ReadAsync(
+        HttpContext context, IdempotentEndpoint endpoint, string caller, string clientKey, AntiforgeryOptions antiforgery)
     {
         var request = context.Request;
         if (FormBody.IsForm(request) && !request.Body.CanSeek && IsFormRead(context.Features))

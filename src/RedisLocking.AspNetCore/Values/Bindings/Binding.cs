@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Reflection;
+using System.Text.Json;
 using RedisLocking.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
@@ -10,45 +12,54 @@ internal sealed class Binding
     public const string Trimmed = "If a member was trimmed, the type of the value counts as unknown, and the start warns of that.";
 
     /// <summary>The binding of a string.</summary>
-    public static readonly Binding AsSent = new(parse: null, isExact: true);
+    public static readonly Binding AsSent = new(parse: null, typeof(string));
+
+    /// <summary>Stands for a value that the handler's model does not have.</summary>
+    public static readonly Binding NotInModel = new(parse: null, typeof(string));
 
     private readonly Func<SentText, object?>? _parse;
-    private readonly bool _isExact;
+    private readonly bool _isBuiltIn;
+    private readonly bool _hasOwnText;
+    private readonly FieldInfo? _wrapped;
 
-    private Binding(Func<SentText, object?>? parse, bool isExact)
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Trimmed)]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimmed)]
+    private Binding(Func<SentText, object?>? parse, Type type)
     {
         _parse = parse;
-        _isExact = isExact;
+        _isBuiltIn = IsBuiltIn(type);
+        if (_isBuiltIn || type == typeof(JsonElement))
+            return;
+
+        _hasOwnText = ValueText.ExistsFor(type) && type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType != typeof(object);
+        if (type.BaseType == typeof(object) || type.IsValueType)
+            _wrapped = type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic) is [var only] && IsBuiltIn(only.FieldType) ? only : null;
     }
+
+    public bool Parses => _parse is not null;
 
     /// <summary>Returns null if the values of the type have no text that could name a lock.</summary>
-    /// <param name="type">The type that the handler gets.</param>
-    /// <param name="findParser">Returns how the binder parses a type, or null if that is unknown. The parser may throw or return null.</param>
-    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Trimmed)]
-    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimmed)]
-    public static Binding? Of(Type type, Func<Type, Func<SentText, object?>?> findParser)
-    {
-        type = Nullable.GetUnderlyingType(type) ?? type;
-        if (type == typeof(string) || type == typeof(Uri))
-            return AsSent;
-
-        var isExact = type.IsEnum || (type.IsValueType && type.Assembly == typeof(object).Assembly && (type.IsPrimitive || type.IsAssignableTo(typeof(IFormattable))));
-        var isUsable = isExact || (ValueText.ExistsFor(type) && !type.Namespace.AsSpan().StartsWith("System.Text.Json", StringComparison.Ordinal) && HasEquality(type));
-        return isUsable && findParser(type) is { } parse ? new Binding(parse, isExact) : null;
-    }
+    /// <param name="type">The type that the handler gets, without <see cref="Nullable"/>.</param>
+    /// <param name="parse">Does what the binder does. It may throw or return null. Null if that is unknown.</param>
+    public static Binding? Of(Type type, Func<SentText, object?>? parse) =>
+        parse is not null && new Binding(parse, type) is ({ _isBuiltIn: true } or { _hasOwnText: true } or { _wrapped: not null }) and var usable ? usable : null;
 
     /// <summary>A text that the binder refuses stays as it is.</summary>
     public string TextOf(SentText sent)
     {
-        if (TryParse(sent) is not { } value || ValueText.Of(value) is not { } text)
+        if (TryParse(sent) is not { } value)
             return sent.Text;
+        if (_isBuiltIn)
+            return ValueText.Of(value)!;
 
         // The ToString of an application's type may hide a part of the value, and two values must not get one lock.
-        return _isExact || text == sent.Text || value.Equals(TryParse(sent with { Text = text, Culture = CultureInfo.InvariantCulture })) ? text : sent.Text;
+        if (_hasOwnText && ValueText.Of(value) is { } text && value.Equals(TryParse(sent with { Text = text, Culture = CultureInfo.InvariantCulture })))
+            return text;
+        return _wrapped?.GetValue(value) is { } inner ? ValueText.Of(inner)! : sent.Text;
     }
 
-    private static bool HasEquality([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)] Type type) =>
-        type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType is { } declaring && declaring != typeof(object);
+    private static bool IsBuiltIn(Type type) =>
+        type.IsEnum || type.IsPrimitive || type == typeof(string) || (type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable)));
 
     private object? TryParse(SentText sent)
     {

@@ -32,9 +32,13 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         _ => input,
     });
 
-    /// <summary>The type that gets the value with this key. A form names a part of a model as <c>Input.Email</c> or as <c>Email</c>.</summary>
-    public Type? FindType(string source, string key) =>
-        Source is Other or "body" ? null : FindUnderOwnName(source, key) ?? FindPart(Type, source, key);
+    /// <summary>Finds what gets the value with this key. A form names a part of a model as <c>Input.Email</c> or as <c>Email</c>.</summary>
+    /// <returns>That input, and its keys in the order in which MVC prefers them.</returns>
+    public (HandlerInput Input, string[] Keys)? Find(string source, string key) =>
+        Source is Other or "body" ? null
+        : FindUnderOwnName(source, key) is { } named ? (named, key[Name.Length..] is ['.', .. var bare] ? [key, bare] : [key])
+        : FindPart(Type, source, key) is { } part ? (part, [$"{Name}.{key}", key])
+        : null;
 
     // A binder gives a single value to a list too.
     private static Type ElementOf(Type type) =>
@@ -42,7 +46,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
 
     private HandlerInput From(string? source, string? name) => new(name ?? Name, Type, source);
 
-    private Type? FindUnderOwnName(string source, string key)
+    private HandlerInput? FindUnderOwnName(string source, string key)
     {
         if (Source is Other or "body" || !key.StartsWith(Name, StringComparison.OrdinalIgnoreCase))
             return null;
@@ -50,13 +54,13 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         var rest = key[Name.Length..];
         rest = rest.StartsWith('[') ? rest[(rest.IndexOf(']') + 1)..] : rest;
         if (rest.Length == 0)
-            return (Source is null ? source is not "header" : Source == source) ? ElementOf(Type) : null;
+            return (Source is null ? source is not "header" : Source == source) ? this with { Type = ElementOf(Type) } : null;
         return rest.StartsWith('.') ? FindPart(ElementOf(Type), source, rest[1..]) : null;
     }
 
     // The attributes of a positional record are on the parameters of its constructor.
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Binding.Trimmed)]
-    private Type? FindPart(Type model, string source, string key)
+    private HandlerInput? FindPart(Type model, string source, string key)
     {
         if (model.Assembly == typeof(object).Assembly)
             return null;
@@ -67,6 +71,6 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
                 .With(parameters[property.Name].SelectMany(static parameter => parameter.GetCustomAttributes(inherit: true)))
                 .With(property.GetCustomAttributes(inherit: true)))
             .Select(part => part.FindUnderOwnName(source, key))
-            .FirstOrDefault(static type => type is not null);
+            .FirstOrDefault(static found => found is not null);
     }
 }

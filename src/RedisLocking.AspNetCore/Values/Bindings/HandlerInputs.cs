@@ -50,7 +50,8 @@ internal static class HandlerInputs
         {
             var type = parameter.ParameterInfo.ParameterType;
             var isText = !parameter.HasBindAsync && (parameter.HasTryParse || type == typeof(string) || type == typeof(string[]));
-            yield return new HandlerInput(parameter.Name, type, isText ? null : HandlerInput.Other).With(parameter.ParameterInfo.GetCustomAttributes(inherit: true));
+            var input = new HandlerInput(parameter.Name, type, isText ? null : HandlerInput.Other);
+            yield return input.With(parameter.ParameterInfo.GetCustomAttributes(inherit: true));
         }
 
         if (metadata.GetMetadata<IAcceptsMetadata>()?.RequestType is { } body)

@@ -15,15 +15,16 @@ internal static class TextParsers
     {
         { IsEnum: true } => sent => Enum.TryParse(type, sent.Text, out var exact) ? exact : Enum.Parse(type, sent.Text, ignoreCase: true),
         _ when type == typeof(Guid) => static sent => Guid.TryParse(sent.Text, out var id) ? id : null,
+        _ when type == typeof(Uri) => static sent => new Uri(sent.Text, UriKind.RelativeOrAbsolute),
         _ when type == typeof(TimeSpan) => static sent => TimeSpan.Parse(sent.Text, sent.Culture),
         _ when type == typeof(DateOnly) => static sent => DateOnly.Parse(sent.Text, sent.Culture, DateTimeStyles.AllowWhiteSpaces),
         _ when type == typeof(TimeOnly) => static sent => TimeOnly.Parse(sent.Text, sent.Culture, DateTimeStyles.AllowWhiteSpaces),
-        _ when type == typeof(DateTimeOffset) => static sent => DateTimeOffset.Parse(sent.Text, sent.Culture, DateTimeStyles.AllowWhiteSpaces | DateTimeStyles.AssumeUniversal),
+        _ when type == typeof(DateTimeOffset) => static sent => DateTimeOffset.Parse(sent.Text, sent.Culture, DateTimeStyles.AssumeUniversal),
         { IsPrimitive: true } => sent => Convert.ChangeType(sent.Text, type, sent.Culture),
         _ => FindTryParse(type),
     };
 
-    /// <summary>The parser of controllers and Razor Pages, or null. They prefer a type converter, which also reads <c>0x7</c> as a number.</summary>
+    /// <summary>The parser of MVC's own binders, or null. They prefer a type converter, which also reads <c>0x7</c> as a number.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "MVC cannot be trimmed.")]
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "MVC cannot be trimmed.")]
     public static Func<SentText, object?>? FindOfMvc(Type type) =>
@@ -46,8 +47,9 @@ internal static class TextParsers
     private static Func<SentText, object?>? FindTryParse(Type type)
     {
         var methods = type.GetMethods(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.FlattenHierarchy);
-        return Having(typeof(string), typeof(IFormatProvider), type.MakeByRefType()) is { } withCulture ? sent => Call(withCulture, [sent.Text, sent.Culture, null])
-            : Having(typeof(string), type.MakeByRefType()) is { } plain ? sent => Call(plain, [sent.Text, null])
+        var result = type.MakeByRefType();
+        return Having(typeof(string), typeof(IFormatProvider), result) is { } withCulture ? sent => Call(withCulture, [sent.Text, sent.Culture, null])
+            : Having(typeof(string), result) is { } plain ? sent => Call(plain, [sent.Text, null])
             : null;
 
         MethodInfo? Having(params Type[] parameters) => Array.Find(methods, method =>

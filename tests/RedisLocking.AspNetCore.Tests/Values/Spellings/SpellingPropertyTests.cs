@@ -34,8 +34,9 @@ public sealed partial class SpellingPropertyTests
 
         // All places have one template, so the two requests of a pair may come from different ones.
         List<(Sent Request, object Value)> valid = [];
-        foreach (var request in places.SelectMany(place => Enumerable.Range(0, SpellingsOfEach).Select(_ => new Sent(place.Kind, place.Source, type, Spellings.ByType[type](dice)))))
+        foreach (var (kind, source) in places.SelectMany(place => Enumerable.Repeat(place, SpellingsOfEach)))
         {
+            var request = new Sent(kind, source, type, Spellings.ByType[type](dice));
             seen.Value = null;
             if (await request.SendAsync(app.Http) is HttpStatusCode.OK && seen.Value is { } value)
                 valid.Add((request, value));
@@ -65,16 +66,17 @@ public sealed partial class SpellingPropertyTests
         {
             SpelledController<T>.MapMinimal(app);
             app.MapControllers();
-            var pages = app.MapRazorPages();
-            pages.ForRoute($"/page/route/{{{type}}}").RequireLock($"v:{{{type}}}");
-            pages.ForRoute("/page/query").RequireLock($"v:{{query:{type}}}");
-            pages.ForRoute("/page/form", "/spelled").RequireLock($"v:{{form:Input.{type}}}");
+            app.MapRazorPages()
+                .ForRoute($"/page/route/{{{type}}}").RequireLock($"v:{{{type}}}")
+                .ForRoute("/page/query").RequireLock($"v:{{query:{type}}}")
+                .ForRoute("/page/form", "/spelled").RequireLock($"v:{{form:Input.{type}}}");
         },
         services: services =>
         {
             services.AddSingleton<SeenValue>().ConfigureHttpJsonOptions(options => AddConverters(options.SerializerOptions));
             OnlyPages.Add("/Spelled")(services);
-            services.AddRazorPages(pages => pages.Conventions.AddPageRoute("/Spelled", $"page/route/{{{type}}}").AddPageRoute("/Spelled", "page/query").AddPageRoute("/Spelled", "page/form"));
+            foreach (var route in new[] { $"route/{{{type}}}", "query", "form" })
+                services.AddRazorPages(pages => pages.Conventions.AddPageRoute("/Spelled", $"page/{route}"));
             services.AddControllers().AddJsonOptions(options => AddConverters(options.JsonSerializerOptions)).ConfigureApplicationPartManager(parts =>
             {
                 parts.FeatureProviders.Remove(parts.FeatureProviders.OfType<ControllerFeatureProvider>().Single());

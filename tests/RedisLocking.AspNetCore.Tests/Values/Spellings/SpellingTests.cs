@@ -29,6 +29,8 @@ public sealed class SpellingTests
     [InlineData("enum/1", "Monday", "1")]
     [InlineData("instant/2030-01-02T04:00+01:00", "2030-01-02T03%3A00%3A00.0000000Z", "2030-01-02T04%3A00+01%3A00")]
     [InlineData("masked/ann@example.com", "ann@example.com")]
+    [InlineData("wrapped/07", "7", "07")]
+    [InlineData("uri/HTTP:%5C%5CA.example", "http%3A%2F%2Fa.example%2F", "HTTP%3A\\\\A.example")]
     public async Task A_request_takes_the_name_of_its_value_and_the_one_that_earlier_releases_take(string path, params string[] names)
     {
         await using var app = await TestApp.StartAsync(app =>
@@ -42,6 +44,8 @@ public sealed class SpellingTests
             locked.MapPost("bool/{id}", (bool id, ILockLease lease) => lease.Name.Value);
             locked.MapPost("enum/{id}", (DayOfWeek id, ILockLease lease) => lease.Name.Value);
             locked.MapPost("instant/{id}", (DateTimeOffset id, ILockLease lease) => lease.Name.Value);
+            locked.MapPost("wrapped/{id}", (Wrapped id, ILockLease lease) => lease.Name.Value);
+            locked.MapPost("uri/{id}", (Uri id, ILockLease lease) => lease.Name.Value);
             locked.MapPost("masked/{id}", (Masked id, ILockLease lease) => lease.Name.Value);
         });
 
@@ -139,9 +143,14 @@ public sealed class SpellingTests
         public override string ToString() => $"{Address[0]}***";
     }
 
-    public sealed record WithoutText(string Value)
+    public sealed record Wrapped(int Value)
     {
-        public static bool TryParse(string text, out WithoutText value) => (value = new WithoutText(text)) is not null;
+        public static bool TryParse(string text, out Wrapped value) => (value = new Wrapped(int.Parse(text, CultureInfo.InvariantCulture))) is not null;
+    }
+
+    public sealed record WithoutText(string Value, int Length)
+    {
+        public static bool TryParse(string text, out WithoutText value) => (value = new WithoutText(text, text.Length)) is not null;
     }
 
     public sealed record Booking(Stay Stay, Dictionary<string, int> Rooms);

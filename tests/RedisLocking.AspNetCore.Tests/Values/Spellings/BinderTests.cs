@@ -1,0 +1,115 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Formatters;
+using Microsoft.AspNetCore.Mvc.ModelBinding;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Tests.Hosting;
+
+namespace RedisLocking.AspNetCore.Tests.Values;
+
+/// <summary>The lock follows the handler's binder to other places and converters, or the start says that it cannot.</summary>
+public sealed class BinderTests
+{
+    [Theory]
+    [InlineData("controller/route/8", "value=07", "v:7", "v:8")]
+    [InlineData("controller/route/8", "other=7", "v:8")]
+    [InlineData("controller/route/8?value=7", "", "v:8")]
+    [InlineData("controller/form", "value=8&model.value=7", "v:7", "v:8")]
+    [InlineData("minimal/8?value=7", "", "v:7", "v:8")]
+    public async Task The_value_that_the_handler_prefers_is_locked_too(string path, string form, params string[] names)
+    {
+        await using var app = await StartAsync<int>(map: app =>
+            app.MapPost("minimal/{value}", [Locked("v:{value}")] ([FromQuery] int value, SeenValue seen) => seen.NoteAsync(value)));
+
+        await app.Http.PostAsync(path, new StringContent(form, null, "application/x-www-form-urlencoded"));
+
+        app.Locks.Granted.ShouldBe(names);
+        $"v:{app.Services.GetRequiredService<SeenValue>().Value}".ShouldBe(names[0]);
+    }
+
+    [Fact]
+    public async Task An_upload_is_not_read_for_a_value_of_the_route()
+    {
+        var wasBuffered = true;
+        await using var app = await StartAsync<int>(map: app => app.Use((context, next) =>
+        {
+            wasBuffered = context.Request.Body.CanSeek;
+            return next(context);
+        }));
+
+        await app.Http.PostAsync("controller/route/8", new MultipartFormDataContent { { new StringContent("text"), "file", "a.txt" } });
+
+        (wasBuffered, app.Locks.Granted.Single()).ShouldBe((false, "v:8"));
+    }
+
+    [Fact]
+    public async Task A_converter_of_strings_counts()
+    {
+        await using var app = await StartAsync<string>(mvc => mvc.AddJsonOptions(json => json.JsonSerializerOptions.Converters.Add(new Trimming())));
+
+        await app.Http.PostJsonAsync("controller/body", """{"value":" a"}""");
+
+        app.Locks.Granted.ShouldBe(["v:a", "v: a"]);
+    }
+
+    [Fact]
+    public async Task The_start_warns_of_a_binder_of_the_application()
+    {
+        await using var app = await StartAsync<decimal>(mvc => mvc.AddMvcOptions(options => options.ModelBinderProviders.Insert(0, new OwnBinder())));
+
+        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("{form:value} of controller/Form");
+    }
+
+    [Fact]
+    public async Task And_of_another_serializer_unless_all_read_the_type_alike()
+    {
+        await using var ofDays = await StartAsync<DayOfWeek>(WithoutSerializer);
+        await using var ofIds = await StartAsync<Guid>(WithoutSerializer);
+
+        ofDays.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain(": {body:value} of controller/Body. ");
+        ofIds.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+
+        static void WithoutSerializer(IMvcBuilder mvc) => mvc.AddMvcOptions(options => options.InputFormatters.RemoveType<SystemTextJsonInputFormatter>());
+    }
+
+    [Fact]
+    public async Task And_of_a_name_that_the_body_does_not_have()
+    {
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("/", (NewUser user) => { }).RequireLock("{body:userName|lower}", "{body:user_name|lower}"),
+            services: services => services.ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower));
+
+        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("no such property: {body:userName|lower} of /. ");
+    }
+
+    private static Task<TestApp> StartAsync<T>(Action<IMvcBuilder>? configure = null, Action<WebApplication>? map = null) => TestApp.StartAsync(
+        app =>
+        {
+            map?.Invoke(app);
+            app.MapControllers();
+        },
+        services: services =>
+        {
+            var mvc = OneController.Add<SpelledController<T>>(services.AddSingleton<SeenValue>());
+            configure?.Invoke(mvc);
+        });
+
+    public sealed record NewUser(string UserName);
+
+    private sealed class Trimming : JsonConverter<string>
+    {
+        public override string Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString()!.Trim();
+
+        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) => writer.WriteStringValue(value);
+    }
+
+    private sealed class OwnBinder : IModelBinderProvider, IModelBinder
+    {
+        public IModelBinder? GetBinder(ModelBinderProviderContext context) => context.Metadata.ModelType == typeof(decimal) ? this : null;
+
+        public Task BindModelAsync(ModelBindingContext bindingContext) => Task.CompletedTask;
+    }
+}
