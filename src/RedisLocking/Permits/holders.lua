@@ -211,12 +211,12 @@ local function drop(lock, id)
 end
 
 -- Same, but for a reader also removes its upgrade. For an upgrade it also removes the reader, which a leave that has overtaken the
--- release has brought back.
+-- release has brought back, or a replica that has missed the upgrade. The second result says so, because other readers may have entered.
 local function remove(lock, id)
   if drop(lock, id) then
     return true
   end
   local kind = kind_of(id)
   local other = (kind == 'r' and find(lock, id)) or (kind == 'u' and reader_of(id))
-  return other and drop(lock, other) or false
+  return other and drop(lock, other) or false, kind == 'u'
 end

@@ -9,7 +9,7 @@
 -- Returns       one string of signed big-endian numbers of 8 bytes: one for each lock, or a single one that applies to all
 --               2  the lease held the lock, and a waiter has it now
 --               1  the lease held the lock
---               0  the lease had ended; nothing was changed
+--               0  the lease had ended; nothing was changed, except that the reader of an upgrade is removed
 -- Errors        TRYAGAIN: the lock has waiters, and its slot moves to another node of a Cluster, where one call serves one lock. Nothing was changed.
 -- Late          A released id is never used again, so a late one ends no other lease.
 -- Needs         Scripting/refusals.lua, Permits/holders.lua, Permits/handoff.lua
@@ -42,12 +42,13 @@ end
 local replies, are_ones = {}, true
 for _, i in ipairs(others) do
   local lock, queue = KEYS[1 + i], KEYS[1 + n + i]
-  local reply = 0
-  if not alone[i] and remove(lock, ARGV[2 + i]) then
-    reply = 1
-    if somebody_waits and redis.call('EXISTS', queue) == 1 and next((hand_off(lock, queue, KEYS[1], ARGV[1], ARGV[2]))) then
-      reply = 2
-    end
+  local reply, removed, only_reader = 0, false, false
+  if not alone[i] then
+    removed, only_reader = remove(lock, ARGV[2 + i])
+  end
+  if removed then
+    local handed = somebody_waits and redis.call('EXISTS', queue) == 1 and next((hand_off(lock, queue, KEYS[1], ARGV[1], ARGV[2])))
+    reply = only_reader and 0 or handed and 2 or 1
   end
   are_ones = are_ones and reply == 1
   replies[i] = reply
