@@ -29,8 +29,8 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
             return;
         }
 
-        WarnOf(endpoints, static value => value.HasUnknownType, logger.UnknownTypes);
-        WarnOf(endpoints, static value => value.IsNotInModel, logger.NotInModel);
+        WarnOf(endpoints, static value => value.HasUnknownType, places => logger.UnknownTypes(places));
+        WarnOf(endpoints, static value => value.IsNotInModel, places => logger.NotInModel(places));
     }
 
     public void Dispose() => _changes?.Dispose();
