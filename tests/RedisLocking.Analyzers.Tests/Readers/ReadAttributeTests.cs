@@ -38,7 +38,7 @@ public sealed class ReadAttributeTests
     [InlineData("""[Locked("a")] public abstract class Base<T> { [Idempotent] public abstract void Pay(); } public class OrdersController : Base<int> { public override void Pay() { } }""")]
     [InlineData("""[Locked("a"), Idempotent] public class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel;""")]
     [InlineData("""[Locked("a"), Microsoft.AspNetCore.Mvc.RazorPages.Infrastructure.PageModel] public class Edit { public void OnPost() { } }""")]
-    [InlineData("""[Locked("a")] public class Edit : Microsoft.AspNetCore.Components.ComponentBase;""")]
+    [InlineData("""[Locked("a"), Microsoft.AspNetCore.Components.Route("/edit")] public class Edit : Microsoft.AspNetCore.Components.ComponentBase;""")]
     [InlineData("""[Locked("a")] public class Chat : Microsoft.AspNetCore.SignalR.Hub<IDisposable>;""")]
     [InlineData("""[Locked("a")] public class Pay : FastEndpoints.BaseEndpoint; namespace FastEndpoints { public abstract class BaseEndpoint; }""")]
     [InlineData("""

@@ -38,14 +38,17 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     /// <param name="sources">Where the placeholder looks for it.</param>
     public BoundValue Find(string key, params string[] sources)
     {
-        var found = (from source in sources
-                     from input in _inputs
-                     let match = input.Find(source, key)
-                     where match is not null
-                     select Bound(match.Value.Input, match.Value.Keys)).ToList();
+        var matches = sources.SelectMany(source => _inputs.Select(input => input.Find(source, key))).OfType<(HandlerInput Input, string[] Keys)>().ToList();
+        if (matches.Count == 0)
+            return new BoundValue(sources.Contains("route") ? FindByConstraint(key) : null, Places: []);
+
+        // Beside a parameter of that name, the property of a model is another value. Only a parameter has a single key.
+        if (matches.Exists(static match => match.Keys is [_]))
+            matches.RemoveAll(static match => match.Keys is not [_]);
 
         // The handlers of a page may differ. Then one that parses the value decides.
-        return found.Find(static one => one.Binding is { Parses: true }) ?? found.FirstOrDefault() ?? new(sources.Contains("route") ? FindByConstraint(key) : null, []);
+        var found = matches.ConvertAll(match => Bound(match.Input, match.Keys));
+        return found.Find(static one => one.Binding is { Parses: true }) ?? found[0];
     }
 
     private static Type? TypeOf(string? constraint) => constraint?.Split('(')[0].ToUpperInvariant() switch

@@ -31,6 +31,16 @@ public sealed class BinderTests
     }
 
     [Fact]
+    public async Task The_id_of_a_model_beside_the_parameter_is_not()
+    {
+        await using var app = await TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<LinesController>(services));
+
+        await app.Http.PostAsync("orders/7/lines", new FormUrlEncodedContent([new("Id", "5")]));
+
+        app.Locks.Granted.ShouldBe(["order:7"]);
+    }
+
+    [Fact]
     public async Task An_upload_is_not_read_for_a_value_of_the_route()
     {
         var wasBuffered = true;
@@ -98,6 +108,14 @@ public sealed class BinderTests
         });
 
     public sealed record NewUser(string UserName);
+
+    public sealed record Line(int Id);
+
+    public sealed class LinesController : ControllerBase
+    {
+        [HttpPost("orders/{id}/lines"), Locked("order:{id}")]
+        public IActionResult Add(Line line, [FromRoute] string id) => Ok($"{line} of {id}");
+    }
 
     private sealed class Trimming : JsonConverter<string>
     {
