@@ -50,7 +50,9 @@ public sealed class OneServerTests
                 await Task.Delay(1);
             await interruption.CancelAsync();
             await ((Task)running).WithPatience().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            examination.Cleaned.ShouldBe(Verdict.Ok("No key of this run is left."));
+
+            // The first script may be one of the survey, which writes nothing and so has no cleanup.
+            examination.Cleaned?.ShouldBe(Verdict.Ok("No key of this run is left."));
         }));
 
         await Examined.ShouldBeEmptyAsync(redis);
