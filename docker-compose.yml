@@ -72,7 +72,8 @@ services:
       redis:
         condition: service_healthy
     healthcheck: &answers
-      test: ["CMD", "wget", "--quiet", "--output-document=-", "http://127.0.0.1:8080/health"]
+      # "-Y off" ignores http_proxy, which Docker can put into every container.
+      test: ["CMD", "wget", "-Y", "off", "--quiet", "--output-document=-", "http://127.0.0.1:8080/health"]
       interval: 5s
       timeout: 5s
       retries: 10
@@ -112,7 +113,7 @@ services:
       api-2:
         condition: service_healthy
     healthcheck:
-      test: ["CMD", "wget", "--quiet", "--output-document=-", "http://127.0.0.1/health"]
+      test: ["CMD", "wget", "-Y", "off", "--quiet", "--output-document=-", "http://127.0.0.1/health"]
       interval: 5s
       timeout: 5s
       retries: 10

@@ -145,6 +145,8 @@ ingress:
   enabled: false
   className: ""
   annotations: {}
+  # Prefer the path "/". A proxy that takes another path off and normalizes the rest changes the names of locks that contain slashes.
+  # nginx does that with `proxy_pass http://x/;` or a `rewrite`. Let the controller pass the path on unchanged.
   hosts: []
   tls: []
 
@@ -184,6 +186,8 @@ metrics:
 otlp:
   endpoint: ""
   protocol: grpc
+  # More ports that the network policy opens: those of the collector's pods, if its Service has other ones.
+  ports: []
 
 networkPolicy:
   enabled: true
@@ -198,6 +202,8 @@ networkPolicy:
   # Where the service may connect to, on the ports it needs. Empty: to anywhere, on these ports alone.
   egress:
     dns: []
+    # The ports of the DNS pods, which may differ from that of their Service. Those of OpenShift listen at 5353.
+    dnsPorts: [53, 5353]
     redis: []
     otlp: []
 

@@ -11,9 +11,10 @@ call() {
   method=$2
   path=$3
   # A file, not an argument: arguments are shown to everybody who may list processes.
+  # Some clusters put http_proxy into every pod, and that proxy does not reach a Service.
   status=$(printf 'header = "Authorization: Bearer %s"\n' "$API_KEY" |
-    curl --config - --silent --show-error --max-time 30 --output "$body" --write-out '%{http_code}' --request "$method" \
-      --header 'Content-Type: application/json' ${4:+--data "$4"} "$LOCKS$path")
+    curl --config - --noproxy '*' --silent --show-error --max-time 30 --output "$body" --write-out '%{http_code}' \
+      --request "$method" --header 'Content-Type: application/json' ${4:+--data "$4"} "$LOCKS$path")
   if [ "$status" != "$wanted" ]; then
     echo "FAILED: $method $path answered $status, and not $wanted:"
     cat "$body"

@@ -1,10 +1,13 @@
 {{/* Rules of network policies that the servers and the replicated Redis share. */}}
 {{- define "redis-locking.egress.dns" -}}
 - ports:
-    - port: 53
+    {{- /* A policy sees the port of the pod, not that of its Service. With --reuse-values, a release of an earlier chart lacks the value. */}}
+    {{- range .Values.networkPolicy.egress.dnsPorts | default (list 53 5353) }}
+    - port: {{ . }}
       protocol: UDP
-    - port: 53
+    - port: {{ . }}
       protocol: TCP
+    {{- end }}
   {{- with .Values.networkPolicy.egress.dns }}
   to:
     {{- toYaml . | nindent 4 }}

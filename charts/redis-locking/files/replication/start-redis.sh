@@ -35,8 +35,24 @@
 # The Sentinels promote no replica that was cut off for long. After this many seconds, the primary stops waiting for them.
 failover_patience=60
 
+# The seconds between two checks of hairpin traffic. By the first one, the Service has long known this pod.
+hairpin_interval=30
+
+# Redis becomes the first process of the container, and leaves every orphan as a zombie. So each process here waits for its children.
+# BusyBox's "timeout" does not: it leaves an orphan for each call.
+call_for_two_seconds() {
+  redis-cli "$@" &
+  call=$! looks=0
+  while kill -0 $call && [ $looks -lt 40 ]; do
+    sleep 0.05
+    looks=$((looks + 1))
+  done
+  [ $looks -lt 40 ] || kill -KILL $call || true
+  wait
+}
+
 ask() {
-  timeout 2 redis-cli "$@" 2> /dev/null | tr -d '\r'
+  call_for_two_seconds "$@" 2> /dev/null | tr -d '\r'
 }
 
 field() {
@@ -47,6 +63,8 @@ field() {
 ask_sentinels() {
   answers=0 newest=-1 is_failing_over=false
   for member in $members; do
+    # The start does not depend on hairpin traffic.
+    [ "$member" != "$self" ] || member=127.0.0.1
     answer=$(ask -h "$member" -p 26379 sentinel master locks)
     epoch=$(echo "$answer" | field config-epoch)
     [ -n "$epoch" ] || continue
@@ -108,6 +126,16 @@ allow_promotion_when_synchronized() {
   done
 }
 
+# The Sentinel of this pod reaches this Redis through its Service. This runs as long as Redis does, because its end would leave a zombie.
+warn_without_hairpin() {
+  while sleep $hairpin_interval && kill -0 $$; do
+    if [ -z "$(ask -h "$self" -p 6379 ping)" ] && [ -n "$(ask -h 127.0.0.1 -p 6379 ping)" ]; then
+      echo "WARNING: This pod does not reach its own Service at $self, so its Sentinel does not see this Redis. A failover can fail or lose grants.
+Switch on hairpin traffic: hairpinMode in the kubelet or in the network plugin."
+    fi
+  done
+}
+
 logged=''
 while find_obstacle; [ -n "$obstacle" ]; do
   [ "$obstacle" = "$logged" ] || echo "$obstacle"
@@ -123,7 +151,10 @@ replica-announce-ip $self
 END
 if [ "$primary" != "$self" ]; then
   printf 'replicaof %s 6379\nreplica-priority 0\n' "$primary" >> /run/redis/redis.conf
-  allow_promotion_when_synchronized &
 fi
+{
+  [ "$primary" = "$self" ] || allow_promotion_when_synchronized
+  warn_without_hairpin
+} &
 unset REDISCLI_AUTH
 exec redis-server /run/redis/redis.conf

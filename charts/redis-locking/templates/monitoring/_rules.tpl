@@ -1,4 +1,4 @@
-{{/* The alerts, for .selector and .thresholds. tests/alerts.sh shortens the durations, so write each as 10m or, in seconds, as 10 * 60. */}}
+{{/* The alerts, for .selector and .thresholds. "tests/run.sh alerts" shortens the durations, so write each as 10m or, in seconds, as 10 * 60. */}}
 {{- define "redis-locking.alerts.rules" -}}
 - alert: RedisLockingLeasesLost
   # A server that stops loses only leases that it has not yet given to a client.
@@ -48,7 +48,7 @@
   labels:
     severity: {{ index $level 0 }}
   annotations:
-    summary: Redis uses {{ `{{ $value | printf "%.0f" }}` }}% of its maxmemory. Delete values, keep less history, or give Redis more memory.
+    summary: Redis uses {{ `{{ $value | printf "%.0f" }}` }}% of its maxmemory. Give Redis more memory, or find out what fills it.
     description: The service refuses new values at Store:MemoryLimit, which is 75% for the Redis of the chart. At 100%, Redis refuses new locks too.
 {{- end }}
 

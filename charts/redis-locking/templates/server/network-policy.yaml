@@ -57,6 +57,9 @@ spec:
     {{- if .Values.otlp.endpoint }}
     - ports:
         - port: {{ include "redis-locking.otlp.port" . }}
+        {{- range .Values.otlp.ports }}
+        - port: {{ . }}
+        {{- end }}
       {{- with $peers.egress.otlp }}
       to:
         {{- toYaml . | nindent 8 }}
