@@ -1,6 +1,6 @@
 using Medallion.Threading;
 using Microsoft.Extensions.Logging;
-using RedisLocking.OldLibraries.Together;
+using RedisLocking.Core.Migration.Together;
 using RedisLocking.Together;
 
 namespace RedisLocking;

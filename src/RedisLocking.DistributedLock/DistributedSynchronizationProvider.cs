@@ -1,6 +1,6 @@
 using Medallion.Threading;
+using RedisLocking.Core.Migration;
 using RedisLocking.Locks;
-using RedisLocking.OldLibraries;
 using MedallionLock = Medallion.Threading.IDistributedLock;
 
 namespace RedisLocking;
@@ -28,8 +28,8 @@ public sealed class DistributedSynchronizationProvider : IDistributedLockProvide
     {
         ArgumentNullException.ThrowIfNull(locks);
         _locks = locks;
-        var redis = RedisProviders.Adopt(locks);
-        _options = options?.Ttl is { } expiry ? options with { Ttl = redis.NearestTtl(expiry) } : options;
+        var features = RedisProviders.Adopt(locks);
+        _options = options?.Ttl is { } expiry ? options with { Ttl = features.NearestTtl(expiry) } : options;
         _time = timeProvider ?? TimeProvider.System;
     }
 

@@ -1,16 +1,19 @@
 using Microsoft.Extensions.Logging;
 using RedisLocking.Administration;
 using RedisLocking.Contention;
-using RedisLocking.DetachedLeases;
-using RedisLocking.Development;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Development;
+using RedisLocking.Core.Locks.Elections;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Locks.Jobs;
+using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Elections;
-using RedisLocking.Flows;
 using RedisLocking.Idempotency;
 using RedisLocking.Jobs;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
-using RedisLocking.MultiLocks;
 using RedisLocking.Sessions;
 
 namespace RedisLocking;
@@ -19,7 +22,7 @@ namespace RedisLocking;
 /// Locks inside one process. They behave like those in Redis: the same queues, timeouts, exceptions and rising tokens.
 /// For development and tests. Locks of different providers or processes are independent.
 /// </summary>
-public sealed class InMemoryLockProvider : ILockProvider, IKeepsJobs, IDisposable, IAsyncDisposable
+public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDisposable, IAsyncDisposable
 {
     private readonly LeaseTerms _defaults;
     private readonly LockTable _table;
@@ -56,7 +59,8 @@ public sealed class InMemoryLockProvider : ILockProvider, IKeepsJobs, IDisposabl
     /// <summary>Stores the answers of idempotent requests in this process.</summary>
     public IAnswerStore Answers { get; }
 
-    IJobRecords IKeepsJobs.JobRecords => _jobs;
+    object? IServiceProvider.GetService(Type serviceType) =>
+        new ProviderFeatures { Administration = Administration, Answers = Answers, Jobs = _jobs }.GetService(serviceType);
 
     /// <inheritdoc/>
     public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => Lock(name, LockRequest.Mutex, options);

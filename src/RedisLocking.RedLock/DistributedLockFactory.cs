@@ -1,7 +1,8 @@
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Core.Migration;
+using RedisLocking.Core.Threads;
 using RedisLocking.Locks;
-using RedisLocking.MultiLocks;
-using RedisLocking.OldLibraries;
-using RedisLocking.Timing;
 using RedLockNet;
 
 namespace RedisLocking;
@@ -27,7 +28,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     private static readonly TimeSpan StoppedClock = TimeSpan.FromSeconds(1);
 
     private readonly ILockProvider _locks;
-    private readonly IRedisProvider? _redis;
+    private readonly ProviderFeatures _features;
     private readonly TimeProvider _time;
     private volatile bool _isDisposed;
 
@@ -38,7 +39,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     {
         ArgumentNullException.ThrowIfNull(locks);
         _locks = locks;
-        _redis = RedisProviders.Adopt(locks);
+        _features = RedisProviders.Adopt(locks);
         _time = timeProvider ?? TimeProvider.System;
     }
 
@@ -73,7 +74,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         ArgumentNullException.ThrowIfNull(resource);
-        var mutex = _locks.Mutex(OldNames.ToLockName(resource), new LeaseOptions { Ttl = _redis.NearestTtl(expiryTime) });
+        var mutex = _locks.Mutex(OldNames.ToLockName(resource), new LeaseOptions { Ttl = _features.NearestTtl(expiryTime) });
         if (waitTime <= TimeSpan.Zero || (retryTime <= TimeSpan.Zero && DefaultWait == TimeSpan.Zero))
             return AcquireWithDefaultWaitAsync(mutex, cancellationToken ?? CancellationToken.None);
 
@@ -122,7 +123,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     /// <summary>The caller has not asked for this wait, so neither the order of its locks nor a test's clock that stands still may fail it.</summary>
     private async Task<IRedLock> AcquireWithDefaultWaitAsync(IDistributedLock mutex, CancellationToken cancellationToken)
     {
-        using var realTime = _redis is null && DefaultWait > TimeSpan.Zero ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
+        using var realTime = !_features.IsInRedis && DefaultWait > TimeSpan.Zero ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
         try
         {
             try

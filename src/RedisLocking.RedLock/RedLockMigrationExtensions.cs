@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using RedisLocking.OldLibraries.Together;
+using RedisLocking.Core.Migration.Together;
 using RedisLocking.Together;
 using RedLockNet;
 

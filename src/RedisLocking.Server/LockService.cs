@@ -94,6 +94,8 @@ internal static class LockService
         services.AddSingleton<LeaderStream>();
         services.AddSingleton<ChangeStream>();
         services.AddSingleton<IdempotentAcquires>();
+        services.AddLockObserver<GrantRecords>();
+        services.AddHostedService(provider => provider.GetRequiredService<GrantRecords>());
         services.AddLockObserver<EventFeed>();
         services.AddLockObserver<EventHistory>();
         services.AddLockObserver<ContentionTable>();

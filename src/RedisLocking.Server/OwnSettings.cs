@@ -23,7 +23,7 @@ internal static class OwnSettings
         reader.Read(configuration.GetSection(ServiceOptions.Section), [.. KnownSetting.Of(typeof(ServiceOptions)), .. AccessOptions.Settings]);
         reader.Read(configuration.GetSection("Redis"), KnownSetting.Of(typeof(RedisLockOptions)), isShared: true);
         reader.Read(configuration.GetSection("Store"), [.. KnownSetting.Of(typeof(RedisStoreOptions)), MemoryLimit.Setting], isShared: true);
-        reader.Read(configuration.GetSection(MetricsPort.Section), [MetricsPort.Setting], isShared: true);
+        reader.Read(configuration.GetSection(MetricsPort.Section), MetricsPort.Settings, isShared: true);
         if (reader.Mistakes.Count > 0)
             throw Wrong(reader.Mistakes);
         configuration.AddInMemoryCollection(reader.Rewritten);

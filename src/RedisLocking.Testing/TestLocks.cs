@@ -1,10 +1,12 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using RedisLocking.DetachedLeases;
-using RedisLocking.Elections;
-using RedisLocking.Flows;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Elections;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Locks.Jobs;
+using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Jobs;
-using RedisLocking.MultiLocks;
 using RedisLocking.Testing.Administration;
 using RedisLocking.Testing.Elections;
 using RedisLocking.Testing.Idempotency;
@@ -22,7 +24,7 @@ namespace RedisLocking.Testing;
 /// <see cref="Delay(LockName, TimeSpan)"/>) and check what happened (<see cref="History"/>, <see cref="Held"/>).
 /// </summary>
 /// <remarks>Create one object for each test. Different objects are independent. Thread-safe.</remarks>
-public sealed partial class TestLocks : ILockProvider, IKeepsJobs, IDisposable, IAsyncDisposable
+public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDisposable, IAsyncDisposable
 {
     private readonly TestStore _store;
 
@@ -75,7 +77,8 @@ public sealed partial class TestLocks : ILockProvider, IKeepsJobs, IDisposable, 
     /// </summary>
     public IAnswerStore Answers { get; }
 
-    IJobRecords IKeepsJobs.JobRecords => new TestJobRecords(_store);
+    object? IServiceProvider.GetService(Type serviceType) =>
+        new ProviderFeatures { Administration = Administration, Answers = Answers, Jobs = new TestJobRecords(_store) }.GetService(serviceType);
 
     private InMemoryLockProvider Inside
     {

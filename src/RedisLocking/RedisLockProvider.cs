@@ -4,6 +4,11 @@ using RedisLocking.Administration;
 using RedisLocking.Configuration;
 using RedisLocking.Connections;
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Elections;
+using RedisLocking.Core.Locks.Jobs;
+using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Deadlocks;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Elections;
@@ -11,12 +16,9 @@ using RedisLocking.HoldOffs;
 using RedisLocking.Idempotency;
 using RedisLocking.Jobs;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 using RedisLocking.MultiLocks;
 using RedisLocking.Mutexes;
-using RedisLocking.OldLibraries;
 using RedisLocking.Permits;
-using RedisLocking.Providers;
 using RedisLocking.Replicas;
 using RedisLocking.Scripting;
 using RedisLocking.Sessions;
@@ -32,7 +34,7 @@ namespace RedisLocking;
 /// them. Locks that are not released end by their TTL, so no lock passes to another caller while the holder's code may
 /// still be running.
 /// </remarks>
-public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsafeStore, IRedisProvider, IHasConnections, IAsyncDisposable, IDisposable
+public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasConnections, IAsyncDisposable, IDisposable
 {
     private readonly RedisLockOptions _options;
     private readonly LeaseTerms _defaults;
@@ -154,10 +156,6 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
     /// <summary>Stores the answers of idempotent requests in the Redis of the locks. With dependency injection, inject it as <see cref="IAnswerStore"/>.</summary>
     public IAnswerStore Answers { get; }
 
-    IJobRecords IKeepsJobs.JobRecords => _jobs;
-
-    TimeSpan? IRedisProvider.LongestTtl => _options.RestartHoldOff;
-
     IEnumerable<ScriptRunner> IHasConnections.Runners => _acks is null ? [Scripts.Runner] : [Scripts.Runner, _acks.Runner];
 
     /// <summary>The number of lease ids that are being swept. Tests use it to check that nothing is left behind.</summary>
@@ -212,7 +210,8 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
     public IElection Election(LockName name, LeaseOptions? options = null) => new RedisElection(Lock(_election, name, ElectionOptions.Checked(name, options)), _election, _messages, _observers);
 
     /// <inheritdoc/>
-    public IDistributedJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _host.Clock.Provider);
+    public IDistributedJob Job(LockName name, JobOptions? options = null) =>
+        new Job(Mutex(name, options?.Lease), _jobs, options, _host.Clock.Provider, _host.Logger);
 
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
@@ -281,12 +280,15 @@ public sealed class RedisLockProvider : ILockProvider, IKeepsJobs, IWarnsOfUnsaf
         End();
     }
 
-    Task<string?> IWarnsOfUnsafeStore.GetWarningAsync(CancellationToken cancellationToken) => _connection.Eviction!.GetWarningAsync(cancellationToken);
-
-    void IRedisProvider.ExpectUnusedServers()
+    object? IServiceProvider.GetService(Type serviceType) => new ProviderFeatures
     {
-        // One server holds off only if the application has asked for that.
-    }
+        Administration = Administration,
+        Answers = Answers,
+        Jobs = _jobs,
+        GetWarningAsync = _connection.Eviction!.GetWarningAsync,
+        IsInRedis = true,
+        LongestTtl = _options.RestartHoldOff ?? LeaseOptions.MaxTtl,
+    }.GetService(serviceType);
 
     private RedisLock Lock(LockKind kind, LockName name, LeaseOptions? options)
     {

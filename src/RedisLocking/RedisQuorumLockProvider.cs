@@ -3,12 +3,11 @@ using Microsoft.Extensions.Logging;
 using RedisLocking.Configuration;
 using RedisLocking.Connections;
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Deadlocks;
 using RedisLocking.Jobs;
 using RedisLocking.Leases;
-using RedisLocking.MultiLocks;
-using RedisLocking.OldLibraries;
-using RedisLocking.Providers;
 using RedisLocking.Quorum;
 using RedisLocking.Scripting;
 
@@ -30,7 +29,7 @@ namespace RedisLocking;
 /// passed. Before the first use no lock can be held, and <see cref="InitializeAsync"/> skips this time.
 /// </para>
 /// </remarks>
-public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore, IRedisProvider, IHasConnections, IAsyncDisposable, IDisposable
+public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, IHasConnections, IAsyncDisposable, IDisposable
 {
     private readonly RedisLockOptions _options;
     private readonly LeaseTerms _defaults;
@@ -90,8 +89,6 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
         _table = new LockTable(_services);
         _mutex = new QuorumKind(new QuorumStore(_servers, clock, _freed, _admission, _firstUse, _options.OperationDeadline), _services);
     }
-
-    TimeSpan? IRedisProvider.LongestTtl => _options.HoldOff;
 
     IEnumerable<ScriptRunner> IHasConnections.Runners => _servers.Select(server => server.Runner);
 
@@ -184,13 +181,19 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IWarnsOfUnsafeStore
         End();
     }
 
-    async Task<string?> IWarnsOfUnsafeStore.GetWarningAsync(CancellationToken cancellationToken)
+    object? IServiceProvider.GetService(Type serviceType) => new ProviderFeatures
+    {
+        GetWarningAsync = GetWarningAsync,
+        IsInRedis = true,
+        LongestTtl = _options.HoldOff,
+        ExpectUnusedServers = _firstUse.Expect,
+    }.GetService(serviceType);
+
+    private async Task<string?> GetWarningAsync(CancellationToken cancellationToken)
     {
         var warnings = await Task.WhenAll(_servers.Select(server => server.Connection.Eviction!.GetWarningAsync(cancellationToken))).ConfigureAwait(false);
         return string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } all ? all : null;
     }
-
-    void IRedisProvider.ExpectUnusedServers() => _firstUse.Expect();
 
     private static RedisLockOptions Checked(RedisLockOptions options) =>
         RedisLockOptionsRules.Checked(options, static rest => rest.Quorum.Count == 0 ? $"{nameof(rest.Quorum)} names no servers." : null);

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace RedisLocking;
 
 /// <summary>The open transaction of an <see cref="IFencedWork"/>. If one of its methods throws, it commits nothing.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFencedTransaction
 {
     /// <summary>Lets the transaction continue if no later holder of the lock has written. Reads after it see what earlier holders committed.</summary>

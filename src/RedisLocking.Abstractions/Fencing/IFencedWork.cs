@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace RedisLocking;
 
 /// <summary>
@@ -9,6 +11,7 @@ namespace RedisLocking;
 /// database does not answer, the members of both interfaces throw its <see cref="System.Data.Common.DbException"/>, a
 /// <see cref="TimeoutException"/> or a <see cref="System.Net.Sockets.SocketException"/>, without another exception around it.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFencedWork
 {
     /// <summary>Checks at the start that the application has registered what the transaction needs.</summary>

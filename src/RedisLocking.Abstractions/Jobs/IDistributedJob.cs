@@ -24,7 +24,8 @@ public interface IDistributedJob
     /// </param>
     /// <param name="cancellationToken">Stops the wait or the work. A run that ends in this way does not count as an attempt.</param>
     /// <exception cref="ArgumentOutOfRangeException">
-    /// <paramref name="occurrence"/> has a fraction of a second, is before 1970, or is more than 10 minutes ahead of the store's clock.
+    /// <paramref name="occurrence"/> has a fraction of a second, is before 1970, or is more than 10 minutes ahead of the store's clock. Or it
+    /// is the Unix time 0, and the job has had real occurrences.
     /// </exception>
     /// <exception cref="LockLostException">The lease was lost before the completion was recorded.</exception>
     /// <exception cref="LockUnavailableException">The store did not answer. Repeat the call: it runs the work only if no completion was recorded.</exception>
@@ -39,4 +40,13 @@ public interface IDistributedJob
     /// <returns>The job's progress, with <see cref="JobStatus.Registered"/>.</returns>
     /// <exception cref="LockUnavailableException">The store did not answer.</exception>
     ValueTask<JobStatus> RegisterAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Records <see cref="JobOptions.Scheduler"/> as the job's scheduler, so that a later one can tell a missed occurrence from a changed
+    /// schedule. A wrapper of a job must pass this call on, because the default implementation records nothing.
+    /// </summary>
+    /// <param name="since">The time after which the occurrences of the schedule are due, by the store's clock.</param>
+    /// <param name="cancellationToken">Stops the wait for the store.</param>
+    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    ValueTask RecordSchedulerAsync(DateTimeOffset since, CancellationToken cancellationToken = default) => default;
 }

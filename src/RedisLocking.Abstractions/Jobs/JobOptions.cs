@@ -26,7 +26,14 @@ public sealed record JobOptions
             : throw new ArgumentOutOfRangeException(nameof(Wait), value, $"{nameof(Wait)} must be 0 or more, or Timeout.InfiniteTimeSpan.");
     } = Timeout.InfiniteTimeSpan;
 
-    /// <summary>The settings of the job's lease. Its TTL is the time until another server takes over after a crash, and its longest hold cancels a run that hangs.</summary>
+    /// <summary>The application that runs the job. A call logs a warning if another application has taken its occurrence.</summary>
+    /// <value>Default: null, which uses the name of the entry assembly.</value>
+    public JobScheduler? Scheduler { get; init; }
+
+    /// <summary>
+    /// The settings of the job's lease. Its TTL is the time until another server takes over after a crash, and its longest hold cancels a
+    /// run that hangs. Its least hold applies only to a call that has run the work.
+    /// </summary>
     /// <value>Default: null, which uses the provider's options.</value>
     /// <exception cref="ArgumentException">It has <see cref="LeaseOptions.ShareHeld"/>.</exception>
     public LeaseOptions? Lease

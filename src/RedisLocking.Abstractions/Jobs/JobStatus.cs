@@ -10,4 +10,13 @@ public sealed record JobStatus(DateTimeOffset Now, DateTimeOffset? LastStarted, 
 {
     /// <summary>When <see cref="IDistributedJob.RegisterAsync"/> created the record, by the store's clock. Null if it did not.</summary>
     public DateTimeOffset? Registered { get; init; }
+
+    /// <summary>The scheduler that made the last attempt for <see cref="LastStarted"/>. Null if that attempt named none.</summary>
+    public JobScheduler? StartedBy { get; init; }
+
+    /// <summary>The scheduler that last called <see cref="IDistributedJob.RecordSchedulerAsync"/>. Null if none has.</summary>
+    public JobScheduler? Scheduler { get; init; }
+
+    /// <summary>The time after which the occurrences of <see cref="Scheduler"/> are due.</summary>
+    public DateTimeOffset? ScheduledSince { get; init; }
 }

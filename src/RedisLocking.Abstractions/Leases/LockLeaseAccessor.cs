@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using RedisLocking.Leases;
 
@@ -7,6 +8,7 @@ namespace RedisLocking;
 /// The <see cref="ILockLeaseAccessor"/> that adapters fill. The leases belong to the async flow and not to an instance,
 /// so adapters need no common registration: every instance sees the lease that an adapter acquired.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockLeaseAccessor : ILockLeaseAccessor
 {
     private static readonly AsyncLocal<HeldLease?> Held = new();

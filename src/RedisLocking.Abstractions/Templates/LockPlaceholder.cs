@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace RedisLocking;
 
 /// <summary>
 /// A place in a <see cref="LockTemplate"/> where a value is inserted: <c>{body:user.email|trim|lower}</c>. The adapter
 /// that supplies the values defines what the source and the path mean.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockPlaceholder
 {
     private readonly Func<string, string>[] _modifiers;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using RedisLocking.Templates;
 
@@ -22,6 +23,7 @@ namespace RedisLocking;
 /// this reason, one of <c>: / | , ; = &amp; # ?</c> must stand between two placeholders.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class LockTemplate
 {
     private readonly string _start;

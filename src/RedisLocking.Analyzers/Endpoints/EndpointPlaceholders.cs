@@ -1,5 +1,5 @@
 using RedisLocking.Analyzers.Templates;
-using RedisLocking.Typing;
+using RedisLocking.Core.Text;
 
 namespace RedisLocking.Analyzers.Endpoints;
 

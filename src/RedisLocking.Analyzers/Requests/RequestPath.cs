@@ -1,10 +1,10 @@
 using Microsoft.CodeAnalysis;
 using RedisLocking.Analyzers.Templates;
-using RedisLocking.Typing;
+using RedisLocking.Core.Text;
 
 namespace RedisLocking.Analyzers.Requests;
 
-/// <summary>Follows the path of a placeholder through properties, with the rules of <c>RequestValue</c> in RedisLocking.MediatR.</summary>
+/// <summary>Follows the path of a placeholder through properties, with the rules of <c>PlaceholderPath</c> in RedisLocking.Core.</summary>
 internal static class RequestPath
 {
     public static PlaceholderMistake? FindMistake(INamedTypeSymbol request, LockPlaceholder placeholder)

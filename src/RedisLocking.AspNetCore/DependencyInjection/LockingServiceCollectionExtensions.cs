@@ -12,8 +12,8 @@ using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.SetUp;
 using RedisLocking.AspNetCore.Transactions;
-using RedisLocking.Messages;
-using RedisLocking.Transactions;
+using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -28,6 +28,15 @@ internal sealed class ChosenRoutes(IEndpointConventionBuilder all, IEnumerable<R
         from mistake in ofBuilder.Key.FindMistakesIn([.. ofBuilder])
         select mistake;
 
+    /// <summary>Finds routes whose lock no request takes, because its name needs the body and the route serves only GET.</summary>
+    public static IEnumerable<string> FindUnlocked(IEnumerable<Endpoint> endpoints, Func<Endpoint, EndpointLock?> findLock) =>
+        endpoints.OfType<RouteEndpoint>().Where(endpoint => Include(endpoint) && findLock(endpoint) is { Locked.Methods: null })
+            .GroupBy(static endpoint => TextOf(endpoint.RoutePattern), StringComparer.OrdinalIgnoreCase)
+            .Where(route => !route.Any(endpoint => CanTake(endpoint, findLock(endpoint)!)))
+            .Select(static route =>
+                $"ForRoute(\"{route.Key}\") serves only GET, but the name of its lock needs the form or the body, so no request would take the lock. "
+                + "Choose the route to which the form is sent.");
+
     public void Add(Action<EndpointBuilder> convention) => all.Add(OnlyChosen(convention));
 
     public void Finally(Action<EndpointBuilder> finallyConvention) => all.Finally(OnlyChosen(finallyConvention));
@@ -45,6 +54,9 @@ internal sealed class ChosenRoutes(IEndpointConventionBuilder all, IEnumerable<R
             _ => ((RoutePatternLiteralPart)part).Content,
         };
     }
+
+    private static bool CanTake(Endpoint endpoint, EndpointLock endpointLock) =>
+        endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is not [_, ..] methods || methods.Any(endpointLock.IsTakenBy);
 
     private static object? HandlerOf(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<PageActionDescriptor>()?.RelativePath

@@ -68,6 +68,7 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
             }
         }
 
-        return mistakes;
+        // The lock of an endpoint with a mistake cannot be read.
+        return mistakes.Count > 0 ? mistakes : [.. ChosenRoutes.FindUnlocked(endpoints.Endpoints.Select(pages.Load), locks.Find)];
     }
 }

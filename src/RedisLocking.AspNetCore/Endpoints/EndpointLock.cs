@@ -1,7 +1,7 @@
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Values;
-using RedisLocking.Policies;
-using RedisLocking.SetUp;
+using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
@@ -11,7 +11,6 @@ internal sealed class EndpointLock(
 {
     // Created by the first request, because the start must not wait for the application's own Redis client.
     private LockSet? _locks;
-    private int _isReported;
 
     public LockedAttribute Locked => locked;
 
@@ -21,12 +20,12 @@ internal sealed class EndpointLock(
 
     public RequestTags Tags => tags;
 
+    /// <summary>For a value that the name needs and the request lacks.</summary>
+    public FirstReport MissingValue { get; } = new();
+
     /// <summary>Whether requests with this HTTP method take the lock.</summary>
     public bool IsTakenBy(string method) => methods.Include(method);
 
     public ValueTask<LockSetAttempt> TryAcquireAsync(RequestNames wanted, CancellationToken cancellationToken) =>
         (_locks ??= new LockSet(MissingProvider.Require(services), policy)).TryAcquireAsync(wanted.All, cancellationToken);
-
-    /// <summary>Returns true only once, so that a mistake in the endpoint is logged once.</summary>
-    public bool IsFirstReport() => Interlocked.Exchange(ref _isReported, 1) == 0;
 }

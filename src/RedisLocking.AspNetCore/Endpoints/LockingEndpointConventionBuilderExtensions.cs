@@ -1,6 +1,6 @@
 using RedisLocking;
 using RedisLocking.AspNetCore.Endpoints;
-using RedisLocking.SetUp;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.SetUp;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using RedisLocking.Providers;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.AspNetCore.HealthChecks;
 
@@ -22,7 +22,7 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
             var isReleased = await lease.ReleaseAsync().ConfigureAwait(false);
             var took = time.GetElapsedTime(began);
             var (status, description) = isReleased ? Judge(took) : (context.Registration.FailureStatus, "A lock was lost as soon as it was taken.");
-            if (locks is IWarnsOfUnsafeStore store && await store.GetWarningAsync(cancellationToken).ConfigureAwait(false) is { } warning)
+            if (await ProviderFeatures.Of(locks).GetWarningAsync(cancellationToken).ConfigureAwait(false) is { } warning)
                 description += $" Warning: {warning}";
             return new HealthCheckResult(status, description, data: Data(acquire, release: took - acquire));
         }

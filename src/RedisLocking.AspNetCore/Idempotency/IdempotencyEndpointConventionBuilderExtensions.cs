@@ -1,7 +1,7 @@
 using RedisLocking;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
-using RedisLocking.SetUp;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 

@@ -179,7 +179,7 @@ internal sealed class IdempotencyMiddleware(
     {
         metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Invalid);
         logger.RefusedInvalid(endpoint.Tags.Route, unusable.StatusCode, unusable.Why);
-        if (unusable.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.Key is { IsInForm: true } && endpoint.IsFirstReport())
+        if (unusable.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.Key is { IsInForm: true } && endpoint.LargeForm.TryTake())
             logger.FormTooLarge(endpoint.Tags.Route, endpoint.Policy.MaxRequestBytes);
         return rejections.InvalidAsync(context, unusable, reason);
     }

@@ -12,10 +12,14 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <param name="Identity">Computed at the first request, because that looks at all endpoints.</param>
 internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy Policy, RequestTags Tags, Lazy<EndpointIdentity> Identity)
 {
-    private int _isReported;
-
     /// <summary>Null if the key is the header <c>Idempotency-Key</c>.</summary>
     public KeyTemplate? Key { get; init; }
+
+    /// <summary>For a form with a key that is above the limit.</summary>
+    public FirstReport LargeForm { get; } = new();
+
+    /// <summary>For an answer that is stored outside of the handler's commit.</summary>
+    public FirstReport AnswerBesideCommit { get; } = new();
 
     /// <summary>Whether requests with this method change something, so that they must not run twice.</summary>
     public static bool Includes(string method) =>
@@ -26,7 +30,4 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
     public static bool IsErrorPage(HttpContext context) =>
         context.Features.Get<IExceptionHandlerFeature>() is not null || context.Features.Get<IStatusCodeReExecuteFeature>() is not null
         || RefusedForms.IsShowing(context);
-
-    /// <summary>Returns true only once, so that a mistake in the endpoint is logged once.</summary>
-    public bool IsFirstReport() => Interlocked.Exchange(ref _isReported, 1) == 0;
 }

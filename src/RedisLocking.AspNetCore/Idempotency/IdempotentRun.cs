@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Rejections;
-using RedisLocking.Transactions;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -45,7 +45,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         });
         metrics.CountIdempotent(tags, delivery.Result);
         Log(delivery.Problem, pending, tags);
-        if (delivery.IsBesideCommit && endpoint.IsFirstReport())
+        if (delivery.IsBesideCommit && endpoint.AnswerBesideCommit.TryTake())
             logger.AnswerBesideCommit(tags.Route, commits.First!.Name);
 
         var release = ReleaseAsync(lease, tags);

@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using RedisLocking.Messages;
+using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.AspNetCore.Rejections;
 

@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using RedisLocking.Transactions;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.AspNetCore.Requests;
 

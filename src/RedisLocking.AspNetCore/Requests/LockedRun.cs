@@ -6,8 +6,8 @@ using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Responses;
 using RedisLocking.AspNetCore.Transactions;
-using RedisLocking.Policies;
-using RedisLocking.Transactions;
+using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Requests;
 

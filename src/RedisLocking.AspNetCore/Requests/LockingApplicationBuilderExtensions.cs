@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using RedisLocking;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Requests;
-using RedisLocking.SetUp;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 

@@ -5,7 +5,7 @@ using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
-using RedisLocking.Policies;
+using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Requests;
 
@@ -102,7 +102,7 @@ internal sealed class LockingMiddleware(
 
         // A page shows the failed validation of an empty field with status 200.
         var isRefused = context.Response.StatusCode >= StatusCodes.Status400BadRequest || (IsPage(context.Response) && !names.IsAnyAbsent);
-        if (!isRefused && endpointLock.IsFirstReport())
+        if (!isRefused && endpointLock.MissingValue.TryTake())
             logger.SucceededWithoutValue(endpointLock.Tags.Route, names.Missing!.Text);
     }
 

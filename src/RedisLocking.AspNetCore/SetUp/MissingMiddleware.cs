@@ -5,7 +5,7 @@ using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.Transactions;
-using RedisLocking.SetUp;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
 

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
-using RedisLocking.Transactions;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Transactions;
 

@@ -4,7 +4,7 @@ using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
-using RedisLocking.Transactions;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Transactions;
 

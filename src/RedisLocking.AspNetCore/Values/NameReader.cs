@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using RedisLocking.Policies;
+using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 

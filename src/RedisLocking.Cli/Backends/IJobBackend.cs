@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Backends;
@@ -8,7 +9,7 @@ internal interface IJobBackend
     Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="IJobRecords.BeginAsync"/>
-    Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts);
+    Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler scheduler);
 
     /// <inheritdoc cref="IJobRecords.CompleteAsync"/>
     Task<bool> CompleteAsync(GrantedLease lease, DateTimeOffset occurrence);

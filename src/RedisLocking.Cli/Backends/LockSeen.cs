@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using RedisLocking.Core.Locks;
+
 namespace RedisLocking.Cli.Backends;
 
 /// <summary>A lock as the lock service describes it. <c>list --json</c> prints the same for Redis. Durations are in seconds.</summary>
@@ -10,7 +13,13 @@ namespace RedisLocking.Cli.Backends;
 internal sealed record LockSeen(string Name, string Type, IReadOnlyList<HolderSeen> Holders, int HolderCount, int Waiters, int? Permits);
 
 /// <summary>One lease of a lock.</summary>
-internal sealed record HolderSeen(string LeaseId, string? Owner, string? Machine, int? ProcessId, bool Detached, string? Mode, DateTimeOffset? Since, double? ExpiresIn);
+internal sealed record HolderSeen(
+    string LeaseId, string? Owner, string? Machine, int? ProcessId, bool Detached, string? Mode, DateTimeOffset? Since, double? ExpiresIn)
+{
+    /// <summary>Whether the lease was released, and the lock stays taken only for its minimum hold. The id tells it, so it works with every service.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Released => LeaseIdText.IsReleased(LeaseId);
+}
 
 /// <summary>A caller that waits for a lock while it holds others: a <see cref="LockWait"/> as the lock service describes it.</summary>
 internal sealed record WaitSeen(string Name, IReadOnlyList<string> Holds, string? Owner, string Machine, int ProcessId, double Waited, IReadOnlyList<HolderSeen> Holders);

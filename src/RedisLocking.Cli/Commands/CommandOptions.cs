@@ -29,11 +29,14 @@ internal sealed class CommandOptions(string example)
 
     public Argument Argument => _command;
 
+    /// <summary>The command as it was typed. Empty if it is missing.</summary>
+    public string[] Words(ParseResult parsed) => parsed.GetValue(_command) ?? [];
+
     /// <exception cref="FailedException">The command is missing or cannot be found, or a value is out of range.</exception>
     [UnsupportedOSPlatform("windows")]
     public RunRequest Read(ParseResult parsed, Func<ParseResult, LockRequest> readLock)
     {
-        var words = parsed.GetValue(_command) is { Length: > 0 } given
+        var words = Words(parsed) is { Length: > 0 } given
             ? given
             : throw FailedException.Usage($"{parsed.CommandResult.Command.Name} needs a command after --, as in: {example}");
         var request = readLock(parsed);

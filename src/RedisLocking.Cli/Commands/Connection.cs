@@ -4,7 +4,7 @@ using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Redis;
 using RedisLocking.Cli.Service;
 using RedisLocking.Configuration;
-using RedisLocking.Typing;
+using RedisLocking.Core.Text;
 
 namespace RedisLocking.Cli.Commands;
 

@@ -1,8 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Jobs;
 using RedisLocking.Cli.Output;
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Commands;
@@ -22,7 +25,13 @@ internal sealed class CronOptions
     private readonly Option<string> _zone = new("--time-zone") { Description = $"The time zone of --cron, such as Europe/Berlin (default: {DefaultZone})", HelpName = "zone" };
     private readonly Option<int?> _attempts = new("--attempts") { Description = "How many hosts may try one occurrence of --cron (default: 3)", HelpName = "n" };
 
-    public IEnumerable<Option> Options => [_cron, _zone, _attempts];
+    private readonly Option<string> _application = new("--application")
+    {
+        Description = "A name for the work of --cron, if the hosts run it with different commands (default: a digest of the command and its folder)",
+        HelpName = "name",
+    };
+
+    public IEnumerable<Option> Options => [_cron, _zone, _attempts, _application];
 
     /// <exception cref="FailedException">The lock is not a plain mutex.</exception>
     public static void RefuseUnfit(LockRequest request)
@@ -35,11 +44,52 @@ internal sealed class CronOptions
 
     /// <summary>Returns null without <c>--cron</c>.</summary>
     /// <exception cref="FailedException">A value is invalid, or no occurrence is near.</exception>
-    public JobRequest? Read(ParseResult parsed, DateTimeOffset now) => (parsed.GetValue(_cron), parsed.GetValue(_zone), parsed.GetValue(_attempts)) switch
+    public JobRequest? Read(ParseResult parsed, IReadOnlyList<string> command, DateTimeOffset now)
     {
-        (null, null, null) => null,
-        (null, _, _) => throw FailedException.Usage("--time-zone and --attempts need --cron."),
-        (_, _, < 1 and int attempts) => throw FailedException.Usage(string.Create(CultureInfo.InvariantCulture, $"--attempts is 1 or more; {attempts} is not.")),
-        ({ } cron, var zone, var attempts) => new JobRequest(new Crontab(cron, zone ?? DefaultZone).Near(now), attempts ?? JobOptions.DefaultMaxAttempts),
-    };
+        var (zone, attempts, application) = (parsed.GetValue(_zone), parsed.GetValue(_attempts), parsed.GetValue(_application));
+        if (parsed.GetValue(_cron) is not { } cron)
+        {
+            return (zone, attempts, application) is (null, null, null)
+                ? null
+                : throw FailedException.Usage("--application, --time-zone and --attempts need --cron.");
+        }
+
+        if (attempts < 1)
+            throw FailedException.Usage(string.Create(CultureInfo.InvariantCulture, $"--attempts is 1 or more; {attempts} is not."));
+
+        var crontab = new Crontab(cron, zone ?? DefaultZone);
+        var scheduler = ReadScheduler(application ?? NameOf(command)) with { Schedule = crontab.Text };
+        return new JobRequest(crontab.Near(now), attempts ?? JobOptions.DefaultMaxAttempts, scheduler);
+    }
+
+    // The arguments may contain a secret, so only a short digest is stored. The folder gives "./cleanup.sh" its meaning.
+    private static string NameOf(IReadOnlyList<string> command)
+    {
+        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', command.Append(FindFolder()))));
+        return $"{JobSchedulers.Label(Path.GetFileName(command is [var program, ..] ? program : ""))} #{Convert.ToHexStringLower(digest, 0, 3)}";
+    }
+
+    private static string FindFolder()
+    {
+        try
+        {
+            return Directory.GetCurrentDirectory();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return ""; // A command can run in a folder that was deleted.
+        }
+    }
+
+    private static JobScheduler ReadScheduler(string application)
+    {
+        try
+        {
+            return new JobScheduler(application);
+        }
+        catch (ArgumentException)
+        {
+            throw FailedException.Usage($"--application is 1 to {JobScheduler.MaxLength} characters, not blank and without control characters.");
+        }
+    }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using RedisLocking.Cli.Output;
-using RedisLocking.Typing;
+using RedisLocking.Core.Text;
 
 namespace RedisLocking.Cli.Commands;
 

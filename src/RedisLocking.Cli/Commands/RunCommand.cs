@@ -33,7 +33,7 @@ internal sealed class RunCommand
             throw CommandOptions.WindowsHasNot(Name);
 
         // At the next occurrence, cron starts a new waiter. Those of a job that hangs must not pile up.
-        var job = _cron.Read(parsed, clock.GetUtcNow());
+        var job = _cron.Read(parsed, _command.Words(parsed), clock.GetUtcNow());
         var request = _command.Read(parsed, _ => _lock.Read(parsed, defaultWait: job?.Occurrence.UntilNext ?? TimeSpan.Zero));
         if (job is not null)
             CronOptions.RefuseUnfit(request.Lock);

@@ -10,15 +10,23 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Sends plain commands. It uses the engine's connection, so it logs in and finds the primary as the locks do.</summary>
 internal sealed class DoctorClient : IAsyncDisposable
 {
+    // What the Sentinels and the start of the process may add to an attempt to connect.
+    private static readonly TimeSpan AttemptMargin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
+
     private readonly ScriptRunner _runner;
     private readonly ClientFactory _factory;
 
     public DoctorClient(RedisLockOptions options, KeySpace keys, TimeProvider clock)
     {
         var monotonic = new MonotonicClock(clock);
-        _runner = new ScriptRunner(RedisConnection.To(options.ConnectionString!, monotonic, NullLogger.Instance, options.Credentials), keys, monotonic);
-        _factory = new ClientFactory(ConnectionText.Parse(options.ConnectionString!), options.Credentials, monotonic);
         Timeout = options.OperationDeadline;
+
+        // The client tells why it cannot connect only after its first attempts. By default, they take up to 15 s.
+        var settings = ConnectionText.Parse(options.ConnectionString!);
+        (settings.ConnectRetry, settings.ConnectTimeout) = (1, Math.Min(settings.ConnectTimeout, (int)Timeout.TotalMilliseconds));
+        _factory = new ClientFactory(settings, options.Credentials, monotonic);
+        _runner = new ScriptRunner(RedisConnection.To(_factory, monotonic, NullLogger.Instance), keys, monotonic);
     }
 
     /// <summary>How long one operation may take.</summary>
@@ -29,6 +37,9 @@ internal sealed class DoctorClient : IAsyncDisposable
     /// <summary>The settings of the connection string.</summary>
     public ConfigurationOptions Options => _factory.Options;
 
+    /// <summary>The name of the Redis user.</summary>
+    public string User => Options.User is { Length: > 0 } user ? user : "default";
+
     /// <summary>Whether a call must stay in one hash slot. It is known after the first answer.</summary>
     public bool HasSlots => _runner.Connection.Cluster.IsKnownToBeCluster;
 
@@ -38,12 +49,28 @@ internal sealed class DoctorClient : IAsyncDisposable
     /// <exception cref="StoreFailure">No primary answers.</exception>
     public async Task<IConnectionMultiplexer> ConnectAsync()
     {
-        var (connection, ping) = (_runner.Connection, PingAsync());
-        await Task.WhenAny(ping, connection.OpenAsync());
-        var why = connection.Current?.GetServers().Any(server => server.ServerType == ServerType.Sentinel) == true
-            ? "the server is a Sentinel, so add serviceName=… to the connection string"
-            : connection.Diagnosis;
-        return why is null ? await ping : throw new StoreFailure(why, mayHaveRun: false, innerException: null);
+        // The attempt to connect can outlast the first ping. With Sentinels, it goes on after the opening has failed, so its end is estimated.
+        var endOfAttempt = _runner.Clock.Now + TimeSpan.FromMilliseconds(Options.ConnectTimeout) + AttemptMargin;
+        var connection = _runner.Connection;
+        while (true)
+        {
+            var ping = PingAsync();
+            await Task.WhenAny(ping, connection.OpenAsync());
+            var why = connection.Current?.GetServers().Any(server => server.ServerType == ServerType.Sentinel) == true
+                ? "the server is a Sentinel, so add serviceName=… to the connection string"
+                : connection.Diagnosis;
+            if (why is not null)
+                throw new StoreFailure(why, mayHaveRun: false, innerException: null);
+
+            try
+            {
+                return await ping;
+            }
+            catch (StoreFailure failure) when (!failure.IsLasting && !EntryRules.AreMissing(failure.Message) && _runner.Clock.Now < endOfAttempt)
+            {
+                await Task.Delay(RetryPause, Clock);
+            }
+        }
     }
 
     /// <summary>Returns the client when a server has answered.</summary>

@@ -32,8 +32,9 @@ internal sealed class Examination : IAsyncDisposable
             List<Check> checks =
             [
                 Members.Check(survey).Of("servers"),
-                (await Sentinels.CheckAsync(_client).WaitAsync(cancellationToken)).Of("sentinels"),
+                (await Sentinels.CheckAsync(_client, survey).WaitAsync(cancellationToken)).Of("sentinels"),
                 OfEach(survey.Answering, Eviction.Check).Of("eviction"),
+                OfEach(survey.Answering, Memory.Check).Of("memory"),
                 OfEach(survey.Answering, Persistence.Check).Of("persistence"),
                 OfEach(survey.Primaries, primary => Replication.Check(primary, survey.Setup == Survey.Cluster)).Of("replicas"),
                 Clocks.Check(survey.Answering).Of("clock"),
@@ -41,7 +42,7 @@ internal sealed class Examination : IAsyncDisposable
             ];
             try
             {
-                checks.Add((await Verdict.OfNodesAsync(survey.Primaries, primary => new Rights(_client, _sandbox, primary).CheckAsync(cancellationToken))).Of("rights"));
+                checks.Add((await new Rights(_client, _sandbox, survey).CheckAsync(cancellationToken)).Of("rights"));
                 checks.AddRange(await new Features(_sandbox, _client, survey.Primaries, cancellationToken).TryAllAsync());
             }
             finally
@@ -54,7 +55,8 @@ internal sealed class Examination : IAsyncDisposable
         }
         catch (StoreFailure failure)
         {
-            throw FailedException.Unavailable($"Redis could not be examined: {failure.Message}.");
+            var advice = EntryRules.AreMissing(failure.Message) ? $" {EntryRules.Advice(_client)}" : "";
+            throw FailedException.Unavailable($"Redis could not be examined: {failure.Message}.{advice}");
         }
     }
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Output;
-using RedisLocking.Jobs;
+using RedisLocking.Core.Locks.Jobs;
 
 namespace RedisLocking.Cli.Jobs;
 

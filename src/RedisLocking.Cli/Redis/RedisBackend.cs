@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using RedisLocking.Cli.Backends;
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Cli.Redis;
 

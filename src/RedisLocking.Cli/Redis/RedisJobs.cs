@@ -1,4 +1,5 @@
 using RedisLocking.Cli.Backends;
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Redis;
@@ -10,8 +11,8 @@ internal sealed class RedisJobs(RedisLockProvider locks) : IJobBackend
 
     public Task<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken) => _records.ReadAsync(name, cancellationToken).AsTask();
 
-    public Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts) =>
-        _records.BeginAsync(Of(lease), occurrence, maxAttempts, CancellationToken.None).AsTask();
+    public Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler scheduler) =>
+        _records.BeginAsync(Of(lease), occurrence, maxAttempts, scheduler, CancellationToken.None).AsTask();
 
     public Task<bool> CompleteAsync(GrantedLease lease, DateTimeOffset occurrence) => _records.CompleteAsync(Of(lease), occurrence, CancellationToken.None).AsTask();
 

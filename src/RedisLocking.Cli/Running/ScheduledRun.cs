@@ -5,6 +5,7 @@ using RedisLocking.Cli.Jobs;
 using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Processes;
 using RedisLocking.Cli.Values;
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Running;
@@ -38,7 +39,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         {
             // A late host must not wait for the run of a later occurrence.
             if (status.OutcomeOf(Due) is { } settled)
-                return Skip(settled);
+                return Skip(settled, status);
             await UntilDueAsync(status.Now).ConfigureAwait(false);
         }
 
@@ -47,9 +48,12 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         if (_signals.First is not null || await RepeatAsync(leased.AcquireAsync, patience).ConfigureAwait(false) is not { } grant)
             return _signals.First is { } signal ? ExitCodes.OfSignal(signal) : await AfterWaitAsync().ConfigureAwait(false);
 
+        status = await TryReadLastAttemptAsync().ConfigureAwait(false);
         var start = await BeginAsync(leased, grant).ConfigureAwait(false);
         if (start.Refusal is { } refusal)
-            return refusal == JobOutcome.Superseded ? await AfterWaitAsync().ConfigureAwait(false) : Skip(refusal);
+            return refusal == JobOutcome.Superseded ? await AfterWaitAsync().ConfigureAwait(false) : Skip(refusal, status);
+        if (JobClash.Find(Name, job, status) is { } clash)
+            Warn($"job '{Name}' takes over {job.Occurrence} from another job, which is then not tried again. {clash.Sentence}");
 
         var end = await leased.HoldAsync(grant, new JobAttempt(backend.Jobs, grant, job.Occurrence, start.Attempt, clock)).ConfigureAwait(false);
         return end.Lost is null ? end.ExitCode : throw end.Lost;
@@ -63,6 +67,19 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
             return await RepeatAsync(() => backend.Jobs.ReadAsync(Name, CancellationToken.None), Durations.Min(Wait, LongestRestart)).ConfigureAwait(false);
         }
         catch (LockUnavailableException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Reads the scheduler of the last attempt before the beginning replaces it. That serves only a warning, so a failure returns null.</summary>
+    private async Task<JobStatus?> TryReadLastAttemptAsync()
+    {
+        try
+        {
+            return await backend.Jobs.ReadAsync(Name, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is LockUnavailableException or FailedException)
         {
             return null;
         }
@@ -83,7 +100,8 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         JobStart start = default;
         try
         {
-            return start = await RepeatAsync(() => backend.Jobs.BeginAsync(grant, Due, job.MaxAttempts), request.Times.Warning).ConfigureAwait(false);
+            return start = await RepeatAsync(() => backend.Jobs.BeginAsync(grant, Due, job.MaxAttempts, job.Scheduler), request.Times.Warning)
+                .ConfigureAwait(false);
         }
         finally
         {
@@ -99,14 +117,21 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     {
         var status = await backend.Jobs.ReadAsync(Name, CancellationToken.None).ConfigureAwait(false);
         if (status.LastStarted == Due || status.LastCompleted >= Due)
-            return Skip(status.OutcomeOf(Due) ?? JobOutcome.Busy, mayBeMissed: status.LastCompleted > Due);
+            return Skip(status.OutcomeOf(Due) ?? JobOutcome.Busy, status, mayBeMissed: status.LastCompleted > Due);
         throw status.LastStarted > Due
             ? new FailedException(ExitCodes.Conflict, "conflict", $"job '{Name}' was not completed for {job.Occurrence}, and a later occurrence has started.")
             : Conflicts.Of(request.Lock);
     }
 
-    private int Skip(JobOutcome outcome, bool mayBeMissed = false)
+    private int Skip(JobOutcome outcome, JobStatus? status, bool mayBeMissed = false)
     {
+        var clash = JobClash.Find(Name, job, status);
+        var warning = clash is null ? null : $"job '{Name}' did not run this command for {job.Occurrence}. {clash.Sentence}";
+        if (clash is { IsOtherJob: true })
+            throw new FailedException(ExitCodes.Conflict, "conflict", warning!);
+        if (warning is not null)
+            Warn(warning);
+
         var (why, sentence) = outcome switch
         {
             JobOutcome.AlreadyCompleted => ("already-completed", "it is complete"),
@@ -123,5 +148,11 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         if (mayBeMissed || !Console.IsErrorRedirected)
             report.Note($"job '{Name}' is skipped for {job.Occurrence}, because {sentence}.");
         return ExitCodes.Done;
+    }
+
+    private void Warn(string sentence)
+    {
+        report.Event(new RunEvent("clash", Name.Value, Token: null, Warning: sentence), static () => RunJson.Default.RunEvent);
+        report.Note(sentence);
     }
 }

@@ -16,4 +16,6 @@ internal sealed record Question(LockRequest Lock, TimeSpan Wait, long Asked)
         Content = JsonContent.Create(AcquireBody.Of(Lock, Wait), ServiceJson.Default.AcquireBody),
         Headers = { { ServicePaths.IdempotencyKey, _key } },
     };
+
+    public HttpRequestMessage ToWithdrawal() => new(HttpMethod.Delete, ServicePaths.Request) { Headers = { { ServicePaths.IdempotencyKey, _key } } };
 }

@@ -144,7 +144,7 @@ internal sealed class ServiceAcquisition(ServiceClient client, WaitLimit limit, 
         }
         catch
         {
-            await new Withdrawal(client, timeout, clock).ReleaseAsync(request.Name, granted.Lease.Handle).ConfigureAwait(false);
+            await client.TryReleaseAsync(request.Name, granted.Lease.Handle, timeout).ConfigureAwait(false);
             throw;
         }
 

@@ -4,7 +4,7 @@ using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using RedisLocking.Cli.Backends;
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks.DetachedLeases;
 
 namespace RedisLocking.Cli.Service;
 

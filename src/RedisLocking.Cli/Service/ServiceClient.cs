@@ -11,10 +11,12 @@ internal sealed class ServiceClient : IDisposable
 {
     private readonly HttpClient _http;
     private readonly TimeProvider _clock;
+    private readonly NameGuard _names;
 
     public ServiceClient(Uri address, string? apiKey, TimeProvider clock)
     {
         _clock = clock;
+        _names = new NameGuard(this);
         _http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false })
         {
             BaseAddress = address.AbsoluteUri.EndsWith('/') ? address : new Uri(address.AbsoluteUri + "/"),
@@ -34,7 +36,26 @@ internal sealed class ServiceClient : IDisposable
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="LockUnavailableException">There was no answer, or the service's own store did not answer.</exception>
     /// <exception cref="FailedException">The service refused the request.</exception>
-    public async Task<T> CallAsync<T>(LockName name, HttpRequestMessage request, TimeSpan within, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read, CancellationToken cancellationToken)
+    public Task<T> CallAsync<T>(
+        LockName name, HttpRequestMessage request, TimeSpan within, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken) =>
+        ServicePaths.HasName(request, name)
+            ? _names.CallAsync(name, request, within, read, cancellationToken)
+            : SendAsync(name, request, within, read, cancellationToken);
+
+    /// <summary>Tries once to release a lease that the tool will not use. If that fails, the lease ends by its TTL.</summary>
+    public async Task TryReleaseAsync(LockName name, string handle, TimeSpan within)
+    {
+        var release = new HttpRequestMessage(HttpMethod.Delete, ServicePaths.Lease(new LeaseHandle(handle)));
+        Task releasing = SendAsync(name, release, within, (_, _, _) => Task.FromResult(true), CancellationToken.None);
+        await releasing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Sends a request without the <see cref="NameGuard"/>.</summary>
+    /// <inheritdoc cref="CallAsync"/>
+    public async Task<T> SendAsync<T>(
+        LockName name, HttpRequestMessage request, TimeSpan within, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(within, _clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
@@ -113,6 +134,6 @@ internal sealed class ServiceClient : IDisposable
     }
 
     // A proxy answers 502 or 504 while the servers behind it are replaced.
-    private static bool MayPass(HttpStatusCode status) =>
+    public static bool MayPass(HttpStatusCode status) =>
         status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.GatewayTimeout or HttpStatusCode.RequestTimeout;
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Output;
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Service;
@@ -16,8 +17,8 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
                 : throw Unexpected(name, response, problem),
         cancellationToken);
 
-    public Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts) =>
-        PostAsync(lease, "begin", new JobStepBody(occurrence, maxAttempts), async (response, cancel) => response.StatusCode == HttpStatusCode.Gone
+    public Task<JobStart> BeginAsync(GrantedLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler scheduler) =>
+        PostAsync(lease, BeginStep(scheduler), new(occurrence, maxAttempts), async (response, cancel) => response.StatusCode == HttpStatusCode.Gone
             ? throw JobLease.LostBeforeRun(lease.Name)
             : await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStartBody, cancel).ConfigureAwait(false) switch
             {
@@ -33,6 +34,10 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
 
     public Task CancelAsync(GrantedLease lease, int attempt) =>
         PostAsync(lease, "cancel", new JobStepBody(Attempt: attempt), (response, _) => Task.FromResult(response.IsSuccessStatusCode));
+
+    private static string BeginStep(JobScheduler scheduler) =>
+        $"begin?application={Uri.EscapeDataString(scheduler.Application)}"
+        + (scheduler.Schedule is { } schedule ? $"&schedule={Uri.EscapeDataString(schedule)}" : "");
 
     /// <summary>Posts a step. <paramref name="read"/> gets a success, or the answer that the lease has ended.</summary>
     private Task<T> PostAsync<T>(GrantedLease lease, string step, JobStepBody body, Func<HttpResponseMessage, CancellationToken, Task<T>> read)

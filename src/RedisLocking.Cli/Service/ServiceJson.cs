@@ -21,6 +21,9 @@ internal sealed record AcquireBody(string Ttl, string Wait, string Owner, string
 /// <summary>A granted lease.</summary>
 internal sealed record GrantedBody(string Lease, string Name, long Token, double ExpiresIn);
 
+/// <summary>What every answer about one lock has, and the handle if it is a grant.</summary>
+internal sealed record NamedBody(string? Name, string? Lease);
+
 /// <summary>The body of a step of a job. Each step has only its own members.</summary>
 internal sealed record JobStepBody(DateTimeOffset? Occurrence = null, int? MaxAttempts = null, int? Attempt = null);
 
@@ -49,6 +52,7 @@ internal sealed record ProblemBody(string? Type, string? Title, string? Detail, 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(AcquireBody))]
 [JsonSerializable(typeof(GrantedBody))]
+[JsonSerializable(typeof(NamedBody))]
 [JsonSerializable(typeof(LeaseSeen))]
 [JsonSerializable(typeof(LockSeen))]
 [JsonSerializable(typeof(LocksBody))]

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Json;
 using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Values;
@@ -29,16 +30,19 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
         }
     }
 
-    /// <summary>Tries once to release a lease that the tool will not use. If that fails, the lease ends by its TTL.</summary>
-    public async Task ReleaseAsync(LockName name, string handle)
-    {
-        var release = new HttpRequestMessage(HttpMethod.Delete, ServicePaths.Lease(new LeaseHandle(handle)));
-        Task releasing = client.CallAsync(name, release, timeout, (_, _, _) => Task.FromResult(true), CancellationToken.None);
-        await releasing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
     /// <summary>Returns false if the outcome of the request is still open.</summary>
     private async Task<bool> TryAsync(Question question, CancellationToken cancellationToken)
+    {
+        var status = await client.CallAsync(
+            question.Lock.Name, question.ToWithdrawal(), timeout, (response, _, _) => Task.FromResult(response.StatusCode),
+            cancellationToken).ConfigureAwait(false);
+        if (status == HttpStatusCode.Conflict || ServiceClient.MayPass(status))
+            return false;
+        return status == HttpStatusCode.NoContent || await TryByRepetitionAsync(question, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Finds the grant by sending the request again, because the released versions of the service have no withdrawals.</summary>
+    private async Task<bool> TryByRepetitionAsync(Question question, CancellationToken cancellationToken)
     {
         // The same key without a wait: the service refuses it if it has a record of the original, and otherwise answers at once.
         var look = question with { Lock = question.Lock with { MinHold = TimeSpan.Zero }, Wait = TimeSpan.Zero };
@@ -54,7 +58,7 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
         }
 
         if (handle is not null)
-            await ReleaseAsync(question.Lock.Name, handle).ConfigureAwait(false);
+            await client.TryReleaseAsync(question.Lock.Name, handle, timeout).ConfigureAwait(false);
         return code != "request-in-progress";
     }
 

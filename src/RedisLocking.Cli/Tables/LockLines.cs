@@ -7,7 +7,7 @@ internal static class LockLines
 {
     public static void Write(IReadOnlyList<LockSeen> locks, TextWriter output)
     {
-        foreach (var row in LockRow.Of(locks))
+        foreach (var row in LockRow.Of(locks, LockRow.Who))
             output.WriteLine(string.Join('\t', row.Cells));
     }
 }

@@ -14,5 +14,5 @@ internal static class LockListing
             AnsiConsole.Write(Of(locks));
     }
 
-    public static Table Of(IReadOnlyList<LockSeen> locks) => TextTable.Of(LockRow.Titles, LockRow.Of(locks).Select(row => row.Cells));
+    public static Table Of(IReadOnlyList<LockSeen> locks) => TextTable.Of(LockRow.Titles, LockRow.Of(locks, LockRow.WhoForPerson).Select(row => row.Cells));
 }

@@ -11,9 +11,11 @@ internal sealed record LockRow(string Lock, string Type, string Holder, string E
 
     public IReadOnlyList<string> Cells => [Lock, Type, Holder, EndsIn, Waiters];
 
-    public static IEnumerable<LockRow> Of(IEnumerable<LockSeen> locks) => locks.SelectMany(Of);
+    /// <param name="locks">The locks.</param>
+    /// <param name="who">Describes a holder.</param>
+    public static IEnumerable<LockRow> Of(IEnumerable<LockSeen> locks, Func<HolderSeen, string> who) => locks.SelectMany(seen => Of(seen, who));
 
-    private static IEnumerable<LockRow> Of(LockSeen seen)
+    private static IEnumerable<LockRow> Of(LockSeen seen, Func<HolderSeen, string> who)
     {
         // Names are printed in the library's form, so no control character of a name reaches a terminal.
         var name = new LockName(seen.Name).ToString();
@@ -21,10 +23,13 @@ internal sealed record LockRow(string Lock, string Type, string Holder, string E
         var waiters = seen.Waiters.ToString(CultureInfo.InvariantCulture);
         return seen.Holders.Count == 0
             ? [new LockRow(name, type, "", "", waiters)]
-            : seen.Holders.Select(holder => new LockRow(name, holder.Mode is { } mode ? $"{type} ({mode})" : type, Who(holder), EndsInOf(holder), waiters));
+            : seen.Holders.Select(holder => new LockRow(name, holder.Mode is { } mode ? $"{type} ({mode})" : type, who(holder), EndsInOf(holder), waiters));
     }
 
     public static string Who(HolderSeen holder) => Who(holder.Owner, holder.Machine, holder.ProcessId);
+
+    /// <summary>Same, with a mark if the holder has released the lock. It is not for a pipe, because programs compare that cell.</summary>
+    public static string WhoForPerson(HolderSeen holder) => holder.Released ? $"{Who(holder)}: released, in its minimum hold" : Who(holder);
 
     public static string Who(string? owner, string? machine, int? processId)
     {

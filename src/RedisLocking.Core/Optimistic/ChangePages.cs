@@ -1,4 +1,6 @@
-namespace RedisLocking.Optimistic;
+using RedisLocking.Optimistic;
+
+namespace RedisLocking.Core.Optimistic;
 
 /// <summary>Makes the pages of <see cref="IRangeHistory"/>, whose positions follow the same rules in all stores.</summary>
 internal static class ChangePages

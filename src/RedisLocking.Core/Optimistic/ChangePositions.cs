@@ -1,4 +1,6 @@
-namespace RedisLocking.Optimistic;
+using RedisLocking.Optimistic;
+
+namespace RedisLocking.Core.Optimistic;
 
 /// <summary>The order and the kinds of positions in a history.</summary>
 internal static class ChangePositions

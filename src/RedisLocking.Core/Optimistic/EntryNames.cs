@@ -1,6 +1,7 @@
 using System.Text;
+using RedisLocking.Optimistic;
 
-namespace RedisLocking.Optimistic;
+namespace RedisLocking.Core.Optimistic;
 
 /// <summary>Rules for keys that all stores share.</summary>
 internal static class EntryNames

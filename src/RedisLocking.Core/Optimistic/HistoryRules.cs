@@ -1,4 +1,6 @@
-namespace RedisLocking.Optimistic;
+using RedisLocking.Optimistic;
+
+namespace RedisLocking.Core.Optimistic;
 
 /// <summary>Rules for the history that all stores share.</summary>
 internal static class HistoryRules

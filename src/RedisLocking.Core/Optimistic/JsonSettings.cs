@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace RedisLocking.Optimistic;
+namespace RedisLocking.Core.Optimistic;
 
 /// <summary>The default JSON settings of the stores, which are those of ASP.NET Core.</summary>
 internal static class JsonSettings

@@ -1,4 +1,4 @@
-namespace RedisLocking.Optimistic;
+namespace RedisLocking.Core.Optimistic;
 
 /// <summary>Rules for the lifetimes of entries that all stores share.</summary>
 internal static class LifetimeRules

@@ -1,6 +1,7 @@
 using System.Globalization;
+using RedisLocking.Optimistic;
 
-namespace RedisLocking.Optimistic;
+namespace RedisLocking.Core.Optimistic;
 
 /// <summary>Rules for sequences that all stores share.</summary>
 internal static class SequenceSteps

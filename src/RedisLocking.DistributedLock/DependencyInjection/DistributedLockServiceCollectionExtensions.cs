@@ -1,6 +1,6 @@
 using Medallion.Threading;
 using RedisLocking;
-using RedisLocking.OldLibraries.Together;
+using RedisLocking.Core.Migration.Together;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

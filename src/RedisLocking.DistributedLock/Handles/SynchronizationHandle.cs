@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Medallion.Threading;
-using RedisLocking.Timing;
+using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Handles;
 

@@ -1,6 +1,6 @@
 using Medallion.Threading;
+using RedisLocking.Core.Threads;
 using RedisLocking.Locks;
-using RedisLocking.Timing;
 
 namespace RedisLocking.Handles;
 

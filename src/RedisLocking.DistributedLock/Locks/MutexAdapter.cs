@@ -1,6 +1,6 @@
 using Medallion.Threading;
-using RedisLocking.OldLibraries;
-using RedisLocking.Timing;
+using RedisLocking.Core.Migration;
+using RedisLocking.Core.Threads;
 using MedallionLock = Medallion.Threading.IDistributedLock;
 
 namespace RedisLocking.Locks;

@@ -1,8 +1,8 @@
 using Medallion.Threading;
+using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Core.Migration;
+using RedisLocking.Core.Threads;
 using RedisLocking.Handles;
-using RedisLocking.MultiLocks;
-using RedisLocking.OldLibraries;
-using RedisLocking.Timing;
 
 namespace RedisLocking.Locks;
 

@@ -1,6 +1,6 @@
 using Medallion.Threading;
-using RedisLocking.OldLibraries.Together;
-using RedisLocking.Timing;
+using RedisLocking.Core.Migration.Together;
+using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Together;
 

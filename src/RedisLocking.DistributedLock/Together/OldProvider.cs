@@ -1,7 +1,7 @@
 using Medallion.Threading;
 using Microsoft.Extensions.Logging;
-using RedisLocking.OldLibraries;
-using RedisLocking.OldLibraries.Together;
+using RedisLocking.Core.Migration;
+using RedisLocking.Core.Migration.Together;
 
 namespace RedisLocking.Together;
 

@@ -1,5 +1,5 @@
 using Medallion.Threading;
-using RedisLocking.OldLibraries.Together;
+using RedisLocking.Core.Migration.Together;
 
 namespace RedisLocking.Together;
 

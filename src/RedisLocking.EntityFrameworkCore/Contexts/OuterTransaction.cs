@@ -2,9 +2,9 @@ using System.Data;
 using System.Data.Common;
 using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.Sql;
-using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 

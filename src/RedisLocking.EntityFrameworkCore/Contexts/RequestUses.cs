@@ -1,4 +1,4 @@
-using RedisLocking.Transactions;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 

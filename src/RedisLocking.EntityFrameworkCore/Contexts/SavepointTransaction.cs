@@ -1,7 +1,7 @@
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
-using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 

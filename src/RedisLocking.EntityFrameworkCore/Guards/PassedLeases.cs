@@ -1,4 +1,4 @@
-using RedisLocking.Transactions;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using RedisLocking.Transactions;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Locks;
 using RedisLocking.Sql;
-using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 

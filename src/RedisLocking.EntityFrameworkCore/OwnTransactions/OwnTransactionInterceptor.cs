@@ -3,8 +3,8 @@ using System.Runtime.ExceptionServices;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Contexts;
-using RedisLocking.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 

@@ -40,7 +40,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(work);
         var idleLimit = RegistrationIn(services).Options.IdleLimit;
-        return FencedRun.RunAsync(FencingRegistration<TContext>.ContextIn(services), idleLimit, work, cancellationToken);
+        return TransactionRunner.RunAsync(FencingRegistration<TContext>.ContextIn(services), idleLimit, work, cancellationToken);
     }
 
     private static FencingRegistration<TContext> RegistrationIn(IServiceProvider services) =>

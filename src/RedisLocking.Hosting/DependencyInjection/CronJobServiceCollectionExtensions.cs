@@ -2,7 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using RedisLocking;
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.DependencyInjection;
 using RedisLocking.Diagnostics;
 using RedisLocking.Jobs;
@@ -15,7 +17,8 @@ public static class CronJobServiceCollectionExtensions
 {
     /// <summary>
     /// Runs the job once for each occurrence of <paramref name="cron"/>, on one of the servers that make this call. If that server fails
-    /// or dies, another one starts the run again. The schedule follows the store's clock.
+    /// or dies, another one starts the run again. The schedule follows the store's clock. <see cref="JobSchedulerOptions"/> keeps
+    /// the jobs of applications apart that share a store.
     /// </summary>
     /// <typeparam name="TJob">The job. Each run gets it from a new scope. If it cannot be created, the application does not start.</typeparam>
     /// <param name="services">The services to add to.</param>
@@ -41,18 +44,39 @@ public static class CronJobServiceCollectionExtensions
         services.TryAddSingleton(static provider => new JobMetrics(provider.GetService<IMeterFactory>()));
         return services
             .AddKeyedSingleton(name.Value, schedule)
-            .AddSingleton<IHostedService>(provider => new CronJobHost(
-                new FromProvider<IDistributedJob>(
-                    provider,
-                    options.ProviderKey,
-                    name,
-                    () => provider.GetLocks(options.ProviderKey).Job(name, new JobOptions { MaxAttempts = options.MaxAttempts, Lease = options.Lease })),
-                schedule,
-                options,
-                new ScopedJob(provider, static scope => scope.GetRequiredService<TJob>()),
-                provider.GetRequiredService<JobMetrics>(),
-                provider.GetTime(),
-                provider.GetLogger()));
+            .AddSingleton<IHostedService>(provider =>
+                CreateHost(provider, name, schedule, options, new ScopedJob(provider, static scope => scope.GetRequiredService<TJob>())));
+    }
+
+    private static CronJobHost CreateHost(IServiceProvider services, LockName name, CronSchedule schedule, CronJobOptions options, ScopedJob work)
+    {
+        var all = services.GetService<IOptions<JobSchedulerOptions>>()?.Value ?? new JobSchedulerOptions();
+        var scheduler = FindScheduler(all.Application, services.GetService<IHostEnvironment>()) with { Schedule = schedule.Text };
+        var job = new CronJob(AddPrefix(all.NamePrefix, name), schedule, scheduler, options, work);
+        var shared = new FromProvider<IDistributedJob>(services, options.ProviderKey, job.Name, () => services.GetLocks(options.ProviderKey)
+            .Job(job.Name, new JobOptions { MaxAttempts = options.MaxAttempts, Wait = options.Wait, Lease = options.Lease, Scheduler = scheduler }));
+        return new CronJobHost(
+            job, shared, services.GetRequiredService<JobMetrics>(), services.GetService<IHostApplicationLifetime>(), services.GetTime(), services.GetLogger());
+    }
+
+    // A configuration without the value can give an empty text.
+    private static JobScheduler FindScheduler(string? application, IHostEnvironment? host) => string.IsNullOrEmpty(application)
+        ? new(JobSchedulers.Label(host?.ApplicationName) ?? JobSchedulers.OfProcess.Application) { Environment = JobSchedulers.Label(host?.EnvironmentName) }
+        : ReadOption(nameof(JobSchedulerOptions.Application), () => new JobScheduler(application));
+
+    private static LockName AddPrefix(string? prefix, LockName name) =>
+        string.IsNullOrEmpty(prefix) ? name : ReadOption(nameof(JobSchedulerOptions.NamePrefix), () => new LockName(prefix + name.Value));
+
+    private static T ReadOption<T>(string option, Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (ArgumentException mistake)
+        {
+            throw new InvalidOperationException($"{nameof(JobSchedulerOptions)}.{option} is wrong. {mistake.Message}", mistake);
+        }
     }
 
     private static CronSchedule ParseSchedule(LockName name, string cron, string timeZone)

@@ -12,8 +12,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class LeaderElectionServiceCollectionExtensions
 {
     /// <summary>
-    /// Runs the service while this server leads <paramref name="election"/>. The application campaigns as long as it
-    /// runs, with the registered <see cref="ILockProvider"/>. <see cref="ILeadershipStatus"/> shows the state. It is
+    /// Runs the service while this server leads <paramref name="election"/>. The application campaigns from the end of its
+    /// start until it begins to stop, with the registered <see cref="ILockProvider"/>. <see cref="ILeadershipStatus"/> shows the state. It is
     /// registered with the election's name as its key, and also without a key.
     /// </summary>
     /// <typeparam name="TService">The service, which is registered as a singleton.</typeparam>
@@ -46,9 +46,10 @@ public static class LeaderElectionServiceCollectionExtensions
             .AddSingleton<IHostedService>(provider => new LeaderElectedHost(
                 new FromProvider<IElection>(
                     provider, options.ProviderKey, election, () => provider.GetLocks(options.ProviderKey).Election(election, options.Lease)),
-                options.Value,
+                options,
                 provider.GetRequiredService<TService>(),
                 status,
+                provider.GetService<IHostApplicationLifetime>(),
                 provider.GetTime(),
                 provider.GetLogger()));
     }

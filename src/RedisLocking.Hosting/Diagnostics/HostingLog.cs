@@ -25,6 +25,19 @@ internal static partial class HostingLog
     [LoggerMessage(6, LogLevel.Information, "This server resigns from '{Election}' because the application stops")]
     public static partial void Resigns(this ILogger logger, LockName election);
 
+    [LoggerMessage(
+        7,
+        LogLevel.Warning,
+        "{Service}, which runs on the leader of '{Election}', still runs {Patience} after its cancellation. Another server may lead. Let it observe its token")]
+    public static partial void IgnoresCancellation(this ILogger logger, LockName election, string service, TimeSpan patience);
+
+    [LoggerMessage(
+        8,
+        LogLevel.Warning,
+        "{Waiter} has waited {Waited} for the application to start, and does nothing until then. "
+        + "If the start waits for it or never ends, set WaitsForApplicationStart to false in its options")]
+    public static partial void WaitsForStart(this ILogger logger, string waiter, TimeSpan waited);
+
     [LoggerMessage(10, LogLevel.Information, "Job '{Job}' is next due at {Occurrence:u}")]
     public static partial void JobIsDue(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
@@ -51,4 +64,58 @@ internal static partial class HostingLog
 
     [LoggerMessage(18, LogLevel.Error, "Job '{Job}' has started {Occurrence:u}, but the store's clock says {Now:u}, so one of its readings was wrong. The job does not run until then, or until its record (the key that ends with ':job') is deleted")]
     public static partial void JobIsAhead(this ILogger logger, LockName job, DateTimeOffset occurrence, DateTimeOffset now);
+
+    [LoggerMessage(19, LogLevel.Information, "The schedule of job '{Job}' was {Former}, and is {Schedule} on this server. It begins with its next occurrence")]
+    public static partial void JobIsRescheduled(this ILogger logger, LockName job, string former, string? schedule);
+
+    [LoggerMessage(
+        20,
+        LogLevel.Warning,
+        "Job '{Job}' is not complete for {Occurrence:u}, and may have missed later occurrences. "
+        + "This server does not catch up, because the schedule has changed")]
+    public static partial void JobDrops(this ILogger logger, LockName job, DateTimeOffset occurrence);
+
+    [LoggerMessage(
+        21,
+        LogLevel.Warning,
+        "Job '{Job}' of {Application} is also scheduled by {OtherApplication}, so they take each other's runs. If they are different jobs, set "
+        + "JobSchedulerOptions.NamePrefix. If they are one job, give both the same JobSchedulerOptions.Application. After a renaming, this is expected once")]
+    public static partial void JobHasTwoApplications(this ILogger logger, LockName job, string application, string otherApplication);
+
+    [LoggerMessage(
+        22,
+        LogLevel.Warning,
+        "The schedule of job '{Job}' is {Schedule} on this server, and {OtherSchedule} on another. While both are up, each runs its own occurrences, and a "
+        + "run skips the earlier ones of the other that have not begun. This is expected during the deployment of a changed schedule. "
+        + "Otherwise give all servers one schedule, or each job its own name")]
+    public static partial void JobHasTwoSchedules(this ILogger logger, LockName job, string? schedule, string otherSchedule);
+
+    [LoggerMessage(
+        23,
+        LogLevel.Warning,
+        "The run of job '{Job}' for {Occurrence:u} has lasted {Lasted}, and holds up the occurrences from {Next:u}. Lease.MaxHold cancels a run that hangs")]
+    public static partial void JobHoldsUpSchedule(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan lasted, DateTimeOffset next);
+
+    [LoggerMessage(24, LogLevel.Warning, "The run of job '{Job}' for {Occurrence:u} goes on {Patience} after its cancellation. Let it observe its token")]
+    public static partial void JobIgnoresCancellation(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan patience);
+
+    [LoggerMessage(
+        25,
+        LogLevel.Warning,
+        "The run of job '{Job}' for {Occurrence:u} has returned after its cancellation, so it counts as complete. "
+        + "If it stops early, it must throw, as ThrowIfCancellationRequested does")]
+    public static partial void JobReturnedAfterCancellation(this ILogger logger, LockName job, DateTimeOffset occurrence);
+
+    [LoggerMessage(
+        26,
+        LogLevel.Warning,
+        "Job '{Job}' starts for {Occurrence:u} with a delay of {Delay}, although MissedRuns is Skip, because it was interrupted or has waited for its lock")]
+    public static partial void JobStartsLate(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan delay);
+
+    [LoggerMessage(
+        27,
+        LogLevel.Warning,
+        "The expression of job '{Job}' looks like one for Quartz, and has the weekday '{Weekday}'. Here 1 is Monday, but in Quartz it is Sunday. "
+        + "Write the weekday by its name, such as MON")]
+    public static partial void JobMayHaveQuartzWeekday(this ILogger logger, LockName job, string weekday);
 }

@@ -2,15 +2,17 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Diagnostics;
+using RedisLocking.Lifetimes;
 using RedisLocking.Retries;
 
 namespace RedisLocking.Elections;
 
 /// <summary>Campaigns as long as the application runs, and runs the service while this server leads.</summary>
 /// <param name="election">The candidate.</param>
-/// <param name="value">The value to proclaim.</param>
+/// <param name="options">The options.</param>
 /// <param name="service">The service that runs on the leader.</param>
 /// <param name="status">Receives the current state.</param>
+/// <param name="application">The events of the application.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The logger.</param>
 /// <remarks>
@@ -22,19 +24,27 @@ namespace RedisLocking.Elections;
 /// </code>
 /// </remarks>
 internal sealed class LeaderElectedHost(
-    FromProvider<IElection> election, string value, ILeaderElectedService service, LeadershipStatus status, TimeProvider time, ILogger logger)
-    : BackgroundService
+    FromProvider<IElection> election,
+    LeaderElectionOptions options,
+    ILeaderElectedService service,
+    LeadershipStatus status,
+    IHostApplicationLifetime? application,
+    TimeProvider time,
+    ILogger logger)
+    : ApplicationService(application, options.WaitsForApplicationStart, time)
 {
     private readonly string _name = service.GetType().Name;
     private readonly Backoff _backoff = new();
 
-    public override Task StartAsync(CancellationToken cancellationToken)
+    protected override Task CheckAsync()
     {
         election.Check();
-        return base.StartAsync(cancellationToken);
+        return Task.CompletedTask;
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override void WarnOfLongStart(TimeSpan waited) => logger.WaitsForStart($"The candidate for '{election.Name}'", waited);
+
+    protected override async Task RunAsync(CancellationToken stoppingToken)
     {
         try
         {
@@ -54,27 +64,27 @@ internal sealed class LeaderElectedHost(
     {
         try
         {
-            return await election.Value.CampaignAsync(value, stoppingToken).ConfigureAwait(false);
+            return await election.Value.CampaignAsync(options.Value, stoppingToken).ConfigureAwait(false);
         }
         catch (Exception unavailable) when (unavailable is LockUnavailableException || !election.IsCreated)
         {
             status.RecordFailure(unavailable);
             var pause = _backoff.Next();
             logger.CannotCampaign(election.Name, unavailable.Message, pause);
-            await Task.Delay(pause, time, stoppingToken).ConfigureAwait(false);
+            await Task.Delay(pause, Time, stoppingToken).ConfigureAwait(false);
             return null;
         }
     }
 
     private async Task LeadAsync(ILeadership leadership, CancellationToken stoppingToken)
     {
-        var began = time.GetTimestamp();
+        var began = Time.GetTimestamp();
         TimeSpan pause;
         await using (leadership.ConfigureAwait(false))
         {
             logger.Leads(election.Name, leadership.FencingToken, _name);
-            status.StartLeading(leadership, time.GetUtcNow());
-            var failure = await RunAsync(leadership, stoppingToken).ConfigureAwait(false);
+            status.StartLeading(leadership, Time.GetUtcNow());
+            var failure = await RunServiceAsync(leadership, stoppingToken).ConfigureAwait(false);
             status.StopLeading();
             if (stoppingToken.IsCancellationRequested)
             {
@@ -82,7 +92,7 @@ internal sealed class LeaderElectedHost(
                 return;
             }
 
-            _backoff.ReportLeadership(time.GetElapsedTime(began));
+            _backoff.ReportLeadership(Time.GetElapsedTime(began));
             if (leadership.Lost.IsCancellationRequested && failure is (null or OperationCanceledException or LockLostException))
             {
                 logger.Lost(election.Name, leadership.FencingToken, _name);
@@ -102,13 +112,14 @@ internal sealed class LeaderElectedHost(
         }
 
         // The pause comes after the resignation, so that another candidate can lead in the meantime.
-        await Task.Delay(pause, time, stoppingToken).ConfigureAwait(false);
+        await Task.Delay(pause, Time, stoppingToken).ConfigureAwait(false);
     }
 
     [SuppressMessage("Design", "CA1031", Justification = "Exceptions of the service are logged and must not end the application.")]
-    private async Task<Exception?> RunAsync(ILeadership leadership, CancellationToken stoppingToken)
+    private async Task<Exception?> RunServiceAsync(ILeadership leadership, CancellationToken stoppingToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stoppingToken);
+        using var reminder = new StopReminder(() => logger.IgnoresCancellation(election.Name, _name, StopReminder.Patience), Time, stop.Token);
         try
         {
             await service.ExecuteAsync(leadership, stop.Token).ConfigureAwait(false);

@@ -1,4 +1,4 @@
-using RedisLocking.Elections;
+using RedisLocking.Core.Locks.Elections;
 
 namespace RedisLocking;
 
@@ -23,4 +23,11 @@ public sealed class LeaderElectionOptions
     /// <summary>The provider of the election, if the application has several.</summary>
     /// <value>The service key of an <see cref="ILockProvider"/>. Default: null, which uses the provider without a key.</value>
     public object? ProviderKey { get; set; }
+
+    /// <summary>
+    /// Whether the server campaigns only after <c>ApplicationStarted</c>. Turn it off if the start of the application waits for it, or
+    /// never ends.
+    /// </summary>
+    /// <value>Default: true.</value>
+    public bool WaitsForApplicationStart { get; set; } = true;
 }

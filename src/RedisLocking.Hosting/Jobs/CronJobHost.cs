@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Diagnostics;
+using RedisLocking.Lifetimes;
 using RedisLocking.Retries;
 
 namespace RedisLocking.Jobs;
@@ -11,35 +13,55 @@ namespace RedisLocking.Jobs;
 /// for each occurrence: one runs it, and the others wait for its mutex, ready to take over.
 /// </summary>
 internal sealed class CronJobHost(
-    FromProvider<IDistributedJob> job, CronSchedule schedule, CronJobOptions options, ScopedJob work, JobMetrics metrics, TimeProvider time, ILogger logger)
-    : BackgroundService
+    CronJob job, FromProvider<IDistributedJob> shared, JobMetrics metrics, IHostApplicationLifetime? application, TimeProvider time, ILogger logger)
+    : ApplicationService(application, job.Options.WaitsForApplicationStart, time)
 {
     /// <summary>The store's clock can be set, and a machine can be suspended, so a long sleep could end late.</summary>
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long work may go on after its lease is lost, before the schedule goes on without it.</summary>
-    private static readonly TimeSpan TimeToStop = TimeSpan.FromSeconds(30);
+    /// <summary>How long a missing store may delay the stop. It is real time, because an injected clock may stand still.</summary>
+    private static readonly TimeSpan TimeToRecord = TimeSpan.FromSeconds(1);
 
-    private readonly CronPlanner _planner = new(schedule, options.MissedRuns);
-    private readonly long _started = time.GetTimestamp();
+    private readonly ScheduleClaim _claim = new(job.Scheduler, job.Schedule);
+    private readonly ClaimReporter _reporter = new(job.Name, job.Scheduler, time, logger);
+    private readonly CronPlanner _planner = new(job.Scheduler, job.Schedule, job.Options.MissedRuns);
+    private readonly long _created = time.GetTimestamp();
     private Backoff _backoff = new();
     private DateTimeOffset _announced;
-    private Exception? _workFailure;
+    private CronAttempt? _attempt;
 
-    public override async Task StartAsync(CancellationToken cancellationToken)
+    protected override Task CheckAsync()
     {
-        job.Check();
-        await work.CheckAsync().ConfigureAwait(false);
-        await base.StartAsync(cancellationToken).ConfigureAwait(false);
+        shared.Check();
+        if (job.Schedule.NumberedWeekday is { } weekday)
+            logger.JobMayHaveQuartzWeekday(job.Name, weekday);
+        return job.Work.CheckAsync();
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override void WarnOfLongStart(TimeSpan waited)
+    {
+        metrics.Report(job.Name, lastSuccess: null);
+        logger.WaitsForStart($"Job '{job.Name}'", waited);
+    }
+
+    protected override async Task RunAsync(CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)
         {
             var pause = await RunRoundAsync(stoppingToken).ConfigureAwait(false);
-            await Task.Delay(pause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        await RecordLastAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Another schedule may have come and gone since the last round. If this fails, the next server warns of what it does not catch up.</summary>
+    private async Task RecordLastAsync()
+    {
+        if (_claim.Since is not { } since)
+            return;
+        using var patience = new CancellationTokenSource(TimeToRecord, TimeProvider.System);
+        await shared.Value.RecordSchedulerAsync(since, patience.Token).ConfigureAwait(false);
     }
 
     /// <returns>The pause before the next round.</returns>
@@ -52,7 +74,7 @@ internal sealed class CronJobHost(
             _backoff = new();
             return sleep;
         }
-        catch (Exception failure) when (stoppingToken.IsCancellationRequested || failure == _workFailure)
+        catch (Exception failure) when (stoppingToken.IsCancellationRequested || failure == _attempt?.Failure)
         {
             return TimeSpan.Zero;
         }
@@ -73,7 +95,7 @@ internal sealed class CronJobHost(
 
     private async Task<TimeSpan> RunIfDueAsync(CancellationToken stoppingToken)
     {
-        var status = await job.Value.RegisterAsync(stoppingToken).ConfigureAwait(false);
+        var status = await shared.Value.RegisterAsync(stoppingToken).ConfigureAwait(false);
         var isAhead = status.LastStarted - status.Now > Occurrences.MostAhead;
         metrics.Report(job.Name, isAhead ? DateTimeOffset.UnixEpoch : status.LastSuccess);
         if (isAhead)
@@ -82,18 +104,25 @@ internal sealed class CronJobHost(
             return LongestSleep;
         }
 
-        var (occurrence, skippedFrom) = _planner.Next(status, time.GetElapsedTime(_started));
+        var claim = _claim.Update(status, Time.GetElapsedTime(_created));
+        _reporter.Report(claim);
+        if (claim.MustRecord)
+            await shared.Value.RecordSchedulerAsync(claim.Since, stoppingToken).ConfigureAwait(false);
+
+        var (occurrence, skippedFrom) = _planner.Next(status, claim.Since);
         if (skippedFrom is { } first)
-            logger.JobSkips(job.Name, first, occurrence, options.MissedRuns.ToString());
+            logger.JobSkips(job.Name, first, occurrence, job.Options.MissedRuns.ToString());
         if (occurrence > status.Now)
             return Sleep(occurrence, occurrence - status.Now);
 
-        var outcome = await job.Value.RunOnceAsync(occurrence, AttemptAsync, stoppingToken).ConfigureAwait(false);
-        _planner.Settle(occurrence);
+        _attempt = new CronAttempt(job, status.Now, Time, logger);
+        var outcome = await shared.Value.RunOnceAsync(occurrence, _attempt.RunAsync, stoppingToken).ConfigureAwait(false);
+        if (outcome != JobOutcome.Busy)
+            _planner.Settle(occurrence);
         if (outcome == JobOutcome.Completed)
             logger.JobCompleted(job.Name, occurrence);
         else if (outcome == JobOutcome.GivenUp)
-            logger.JobGivenUp(job.Name, occurrence, options.MaxAttempts);
+            logger.JobGivenUp(job.Name, occurrence, job.Options.MaxAttempts);
         return TimeSpan.Zero;
     }
 
@@ -104,35 +133,5 @@ internal sealed class CronJobHost(
 
         // Rounded up, because a timer would not wait for a fraction of a millisecond.
         return left < LongestSleep ? TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)) : LongestSleep;
-    }
-
-    private async Task AttemptAsync(JobRun run, CancellationToken cancellationToken)
-    {
-        logger.JobStarts(job.Name, run.Occurrence, run.Attempt, run.FencingToken);
-        try
-        {
-            await WorkAsync(run, cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
-        {
-            _workFailure = failure;
-            logger.JobFailed(failure, job.Name, run.Occurrence, run.Attempt, options.MaxAttempts);
-
-            // The delay passes under the lease, because the waiting servers would otherwise use up all attempts at once.
-            if (run.Attempt < options.MaxAttempts)
-                await Task.Delay(options.RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            throw;
-        }
-    }
-
-    // Work that hangs and ignores its token must not stop the schedule for good.
-    private async Task WorkAsync(JobRun run, CancellationToken cancellationToken)
-    {
-        var running = Task.Run(() => work.RunAsync(run, cancellationToken), CancellationToken.None);
-        await running.WaitAsync(run.Lease.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await running.WaitAsync(TimeToStop, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        if (!running.IsCompleted)
-            throw new LockLostException(job.Name, $"The lease of job '{job.Name}' is lost, but its work ignores the cancellation and still runs.");
-        await running.ConfigureAwait(false);
     }
 }

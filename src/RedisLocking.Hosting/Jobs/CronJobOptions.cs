@@ -25,6 +25,13 @@ public sealed class CronJobOptions
     /// <value>The service key of an <see cref="ILockProvider"/>. Default: null, which uses the provider without a key.</value>
     public object? ProviderKey { get; set; }
 
+    /// <summary>Whether the job runs only after <c>ApplicationStarted</c>. Turn it off if the start of the application waits for it, or never ends.</summary>
+    /// <value>Default: true.</value>
+    public bool WaitsForApplicationStart { get; set; } = true;
+
+    /// <summary>A least hold can keep the mutex until later occurrences are due, so the server then chooses its occurrence again every few seconds.</summary>
+    internal TimeSpan Wait => Lease?.MinHold > TimeSpan.Zero ? TimeSpan.FromSeconds(5) : Timeout.InfiniteTimeSpan;
+
     internal string? FindMistake() =>
         !Enum.IsDefined(MissedRuns) ? $"{nameof(MissedRuns)} must be RunLatest, RunAll or Skip."
         : MaxAttempts < 1 ? $"{nameof(MaxAttempts)} must be 1 or more."

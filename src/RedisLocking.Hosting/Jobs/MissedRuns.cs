@@ -2,7 +2,7 @@ namespace RedisLocking.Jobs;
 
 /// <summary>
 /// The rule for occurrences that could not start on time: no server ran, the store was away, or the run before had not ended. A run
-/// that was interrupted starts again under every rule.
+/// that was interrupted starts again under every rule, however late.
 /// </summary>
 public enum MissedRuns
 {

@@ -1,4 +1,4 @@
-using RedisLocking.SetUp;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Retries;
 

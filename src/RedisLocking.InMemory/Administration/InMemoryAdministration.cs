@@ -1,5 +1,6 @@
 using RedisLocking.Contention;
-using RedisLocking.Deadlocks;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Deadlocks;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Administration;

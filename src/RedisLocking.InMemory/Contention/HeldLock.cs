@@ -1,5 +1,5 @@
-using RedisLocking.DetachedLeases;
-using RedisLocking.Elections;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Elections;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;

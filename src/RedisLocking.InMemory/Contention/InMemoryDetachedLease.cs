@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.DetachedLeases;
 
 namespace RedisLocking.Contention;

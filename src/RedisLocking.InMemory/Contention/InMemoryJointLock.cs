@@ -1,4 +1,4 @@
-using RedisLocking.MultiLocks;
+using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Contention;
 

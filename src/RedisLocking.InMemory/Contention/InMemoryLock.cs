@@ -1,6 +1,5 @@
-using RedisLocking.Flows;
-using RedisLocking.Leases;
-using RedisLocking.Locks;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
 
 namespace RedisLocking.Contention;
 

@@ -1,4 +1,5 @@
-using RedisLocking.Flows;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;

@@ -1,8 +1,7 @@
-using RedisLocking.Deadlocks;
-using RedisLocking.Flows;
-using RedisLocking.Leases;
-using RedisLocking.Locks;
-using RedisLocking.Timing;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Deadlocks;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Contention;
 

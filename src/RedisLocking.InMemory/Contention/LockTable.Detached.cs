@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Leases;
 

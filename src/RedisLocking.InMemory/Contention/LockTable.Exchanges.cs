@@ -1,5 +1,5 @@
+using RedisLocking.Core.Locks;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 
 namespace RedisLocking.Contention;
 

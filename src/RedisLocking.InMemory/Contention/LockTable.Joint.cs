@@ -1,6 +1,6 @@
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
-using RedisLocking.MultiLocks;
 
 namespace RedisLocking.Contention;
 

@@ -1,9 +1,9 @@
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Threads;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Elections;
-using RedisLocking.Flows;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
-using RedisLocking.Timing;
 
 namespace RedisLocking.Contention;
 

@@ -1,5 +1,4 @@
-using RedisLocking.Leases;
-using RedisLocking.Locks;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Contention;
 

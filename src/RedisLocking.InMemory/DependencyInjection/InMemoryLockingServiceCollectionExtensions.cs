@@ -2,10 +2,10 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking;
-using RedisLocking.Configuration;
+using RedisLocking.Core.Attributes.Providers;
+using RedisLocking.Core.Locks.Development;
+using RedisLocking.Core.Text;
 using RedisLocking.DependencyInjection;
-using RedisLocking.Development;
-using RedisLocking.Providers;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Options;
-using RedisLocking.Configuration;
+using RedisLocking.Core.Text;
 using RedisLocking.Optimistic;
 
 namespace Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,6 @@
 using RedisLocking.Contention;
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Elections;
 
 namespace RedisLocking.Elections;
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using RedisLocking.Contention;
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Elections;
 
 namespace RedisLocking.Elections;
 

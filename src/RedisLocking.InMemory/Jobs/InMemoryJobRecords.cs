@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks.Jobs;
 
 namespace RedisLocking.Jobs;
 
@@ -7,12 +8,14 @@ namespace RedisLocking.Jobs;
 internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : IJobRecords
 {
     private readonly ConcurrentDictionary<LockName, Record> _records = new();
+    private readonly ConcurrentDictionary<LockName, (JobScheduler Scheduler, DateTimeOffset Since)> _schedulers = new();
 
     public ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         ObjectDisposedException.ThrowIf(table.IsClosed, typeof(InMemoryLockProvider));
-        return new(Find(name, time.GetUtcNow()).Status);
+        var status = Find(name, time.GetUtcNow()).Status;
+        return new(_schedulers.TryGetValue(name, out var last) ? status with { Scheduler = last.Scheduler, ScheduledSince = last.Since } : status);
     }
 
     public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken)
@@ -22,7 +25,15 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         return ReadAsync(name, cancellationToken);
     }
 
-    public ValueTask<JobStart> BeginAsync(JobLease lease, DateTimeOffset occurrence, int maxAttempts, CancellationToken cancellationToken)
+    public ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        _schedulers[name] = (scheduler, since);
+        return default;
+    }
+
+    public ValueTask<JobStart> BeginAsync(
+        JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken)
     {
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
         return Change(lease, (record, isHeld) =>
@@ -36,7 +47,7 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
             var attempt = occurrence == status.LastStarted ? status.Attempts + 1 : 1;
             if (attempt > maxAttempts)
                 return JobStart.Refused(JobOutcome.GivenUp);
-            _records[lease.Name] = Started(record, lease, occurrence, attempt);
+            _records[lease.Name] = Started(record, lease, occurrence, attempt, scheduler);
             return JobStart.Of(attempt);
         });
     }
@@ -46,13 +57,17 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
         return Change(lease, (record, isHeld) =>
         {
-            if (record.Status.OutcomeOf(occurrence) is { } settled)
-                return settled == JobOutcome.AlreadyCompleted && record.Winner == lease.FencingToken;
+            if (occurrence == record.Status.LastCompleted && record.Winner == lease.FencingToken)
+                return true;
             if (!isHeld)
                 return false;
+            if (record.Status.OutcomeOf(occurrence) is not null)
+                throw Occurrences.Settled(occurrence, lease.Name);
 
-            var status = (occurrence == record.Status.LastStarted ? record : Started(record, lease, occurrence, attempt: 1)).Status;
-            _records[lease.Name] = new Record(status with { LastCompleted = status.LastStarted, LastSuccess = status.Now }, lease.FencingToken, lease.FencingToken);
+            var scheduler = record.Token == lease.FencingToken ? record.Status.StartedBy : null;
+            var status = (occurrence == record.Status.LastStarted ? record : Started(record, lease, occurrence, attempt: 1, scheduler)).Status;
+            status = status with { LastCompleted = status.LastStarted, LastSuccess = status.Now, StartedBy = scheduler };
+            _records[lease.Name] = new Record(status, lease.FencingToken, lease.FencingToken);
             return true;
         });
     }
@@ -66,10 +81,14 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         return isRunning;
     }).ConfigureAwait(false);
 
-    private static Record Started(Record record, JobLease lease, DateTimeOffset occurrence, int attempt) =>
+    private static Record Started(Record record, JobLease lease, DateTimeOffset occurrence, int attempt, JobScheduler? scheduler) =>
         occurrence - record.Status.Now > Occurrences.MostAhead
             ? throw Occurrences.TooFarAhead(occurrence, lease.Name, record.Status.Now)
-            : record with { Status = record.Status with { LastStarted = occurrence.ToUniversalTime(), Attempts = attempt }, Token = lease.FencingToken };
+            : record with
+            {
+                Status = record.Status with { LastStarted = occurrence.ToUniversalTime(), Attempts = attempt, StartedBy = scheduler },
+                Token = lease.FencingToken,
+            };
 
     private ValueTask<T> Change<T>(JobLease lease, Func<Record, bool, T> change)
     {

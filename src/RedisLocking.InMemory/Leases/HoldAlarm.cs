@@ -1,3 +1,5 @@
+using RedisLocking.Core.Threads;
+
 namespace RedisLocking.Leases;
 
 /// <summary>The alarm of a hold that expires. It is started outside the gate, so the hold may end at any moment.</summary>

@@ -1,5 +1,5 @@
-using RedisLocking.DetachedLeases;
-using RedisLocking.Flows;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Flows;
 
 namespace RedisLocking.Leases;
 

@@ -1,5 +1,7 @@
-using RedisLocking.DetachedLeases;
-using RedisLocking.Flows;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Leases;
 

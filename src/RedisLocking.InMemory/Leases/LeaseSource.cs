@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using RedisLocking.Sessions;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Leases;
 

@@ -1,3 +1,5 @@
+using RedisLocking.Core.Locks;
+
 namespace RedisLocking.Leases;
 
 /// <summary>Keeps the place of a released lease among the holders of its lock, for the rest of its <see cref="LeaseOptions.MinHold"/>.</summary>

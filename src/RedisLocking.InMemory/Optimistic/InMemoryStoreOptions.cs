@@ -1,4 +1,5 @@
 using System.Text.Json;
+using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using RedisLocking.Core.Optimistic;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Optimistic;

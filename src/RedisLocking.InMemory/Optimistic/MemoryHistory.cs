@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 

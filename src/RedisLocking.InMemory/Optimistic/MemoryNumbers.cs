@@ -1,3 +1,5 @@
+using RedisLocking.Core.Optimistic;
+
 namespace RedisLocking.Optimistic;
 
 /// <summary>The next numbers and the stored ranges of all sequences. Guarded by the store's gate.</summary>

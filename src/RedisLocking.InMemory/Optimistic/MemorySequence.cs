@@ -1,3 +1,5 @@
+using RedisLocking.Core.Optimistic;
+
 namespace RedisLocking.Optimistic;
 
 /// <summary>A sequence of an <see cref="InMemoryVersionedStore"/>.</summary>

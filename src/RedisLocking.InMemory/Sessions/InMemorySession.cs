@@ -1,7 +1,9 @@
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Core.Threads;
 using RedisLocking.Elections;
 using RedisLocking.Leases;
-using RedisLocking.MultiLocks;
 
 namespace RedisLocking.Sessions;
 

@@ -1,9 +1,9 @@
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
-using RedisLocking.Transactions;
 
 namespace RedisLocking.DependencyInjection;
 

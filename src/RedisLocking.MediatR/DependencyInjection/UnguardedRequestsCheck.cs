@@ -1,8 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
-using RedisLocking.SetUp;
 
 namespace RedisLocking.DependencyInjection;
 

@@ -2,7 +2,10 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Diagnostics;
 
-/// <summary>The log messages of the behaviors, beside <see cref="Messages.MessageLog"/>, with the category <c>RedisLocking.MediatR</c>. The ids are stable, because alerts may use them.</summary>
+/// <summary>
+/// The log messages of the behaviors, beside <see cref="Core.Attributes.Messages.MessageLog"/>, with the category
+/// <c>RedisLocking.MediatR</c>. The ids are stable, because alerts may use them.
+/// </summary>
 internal static partial class RequestLog
 {
     public const string Category = "RedisLocking.MediatR";

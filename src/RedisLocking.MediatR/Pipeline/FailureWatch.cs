@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using MediatR;
-using RedisLocking.Transactions;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.Pipeline;
 

@@ -1,6 +1,6 @@
 using MediatR;
-using RedisLocking.Messages;
-using RedisLocking.Transactions;
+using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.Pipeline;
 

@@ -1,8 +1,9 @@
+using System.ComponentModel;
 using MediatR;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RedisLocking.Core.Attributes.Messages;
 using RedisLocking.Diagnostics;
-using RedisLocking.Messages;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
 
@@ -18,6 +19,7 @@ namespace RedisLocking;
 /// <c>AddMediatRLocking()</c> or <c>cfg.AddLocking()</c> adds it to the pipeline. It reads the attributes of a request type once,
 /// when the first request is sent.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {

@@ -1,12 +1,13 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using MediatR;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Diagnostics;
-using RedisLocking.Messages;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
-using RedisLocking.Transactions;
 
 namespace RedisLocking;
 
@@ -16,6 +17,7 @@ namespace RedisLocking;
 /// </summary>
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">An item of the stream.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Requests;
-using RedisLocking.SetUp;
 
 namespace RedisLocking.Pipeline;
 

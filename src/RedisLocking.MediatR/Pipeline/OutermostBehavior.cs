@@ -1,7 +1,7 @@
 using MediatR;
 using MediatR.Pipeline;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.Messages;
+using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.Pipeline;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using MediatR;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.Messages;
+using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.Pipeline;
 

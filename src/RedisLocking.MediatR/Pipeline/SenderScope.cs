@@ -1,5 +1,5 @@
-using RedisLocking.Messages;
-using RedisLocking.Transactions;
+using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.Pipeline;
 

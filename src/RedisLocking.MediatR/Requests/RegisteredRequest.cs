@@ -1,7 +1,7 @@
 using MediatR;
 using MediatR.Pipeline;
-using RedisLocking.Messages;
-using RedisLocking.SetUp;
+using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Requests;
 

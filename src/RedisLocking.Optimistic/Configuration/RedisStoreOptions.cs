@@ -1,5 +1,6 @@
 using System.Text.Json;
 using RedisLocking.Configuration;
+using RedisLocking.Core.Optimistic;
 using StackExchange.Redis;
 
 namespace RedisLocking.Optimistic;

@@ -4,10 +4,11 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.Configuration;
+using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Text;
 using RedisLocking.DependencyInjection;
 using RedisLocking.Optimistic;
 using RedisLocking.Optimistic.Configuration;
-using RedisLocking.SetUp;
 using StackExchange.Redis;
 
 namespace Microsoft.Extensions.DependencyInjection;

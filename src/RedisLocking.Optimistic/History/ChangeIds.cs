@@ -1,4 +1,5 @@
 using System.Globalization;
+using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic.History;
 

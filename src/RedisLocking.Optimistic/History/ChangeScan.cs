@@ -1,3 +1,4 @@
+using RedisLocking.Core.Optimistic;
 using RedisLocking.Optimistic.Calls;
 
 namespace RedisLocking.Optimistic.History;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using RedisLocking.Connections;
+using RedisLocking.Core.Optimistic;
 using RedisLocking.Elections;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Optimistic.Diagnostics;

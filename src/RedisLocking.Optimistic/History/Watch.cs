@@ -1,3 +1,5 @@
+using RedisLocking.Core.Optimistic;
+
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>One watch: its place in the history, and the pages that its consumer has not taken yet. The gate of the <see cref="WatchReader"/> guards it.</summary>

@@ -1,5 +1,6 @@
 using System.Text;
 using RedisLocking.Connections;
+using RedisLocking.Core.Optimistic;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Keys;

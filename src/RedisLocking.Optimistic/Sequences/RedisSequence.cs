@@ -1,3 +1,4 @@
+using RedisLocking.Core.Optimistic;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Optimistic.Keys;
 

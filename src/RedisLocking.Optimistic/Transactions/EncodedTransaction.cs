@@ -1,4 +1,5 @@
 using System.Globalization;
+using RedisLocking.Core.Optimistic;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Optimistic.Calls;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using RedisLocking.Core.Optimistic;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Optimistic.Keys;
 using RedisLocking.Scripting;

@@ -1,5 +1,5 @@
 using RedisLocking;
-using RedisLocking.OldLibraries.Together;
+using RedisLocking.Core.Migration.Together;
 using RedLockNet;
 
 namespace Microsoft.Extensions.DependencyInjection;

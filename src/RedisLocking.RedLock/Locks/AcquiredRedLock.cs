@@ -1,5 +1,5 @@
-using RedisLocking.OldLibraries;
-using RedisLocking.Timing;
+using RedisLocking.Core.Migration;
+using RedisLocking.Core.Threads;
 using RedLockNet;
 
 namespace RedisLocking.Locks;

@@ -1,4 +1,4 @@
-using RedisLocking.OldLibraries;
+using RedisLocking.Core.Migration;
 using RedLockNet;
 
 namespace RedisLocking.Locks;

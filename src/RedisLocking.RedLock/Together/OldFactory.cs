@@ -1,4 +1,4 @@
-using RedisLocking.OldLibraries.Together;
+using RedisLocking.Core.Migration.Together;
 using RedLockNet;
 
 namespace RedisLocking.Together;

@@ -1,6 +1,6 @@
-using RedisLocking.OldLibraries;
-using RedisLocking.OldLibraries.Together;
-using RedisLocking.Timing;
+using RedisLocking.Core.Migration;
+using RedisLocking.Core.Migration.Together;
+using RedisLocking.Core.Threads;
 using RedLockNet;
 
 namespace RedisLocking.Together;

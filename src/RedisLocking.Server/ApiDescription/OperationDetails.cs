@@ -21,6 +21,8 @@ internal static class OperationDetails
         ["after"] = "Begins after this: the `next` of the page before. For changes, also an id or a revision.",
         ["last"] = "The last revision whose changes are listed.",
         ["before"] = "The oldest revision that can be read afterwards, or `end` to end the history.",
+        ["application"] = "The application that runs the job, in up to 1,024 characters. Other callers find it in `startedBy`.",
+        ["schedule"] = "The schedule of that application, such as `0 2 * * * (Europe/Berlin)`.",
         ["revision"] = "The revision, or a time in microseconds since 1970. Without it, the value is read as it is.",
         ["ttl"] = "After which time the value ends: a number and a unit, such as 30s. Without it, the value stays until it is deleted.",
         ["sort"] = "The order: most waiters first, by name, by holder, or held longest first. A minus turns it round.",
@@ -49,7 +51,7 @@ internal static class OperationDetails
             operation.Parameters.Insert(0, new OpenApiParameter { Name = name, In = ParameterLocation.Path, Required = true, Schema = new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1 } });
         foreach (var parameter in operation.Parameters.OfType<OpenApiParameter>())
             parameter.Description ??= parameter is { Name: "lease", In: ParameterLocation.Query } ? LeaseId : Parameters.GetValueOrDefault(parameter.Name ?? "");
-        foreach (var (header, description, maxLength) in headers)
+        foreach (var (header, description, maxLength) in NameIn(path) is "name" or "key" ? headers.Append(NameHeader.Description) : headers)
             operation.Parameters.Add(new OpenApiParameter { Name = header, In = ParameterLocation.Header, Description = description, Schema = new OpenApiSchema { Type = JsonSchemaType.String, MaxLength = maxLength } });
     }
 

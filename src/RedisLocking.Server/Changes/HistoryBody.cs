@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
+using RedisLocking.Core.Text;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.Problems;
-using RedisLocking.Typing;
 
 namespace RedisLocking.Server.Changes;
 

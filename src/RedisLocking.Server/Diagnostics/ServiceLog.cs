@@ -60,6 +60,11 @@ internal static partial class ServiceLog
     [LoggerMessage(19, LogLevel.Warning, "A request was refused because Redis is full. {Reason}")]
     public static partial void StoreFull(this ILogger logger, string reason);
 
+    [LoggerMessage(25, LogLevel.Warning,
+        "The metrics are served at port {Port} of all addresses, without a key, although the service listens only on certain addresses. "
+        + "Set Metrics:Address to one address, or to * if this is intended.")]
+    public static partial void MetricsOnAllAddresses(this ILogger logger, int port);
+
     [LoggerMessage(30, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' has ended without a release. Owner: {Owner}; reason: {Reason}.")]
     public static partial void LeaseLost(this ILogger logger, string leaseId, string name, string? owner, string reason);
 }

@@ -1,6 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
-using RedisLocking.Elections;
+using RedisLocking.Core.Locks.Elections;
 using RedisLocking.Server.Locks;
 using RedisLocking.Server.Problems;
 

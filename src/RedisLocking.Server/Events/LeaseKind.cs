@@ -1,6 +1,6 @@
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Diagnostics;
-using RedisLocking.Leases;
 
 namespace RedisLocking.Server.Events;
 

@@ -1,6 +1,7 @@
 namespace RedisLocking.Server.Idempotency;
 
 /// <summary>Remembers which requests have begun, and their outcomes. The store cannot read the keys and values.</summary>
+/// <remarks>A mark only says that the request with a key is over. It needs a small part of the memory of a record.</remarks>
 internal interface IIdempotencyRecords
 {
     /// <summary>Records that a request begins, unless one with the same key has begun.</summary>
@@ -15,4 +16,12 @@ internal interface IIdempotencyRecords
 
     /// <summary>Removes the record, because the outcome is not worth repeating. The record of another request stays.</summary>
     Task ForgetAsync(RequestNote note);
+
+    /// <summary>Lets the record with this outcome end after the given time at the latest.</summary>
+    Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken);
+
+    /// <summary>Marks the key for the given time, which is at most <see cref="RecordTimes.Remembered"/>. A longer mark stays.</summary>
+    Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken);
+
+    Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken);
 }

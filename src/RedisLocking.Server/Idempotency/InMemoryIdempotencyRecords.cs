@@ -49,6 +49,35 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
         return Task.CompletedTask;
     }
 
+    public Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            var ends = time.GetUtcNow() + lasts;
+            if (_records.TryGetValue(outcome.Key, out var there) && there.Noted.AsSpan().StartsWith(outcome.Beginning) && there.Ends > ends)
+                _records[outcome.Key] = (there.Noted, ends);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            var now = time.GetUtcNow();
+            if (_records.GetValueOrDefault(MarkOf(key)).Ends < now + lasts)
+                _records[MarkOf(key)] = ([], now + lasts);
+            Tidy(now);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) => await FindAsync(MarkOf(key), cancellationToken) is not null;
+
+    private static string MarkOf(string key) => "mark:" + key;
+
     private bool IsOfAnother_NeedsGate(RequestNote note) =>
         _records.TryGetValue(note.Key, out var there) && there.Ends > time.GetUtcNow() && there.Noted != note.Begun && there.Noted != note.Outcome;
 

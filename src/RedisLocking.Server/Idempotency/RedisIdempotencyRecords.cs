@@ -1,3 +1,6 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
 using RedisLocking.Scripting;
 using RedisLocking.Server.Stores;
 using StackExchange.Redis;
@@ -10,9 +13,15 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection) : IIde
     private static readonly RedisScript Write = Load("Idempotency/write.lua");
     private static readonly RedisScript Read = Load("Idempotency/read.lua");
     private static readonly RedisScript Withdraw = Load("Idempotency/withdraw.lua");
+    private static readonly RedisScript Shorten = Load("Idempotency/shorten.lua");
+    private static readonly RedisScript Mark = Load("Idempotency/mark.lua");
+    private static readonly RedisScript Marked = Load("Idempotency/marked.lua");
+
+    // How many sets each level has in each of the 16 hash slots. Together they keep about 60 million marks packed.
+    private static readonly int[] SetsOfLevels = [1, 32, 1024, 32768];
 
     // Longer than a packet of an abandoned call can stay in the network.
-    private static readonly TimeSpan MarkTtl = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan WithdrawalTtl = TimeSpan.FromMinutes(10);
 
     public async Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken)
     {
@@ -32,7 +41,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection) : IIde
     }
 
     public async Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken) =>
-        (byte[]?)await connection.Scripts.CreateCall(Read, PlaceOf(key)).RunAsync([], cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        (byte[]?)await RunAsync(Read, [PlaceOf(key)], [], cancellationToken);
 
     public Task FinishAsync(RequestNote note, byte[] outcome, TimeSpan lasts)
     {
@@ -41,7 +50,31 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection) : IIde
     }
 
     public Task ForgetAsync(RequestNote note) =>
-        RunAsync(Withdraw, note, [note.Begun, note.Outcome ?? note.Begun, note.MayArriveLate ? Milliseconds(MarkTtl) : 0], CancellationToken.None);
+        RunAsync(Withdraw, note, [note.Begun, note.Outcome ?? note.Begun, note.MayArriveLate ? Milliseconds(WithdrawalTtl) : 0], CancellationToken.None);
+
+    public Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken) =>
+        RunAsync(Shorten, [PlaceOf(outcome.Key)], [outcome.Beginning, Milliseconds(lasts)], cancellationToken);
+
+    public Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken)
+    {
+        var (sets, mark) = MarkOf(key);
+        return RunAsync(Mark, sets, [mark, Milliseconds(lasts), Milliseconds(RecordTimes.Remembered)], cancellationToken);
+    }
+
+    public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken)
+    {
+        var (sets, mark) = MarkOf(key);
+        return (bool)await RunAsync(Marked, sets, [mark], cancellationToken);
+    }
+
+    /// <summary>A mark has 64 bits and is compared with some hundred others, so one of 10^16 requests is taken for another.</summary>
+    private (RedisKey[] Sets, byte[] Mark) MarkOf(string key)
+    {
+        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(key));
+        var (slot, number) = (digest[0] % 16, BinaryPrimitives.ReadUInt16BigEndian(digest.AsSpan(1)));
+        var prefix = $"{connection.KeyPrefix}:service:marks1:{{{slot:x}}}";
+        return ([.. SetsOfLevels.Select((sets, level) => (RedisKey)$"{prefix}:{level:x}:{number % sets:x}")], digest[^8..]);
+    }
 
     private async Task TryForgetAsync(RequestNote note)
     {
@@ -69,6 +102,9 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection) : IIde
             note.MayArriveLate |= call.MayHaveRun;
         }
     }
+
+    private async Task<RedisResult> RunAsync(RedisScript script, RedisKey[] keys, RedisValue[] arguments, CancellationToken cancellationToken) =>
+        await connection.Scripts.CreateCall(script, keys).RunAsync(arguments, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     private string PlaceOf(string key) => $"{connection.KeyPrefix}:service:idempotency:{key}";
 

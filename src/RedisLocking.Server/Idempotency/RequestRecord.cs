@@ -17,22 +17,26 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
 {
     private readonly RequestNote _note = new(key.Place, key.Encrypt(begun));
 
+    /// <summary>What <see cref="TryFinishAsync"/> has written.</summary>
+    public StoredOutcome Outcome => StoredOutcome.Of(key.Place, _note.Outcome ?? throw new InvalidOperationException("The request has no outcome."));
+
     /// <summary>Records that the request begins, unless one with the same key has begun.</summary>
     /// <returns>Whether one has, and its record. The record is null if it is empty or cannot be read.</returns>
     public async Task<(bool IsRepeated, T? Earlier)> BeginAsync<T>(JsonTypeInfo<T> json, TimeSpan lasts, string ifUnavailable, CancellationToken cancellationToken)
-        where T : class
-    {
-        if (await RequireAsync(records.BeginAsync(_note, lasts, cancellationToken), ifUnavailable) is not { } noted)
-            return (false, null);
-        try
-        {
-            return (true, key.Decrypt(noted) is { Length: > 0 } text ? JsonSerializer.Deserialize(text, json) : null);
-        }
-        catch (Exception failure) when (failure is CryptographicException or JsonException)
-        {
-            return (true, null);
-        }
-    }
+        where T : class =>
+        await RequireAsync(records.BeginAsync(_note, lasts, cancellationToken), ifUnavailable) is { } noted ? (true, Read(noted, json)) : (false, null);
+
+    /// <returns>Null if there is no record, or if it cannot be read.</returns>
+    public async Task<T?> FindAsync<T>(JsonTypeInfo<T> json, string ifUnavailable, CancellationToken cancellationToken)
+        where T : class =>
+        await RequireAsync(records.FindAsync(key.Place, cancellationToken), ifUnavailable) is { } noted ? Read(noted, json) : null;
+
+    public Task<bool> IsMarkedAsync(string ifUnavailable, CancellationToken cancellationToken) =>
+        RequireAsync(records.IsMarkedAsync(key.Place, cancellationToken), ifUnavailable);
+
+    /// <summary>Marks the request as over. The result is the failure, if the store is unavailable.</summary>
+    public Task<Exception?> TryMarkAsync(CancellationToken cancellationToken) =>
+        TryAsync(records.MarkAsync(key.Place, RecordTimes.Remembered, cancellationToken));
 
     public async Task<bool> ExistsAsync(string ifUnavailable, CancellationToken cancellationToken) =>
         await RequireAsync(records.FindAsync(key.Place, cancellationToken), ifUnavailable) is not null;
@@ -45,7 +49,20 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     /// <summary>Removes the record. If that fails, it expires by itself. Until then, a repeated request finds the first one in progress.</summary>
     public Task<Exception?> TryForgetAsync() => TryAsync(records.ForgetAsync(_note));
 
-    private async Task<byte[]?> RequireAsync(Task<byte[]?> call, string ifUnavailable) =>
+    private T? Read<T>(byte[] noted, JsonTypeInfo<T> json)
+        where T : class
+    {
+        try
+        {
+            return key.Decrypt(noted) is { Length: > 0 } text ? JsonSerializer.Deserialize(text, json) : null;
+        }
+        catch (Exception failure) when (failure is CryptographicException or JsonException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<T> RequireAsync<T>(Task<T> call, string ifUnavailable) =>
         await TryAsync(call) is { } failure ? throw new LockUnavailableException(name, ifUnavailable, failure) : await call;
 
     private static async Task<Exception?> TryAsync(Task call)

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 
 namespace RedisLocking.Server.Jobs;
@@ -11,9 +12,23 @@ namespace RedisLocking.Server.Jobs;
 /// <param name="Attempts">The number of attempts for that occurrence, including one that is running.</param>
 /// <param name="LastCompleted">The latest occurrence that is complete. Null if there is none.</param>
 /// <param name="LastSuccess">When it was completed.</param>
-internal sealed record JobAnswer(string Name, DateTimeOffset Now, DateTimeOffset? LastStarted, int Attempts, DateTimeOffset? LastCompleted, DateTimeOffset? LastSuccess)
+/// <param name="StartedBy">The scheduler of the last attempt. Null if that attempt named none.</param>
+internal sealed record JobAnswer(
+    string Name, DateTimeOffset Now, DateTimeOffset? LastStarted, int Attempts, DateTimeOffset? LastCompleted, DateTimeOffset? LastSuccess,
+    SchedulerAnswer? StartedBy)
 {
-    public static JobAnswer Of(LockName name, JobStatus status) => new(name.Value, status.Now, status.LastStarted, status.Attempts, status.LastCompleted, status.LastSuccess);
+    public static JobAnswer Of(LockName name, JobStatus status) =>
+        new(name.Value, status.Now, status.LastStarted, status.Attempts, status.LastCompleted, status.LastSuccess, SchedulerAnswer.Of(status.StartedBy));
+}
+
+/// <summary>The application that starts a job, and its schedule.</summary>
+/// <param name="Application">The name of the application.</param>
+/// <param name="Environment">Its environment. Null if it named none.</param>
+/// <param name="Schedule">Its cron expression and time zone. Null if it named none.</param>
+internal sealed record SchedulerAnswer(string Application, string? Environment, string? Schedule)
+{
+    public static SchedulerAnswer? Of(JobScheduler? scheduler) =>
+        scheduler is null ? null : new(scheduler.Application, scheduler.Environment, scheduler.Schedule);
 }
 
 /// <summary>Either the attempt that has begun, or why the occurrence must not run.</summary>

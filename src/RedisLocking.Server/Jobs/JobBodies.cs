@@ -1,13 +1,14 @@
 using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
 using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Jobs;
 
 /// <summary>Names an occurrence of a job.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal record OccurrenceBody
+internal partial record OccurrenceBody
 {
     public const string Form = "a time in ISO 8601 with its offset, such as \"2030-01-31T03:00:00Z\"";
 
@@ -20,10 +21,17 @@ internal record OccurrenceBody
     public required string Occurrence { get; init; }
 
     /// <exception cref="ProblemException">The text is not such a time.</exception>
-    public DateTimeOffset ReadOccurrence() =>
-        DateTimeOffset.TryParseExact(Occurrence?.Trim().ToUpperInvariant(), Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+    public DateTimeOffset ReadOccurrence()
+    {
+        var text = Nanoseconds().Replace(Occurrence?.Trim().ToUpperInvariant() ?? "", "");
+        return DateTimeOffset.TryParseExact(text, Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? time
             : throw ProblemException.BadRequest($"occurrence must be {Form}.");
+    }
+
+    // Go and Java write nine decimals, and .NET reads seven.
+    [GeneratedRegex(@"(?<=\.[0-9]{7})[0-9]+", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
+    private static partial Regex Nanoseconds();
 }
 
 /// <summary>The request to run an occurrence.</summary>

@@ -1,4 +1,5 @@
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Server.ApiKeys;
@@ -25,7 +26,7 @@ internal static class JobEndpoints
 
         var held = routes.MapGroup("/leases/{lease}/job").RequireAuthorization(Scopes.Lock)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
-        held.MapPost("/begin", BeginAsync).WithName("beginJob")
+        held.MapPost("/begin", BeginAsync).WithName("beginJob").WithMetadata(new QueryNames("application", "schedule"))
             .WithSummary("Begins an attempt to run an occurrence, unless it must not run.").WithDescription("A request that is sent again gets the same attempt.")
             .Accepts<BeginJobBody>("application/json").Produces<JobStartAnswer>().Problems(StatusCodes.Status410Gone, StatusCodes.Status507InsufficientStorage);
         held.MapPost("/complete", CompleteAsync).WithName("completeJob")
@@ -41,14 +42,18 @@ internal static class JobEndpoints
             ? TypedResults.Ok(JobAnswer.Of(requested.Name, await JobRecords.Of(locks).ReadAsync(requested.Name, context.RequestAborted)))
             : ServiceProblems.OtherPrefix();
 
-    private static async Task<IResult> BeginAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
+    // The scheduler is in the query, because a replica of an earlier version would refuse a body with more members.
+    private static async Task<IResult> BeginAsync(
+        HttpContext context, string lease, string? application, string? schedule, ILockProvider locks, LockEvents events)
     {
         var found = FindMutex(context, locks, lease);
+        var scheduler = ReadScheduler(application, schedule);
         var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.BeginJobBody, $"a JSON object with occurrence, {OccurrenceBody.Form}, and optionally maxAttempts, a whole number");
         var (occurrence, maxAttempts) = (body.ReadOccurrence(), Positive("maxAttempts", body.MaxAttempts ?? JobOptions.DefaultMaxAttempts));
         try
         {
-            var start = await WriteAsync(context, locks, found.Name, records => records.BeginAsync(JobLease.Of(found), occurrence, maxAttempts, context.RequestAborted));
+            var start = await WriteAsync(
+                context, locks, found.Name, records => records.BeginAsync(JobLease.Of(found), occurrence, maxAttempts, scheduler, context.RequestAborted));
             return TypedResults.Ok(JobStartAnswer.Of(start));
         }
         catch (LockLostException)
@@ -101,6 +106,20 @@ internal static class JobEndpoints
         return found.Parts.Count == 0 && KindSuffix.TypeOf(found.LeaseId) == LockType.Mutex
             ? found
             : throw ProblemException.BadRequest("A job runs under the lease of one mutex. Take the lock with the job's name, without mode and permits.");
+    }
+
+    private static JobScheduler? ReadScheduler(string? application, string? schedule)
+    {
+        if (application is null)
+            return schedule is null ? null : throw ProblemException.BadRequest("schedule needs application.");
+        try
+        {
+            return new JobScheduler(application) { Schedule = schedule };
+        }
+        catch (ArgumentException mistake)
+        {
+            throw ProblemException.BadRequest(mistake);
+        }
     }
 
     private static int Positive(string field, int number) => number >= 1 ? number : throw ProblemException.BadRequest($"{field} must be 1 or more.");

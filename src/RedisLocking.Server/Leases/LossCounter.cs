@@ -15,9 +15,6 @@ internal sealed class LossCounter(LostLeases lost, IIdempotencyRecords records, 
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Longer than all replicas need to notice a loss. After that they remember it themselves.</summary>
-    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(Interval, time);
@@ -42,7 +39,12 @@ internal sealed class LossCounter(LostLeases lost, IIdempotencyRecords records, 
         var key = $"lost:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(lease.Id)), 0, 16)}";
         try
         {
-            return await records.BeginAsync(new RequestNote(key, Guid.NewGuid().ToByteArray()), Remembered, stopping) is null;
+            // The record decides between replicas that notice the loss at once, and the mark stops those that notice it later.
+            var other = await records.BeginAsync(new RequestNote(key, Guid.NewGuid().ToByteArray()), RecordTimes.Overlap, stopping);
+            if (other is not null || await records.IsMarkedAsync(key, stopping))
+                return false;
+            await records.MarkAsync(key, RecordTimes.Remembered, stopping);
+            return true;
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)
         {

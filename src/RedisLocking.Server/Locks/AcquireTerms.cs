@@ -1,6 +1,6 @@
+using RedisLocking.Core.Text;
 using RedisLocking.Server.Events;
 using RedisLocking.Server.Problems;
-using RedisLocking.Typing;
 
 namespace RedisLocking.Server.Locks;
 

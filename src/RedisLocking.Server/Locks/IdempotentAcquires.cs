@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Events;
 using RedisLocking.Server.Idempotency;
 using RedisLocking.Server.Leases;
@@ -11,19 +12,20 @@ namespace RedisLocking.Server.Locks;
 /// <summary>
 /// Serves a request for a lock once, however often it is sent with its key. The beginning is recorded if there is no record yet. After a
 /// grant, the answer replaces that record. After any other outcome, the record is removed, and a repeated request counts as new.
+/// A key with a mark takes no lock, because its lease has ended or its request was withdrawn.
 /// </summary>
 /// <remarks>
 /// If the server dies in between, the record that the request has begun remains for as long as the request could take. Its lease has no
 /// holder and ends by its TTL. If the answer of a grant cannot be recorded, the lock is released and the request fails. Otherwise a
 /// repeated request would wait for its own lock.
 /// </remarks>
-internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvider locks, LockEvents events, TimeProvider time)
+internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecords grants, ILockProvider locks, LockEvents events, TimeProvider time)
 {
-    /// <summary>How long the answer of a grant is remembered. If the TTL is longer, the TTL counts.</summary>
-    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
-
     /// <summary>The longest time that a request takes in addition to its wait.</summary>
     private static readonly TimeSpan Allowance = TimeSpan.FromSeconds(30);
+
+    /// <summary>The name in the failures of a withdrawal, which names no lock.</summary>
+    private static readonly LockName AnyLock = new("*");
 
     /// <summary>Serves the request, or repeats the answer to the first one.</summary>
     /// <param name="key">The key of the request.</param>
@@ -38,8 +40,12 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
         var asked = Fingerprint(name, terms);
         var json = IdempotencyJson.Default.Record;
         var record = new RequestRecord(records, key, name, JsonSerializer.SerializeToUtf8Bytes(new Record(asked, Granted: null), json));
-        var (isRepeated, earlier) = await record.BeginAsync(
-            json, wait + Allowance, $"Lock '{name}' was not requested: the {IdempotencyKey.Header} could not be recorded.", context.RequestAborted);
+        var notRequested = $"Lock '{name}' was not requested: the {IdempotencyKey.Header} could not be recorded.";
+        var (isRepeated, earlier) = await record.BeginAsync(json, wait + Allowance, notRequested, context.RequestAborted);
+
+        // The lease of a withdrawn request may still be there, but it is about to be released.
+        if (earlier is { Granted: not null } && earlier.Asked == asked && await record.IsMarkedAsync(notRequested, context.RequestAborted))
+            return ServiceProblems.RequestOver();
         if (earlier is not null)
             return await RepeatAsync(earlier, asked, context);
         if (isRepeated)
@@ -48,19 +54,65 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
         LeaseAnswer? granted = null;
         try
         {
+            // The mark is read after the record, because it is written before the record ends.
+            if (await record.IsMarkedAsync(notRequested, context.RequestAborted))
+                return ServiceProblems.RequestOver();
             (granted, var answer) = await acquire();
             if (granted is null)
                 return answer;
-            if (await record.TryFinishAsync(new Record(asked, granted), json, Longest(Remembered, TimeSpan.FromSeconds(granted.ExpiresIn))) is not { } failure)
+
+            var lasts = Longest(RecordTimes.Remembered, TimeSpan.FromSeconds(granted.ExpiresIn));
+            var failure = await record.TryFinishAsync(new Record(asked, granted), json, lasts);
+            if (failure is null && (wait == TimeSpan.Zero || !await WasWithdrawnAsync(record)))
+            {
+                grants.Watch(granted.Lease!, record.Outcome, lasts);
                 return answer;
-            await GiveBackAsync(granted);
+            }
+
+            await TryGiveBackAsync(granted);
             granted = null;
-            throw new LockUnavailableException(name, $"Lock '{name}' was granted and released again: the outcome of the request could not be recorded.", failure);
+            return failure is null
+                ? ServiceProblems.RequestOver()
+                : throw new LockUnavailableException(
+                    name, $"Lock '{name}' was granted and released again: the outcome of the request could not be recorded.", failure);
         }
         finally
         {
             if (granted is null)
                 await record.TryForgetAsync();
+        }
+    }
+
+    /// <summary>Makes sure that the request with this key holds no lock and takes none, whether it has arrived or not.</summary>
+    /// <remarks>
+    /// The withdrawal writes the mark and then reads the record, and the request does the opposite. So at least one of them sees the other.
+    /// </remarks>
+    public async Task<IResult> WithdrawAsync(IdempotencyKey key, HttpContext context)
+    {
+        const string unknown = "It is unknown whether the request for a lock was withdrawn.";
+        var record = new RequestRecord(records, key, AnyLock, begun: []);
+        if (await record.TryMarkAsync(context.RequestAborted) is { } failure)
+            throw new LockUnavailableException(AnyLock, unknown, failure);
+        if (await record.FindAsync(IdempotencyJson.Default.Record, unknown, context.RequestAborted) is not { } found)
+            return TypedResults.NoContent();
+        if (found.Granted is not { } granted)
+            return ServiceProblems.InProgress(context);
+        if (!context.User.MayUse(granted.Name))
+            return ServiceProblems.OtherPrefix();
+        await GiveBackAsync(granted);
+        return TypedResults.NoContent();
+    }
+
+    /// <summary>A request goes on waiting after its withdrawal if a proxy keeps its connection open.</summary>
+    private static async Task<bool> WasWithdrawnAsync(RequestRecord record)
+    {
+        try
+        {
+            return await record.IsMarkedAsync("The mark could not be read.", CancellationToken.None);
+        }
+        catch (LockUnavailableException)
+        {
+            return false; // The client most likely still waits. Otherwise the lease ends by its TTL.
         }
     }
 
@@ -81,10 +133,15 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, ILockProvi
 
     private async Task GiveBackAsync(LeaseAnswer granted)
     {
+        if (await locks.GiveBackAsync(granted.Lease!))
+            events.ReportReleased(locks.Attach(granted.Lease!), time.GetUtcNow());
+    }
+
+    private async Task TryGiveBackAsync(LeaseAnswer granted)
+    {
         try
         {
-            if (await locks.GiveBackAsync(granted.Lease!))
-                events.ReportReleased(locks.Attach(granted.Lease!), time.GetUtcNow());
+            await GiveBackAsync(granted);
         }
         catch (LockUnavailableException)
         {

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Options;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Configuration;
+using RedisLocking.Server.Idempotency;
 using RedisLocking.Server.Leases;
 using RedisLocking.Server.Names;
 using RedisLocking.Server.Overview;
@@ -23,6 +24,12 @@ internal static class LockEndpoints
             .WithMetadata(Acquiring.KeyHeader, Acquiring.Location)
             .Accepts<AcquireRequest>(isOptional: true, "application/json").Produces<LeaseAnswer>(StatusCodes.Status201Created)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
+        routes.MapDelete("/request", WithdrawAsync).WithName("withdrawRequest").RequireAuthorization(Scopes.Lock)
+            .WithSummary("Withdraws a request for a lock or a campaign, and frees what it was granted.")
+            .WithDescription("Close the connection of the request first. If the request arrives within the next ten minutes, it takes nothing.")
+            .WithMetadata(new RequestHeader(IdempotencyKey.Header, "The key of the request. It is required.", IdempotencyKey.MaxLength))
+            .WithMetadata(new ProblemText(StatusCodes.Status409Conflict, "`request-in-progress`: the request has not ended yet. Send the withdrawal again."))
+            .Produces(StatusCodes.Status204NoContent).Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
         routes.MapGet("/locks", ListAsync).WithName("listLocks").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix", "cursor", "size"))
             .WithSummary("Lists the held locks.")
             .WithDescription("The listing has no order. A page may be empty although more follow: go on until `next` is null.")
@@ -44,6 +51,9 @@ internal static class LockEndpoints
         var request = await JsonRequestBody.ReadAsync(context, LocksJson.Default.AcquireRequest, Allowed) ?? AcquireRequest.Nothing;
         return await acquiring.ServeAsync(context, requested.Name, AcquireTerms.Of(request, options.Value.MaxWait));
     }
+
+    private static Task<IResult> WithdrawAsync(HttpContext context, IdempotentAcquires acquires) =>
+        acquires.WithdrawAsync(IdempotencyKey.Of(context) ?? throw ProblemException.BadRequest($"Send the {IdempotencyKey.Header} of the request."), context);
 
     private static async Task<IResult> ListAsync(HttpContext context, ILockAdministration administration, WaitingRequests requests, string? prefix = null, string? cursor = null, int size = 100)
     {

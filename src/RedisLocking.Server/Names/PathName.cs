@@ -21,7 +21,7 @@ internal static class PathName
             throw ProblemException.BadRequest($"The path must consist of /v1/, the kind of resource, and the {what}, percent-encoded.");
         try
         {
-            return make(PercentText.Decode(path.AsSpan(start + 1)));
+            return make(NameHeader.Restore(context.Request, PercentText.Decode(path.AsSpan(start + 1))));
         }
         catch (ArgumentException mistake)
         {

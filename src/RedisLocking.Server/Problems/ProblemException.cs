@@ -3,8 +3,10 @@ namespace RedisLocking.Server.Problems;
 /// <summary>The request cannot be served. The client gets the message.</summary>
 internal sealed class ProblemException(int status, string code, string message, (string Name, object? Value)? more = null) : Exception(message)
 {
-    /// <summary>What makes room in Redis. A deleted value stays in the history, if there is one.</summary>
-    public const string CureOfFull = "Delete values and their history, or give Redis more memory.";
+    /// <summary>What makes room in Redis. The service cannot tell what fills it. A deleted value stays in the history, if there is one.</summary>
+    public const string CureOfFull =
+        "Give Redis more memory, or find out what fills it: held locks, the service's records of recent requests, values, or other programs. " +
+        "Delete values and their history only if they are the cause.";
 
     public int Status => status;
 

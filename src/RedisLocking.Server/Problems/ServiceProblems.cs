@@ -46,6 +46,10 @@ internal static class ServiceProblems
     public static ProblemHttpResult LeaseGone() => Of(
         StatusCodes.Status410Gone, ProblemCodes.LeaseGone, "The lease has ended", "Its TTL has passed, it was released, or an administrator took the lock away. Somebody else may hold the lock now.");
 
+    public static ProblemHttpResult RequestOver() => Of(
+        StatusCodes.Status410Gone, ProblemCodes.LeaseGone, "The request is over",
+        "The lease of the first request with this Idempotency-Key has ended, or that request was withdrawn. A new request needs a new key.");
+
     public static ProblemHttpResult NotHeld() => Of(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "The lock is free", "Nobody holds the lock.");
 
     public static ProblemHttpResult OtherHolder() => Of(

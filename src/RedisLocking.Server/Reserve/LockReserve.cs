@@ -116,7 +116,7 @@ internal sealed class LockReserve(MemoryLimit limit, Func<CancellationToken, Tas
     private ProblemException Refuse()
     {
         Interlocked.Increment(ref _refused);
-        return ProblemException.StoreFull($"The values have reached {MemoryLimit.Name}, which keeps the rest of Redis' memory for locks.");
+        return ProblemException.StoreFull($"Redis has reached {MemoryLimit.Name}, which keeps the rest of its memory for locks.");
     }
 
     private sealed record Reading(long Number, long Began, IReadOnlyList<ServerMemory> Servers);

@@ -1,5 +1,5 @@
 using System.Globalization;
-using RedisLocking.Typing;
+using RedisLocking.Core.Text;
 
 namespace RedisLocking.Server.Settings;
 

@@ -30,7 +30,12 @@ internal static class HealthCommand
     [SuppressMessage("Security", "CA5359", Justification = "The certificate is issued for the name that clients use, and the question holds no secret.")]
     public static async Task<int> AskAsync(Uri health)
     {
-        using var handler = new SocketsHttpHandler { SslOptions = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = (_, _, _, _) => true } };
+        using var handler = new SocketsHttpHandler
+        {
+            // The service is on this machine, which a proxy from HTTP_PROXY cannot reach.
+            UseProxy = false,
+            SslOptions = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = (_, _, _, _) => true },
+        };
         using var http = new HttpClient(handler) { Timeout = WaitTimeout };
         try
         {

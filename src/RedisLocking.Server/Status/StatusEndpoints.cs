@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.AspNetCore.Http.HttpResults;
-using RedisLocking.Providers;
+using RedisLocking.Core.Locks;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Problems;
 using RedisLocking.Server.Stores;
@@ -31,7 +31,7 @@ internal static class StatusEndpoints
     {
         string[] All(string type) => [.. context.User.Claims.Where(claim => claim.Type == type).Select(claim => claim.Value)];
         var answers = await health.IsAnsweringAsync(context.RequestAborted);
-        var eviction = answers && locks is IWarnsOfUnsafeStore redis ? await redis.GetWarningAsync(context.RequestAborted) : null;
+        var eviction = answers ? await ProviderFeatures.Of(locks).GetWarningAsync(context.RequestAborted) : null;
         var warnings = $"{eviction} {context.RequestServices.GetService<RedisMonitor>()?.Warning}".Trim();
         return TypedResults.Ok(new ServiceAnswer(
             Version, store.IsRedis ? "redis" : "memory", Environment.MachineName, new CallerAnswer(context.User.Identity?.Name ?? "", All(CallerClaims.Scope), All(CallerClaims.Prefix)), environment.IsDevelopment())

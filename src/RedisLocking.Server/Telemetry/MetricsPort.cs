@@ -1,7 +1,10 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
 using RedisLocking.Server.Configuration;
+using RedisLocking.Server.Diagnostics;
 using RedisLocking.Server.Settings;
 
 namespace RedisLocking.Server.Telemetry;
@@ -11,15 +14,16 @@ internal static class MetricsPort
 {
     public const string Section = "Metrics";
 
-    public static readonly KnownSetting Setting = new("Port", typeof(int));
-
+    private const string Port = "Port", Address = "Address";
     private const string FrameworkDefault = "http://localhost:5000";
+
+    public static IReadOnlyList<KnownSetting> Settings { get; } = [new(Port, typeof(int)), new(Address, typeof(string))];
 
     /// <summary>The port. Null if there is none.</summary>
     /// <exception cref="OptionsValidationException">The value is not a port.</exception>
     public static int? Of(IConfiguration configuration)
     {
-        var name = $"{Section}:{Setting.Name}";
+        var name = $"{Section}:{Port}";
         if (configuration[name]?.Trim() is not { Length: > 0 } text)
             return null;
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and <= 65_535
@@ -28,9 +32,10 @@ internal static class MetricsPort
     }
 
     /// <summary>Adds the port to the configured addresses. An address that is added in code would replace them.</summary>
+    /// <exception cref="OptionsValidationException"><c>Metrics:Address</c> is not an address.</exception>
     public static void ListenOn(this WebApplicationBuilder builder, int port)
     {
-        var address = $"http://*:{port}";
+        var address = $"http://{HostOf(builder.Configuration) ?? "*"}:{port}";
         if (builder.Configuration.GetSection(ListenAddresses.Endpoints).Exists())
             builder.Configuration[$"{ListenAddresses.Endpoints}:Metrics:Url"] = address;
         else
@@ -41,9 +46,35 @@ internal static class MetricsPort
     public static void UseMetrics(this WebApplication app, int port)
     {
         app.MapWhen(context => context.Connection.LocalPort == port, metrics => metrics.Run(AnswerAsync));
+        if (IsWiderThanService(app.Configuration, port))
+            app.Logger.MetricsOnAllAddresses(port);
 
         // Created now, so that it collects from the start and not from the first request.
         app.Services.GetRequiredService<MetricListener>();
+    }
+
+    /// <summary>Whether the port listens on all addresses by default, although the service listens only on certain ones.</summary>
+    public static bool IsWiderThanService(IConfiguration configuration, int port) =>
+        HostOf(configuration) is null
+        && ListenAddresses.Of(configuration).Select(BindingAddress.Parse).Where(address => address.Port != port).All(IsLimited);
+
+    // Kestrel listens on all addresses for every other name.
+    private static bool IsLimited(BindingAddress address) =>
+        address.IsUnixPipe || address.IsNamedPipe || address.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+        || (IPAddress.TryParse(address.Host, out var one) && !one.Equals(IPAddress.Any) && !one.Equals(IPAddress.IPv6Any));
+
+    /// <summary><c>Metrics:Address</c> as the host of a URL. Null if it is not set. Other names are refused, because they would mean all addresses.</summary>
+    private static string? HostOf(IConfiguration configuration)
+    {
+        var name = $"{Section}:{Address}";
+        return configuration[name]?.Trim().ToLowerInvariant() switch
+        {
+            null or "" => null,
+            ("*" or "localhost") and var host => host,
+            var text when IPAddress.TryParse(text, out var one) && one.AddressFamily == AddressFamily.InterNetworkV6 && !text.Contains("]:") => $"[{one}]",
+            var text when IPAddress.TryParse(text, out var one) && one.ToString() == text => text,
+            var text => throw new OptionsValidationException(name, typeof(MetricsPort), [$"{name} must be an IP address, localhost or *; it is '{text}'."]),
+        };
     }
 
     private static Task AnswerAsync(HttpContext context)

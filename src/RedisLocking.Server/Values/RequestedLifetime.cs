@@ -1,8 +1,8 @@
+using RedisLocking.Core.Text;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Leases;
 using RedisLocking.Server.Problems;
-using RedisLocking.Typing;
 
 namespace RedisLocking.Server.Values;
 

@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using RedisLocking.Core.Optimistic;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.ApiKeys;
 

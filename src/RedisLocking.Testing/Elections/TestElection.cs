@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using RedisLocking.Elections;
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Elections;
 using RedisLocking.Testing.Faults;
 using RedisLocking.Testing.Leases;
 using RedisLocking.Testing.Locks;

@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 using RedisLocking.Testing.Leases;
 
@@ -20,10 +21,17 @@ internal sealed class TestJobRecords(TestStore store) : IJobRecords
         return await Inside.RegisterAsync(name, cancellationToken).ConfigureAwait(false);
     }
 
-    public async ValueTask<JobStart> BeginAsync(JobLease lease, DateTimeOffset occurrence, int maxAttempts, CancellationToken cancellationToken)
+    public async ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken)
+    {
+        await store.ReachOrRecordAsync([name], token: null, cancellationToken).ConfigureAwait(false);
+        await Inside.RecordSchedulerAsync(name, scheduler, since, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask<JobStart> BeginAsync(
+        JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken)
     {
         await store.ReachOrRecordAsync([lease.Name], lease.FencingToken, cancellationToken).ConfigureAwait(false);
-        return await Inside.BeginAsync(lease, occurrence, maxAttempts, cancellationToken).ConfigureAwait(false);
+        return await Inside.BeginAsync(lease, occurrence, maxAttempts, scheduler, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask<bool> CompleteAsync(JobLease lease, DateTimeOffset occurrence, CancellationToken cancellationToken)

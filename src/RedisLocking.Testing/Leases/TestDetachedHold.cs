@@ -1,5 +1,5 @@
-using RedisLocking.DetachedLeases;
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
 
 namespace RedisLocking.Testing.Leases;
 

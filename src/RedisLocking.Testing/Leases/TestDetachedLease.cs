@@ -1,4 +1,4 @@
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks.DetachedLeases;
 
 namespace RedisLocking.Testing.Leases;
 

@@ -1,4 +1,4 @@
-using RedisLocking.Elections;
+using RedisLocking.Core.Locks.Elections;
 
 namespace RedisLocking.Testing.Leases;
 

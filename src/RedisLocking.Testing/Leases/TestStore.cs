@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
-using RedisLocking.DetachedLeases;
-using RedisLocking.Flows;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Testing.Faults;
 using RedisLocking.Testing.History;
 

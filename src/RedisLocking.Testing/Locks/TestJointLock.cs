@@ -1,5 +1,5 @@
-using RedisLocking.Locks;
-using RedisLocking.MultiLocks;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Testing.Leases;
 
 namespace RedisLocking.Testing.Locks;

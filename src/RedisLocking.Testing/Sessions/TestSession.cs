@@ -1,4 +1,4 @@
-using RedisLocking.MultiLocks;
+using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Testing.Elections;
 using RedisLocking.Testing.Leases;
 using RedisLocking.Testing.Locks;

@@ -1,6 +1,6 @@
 using System.Globalization;
-using RedisLocking.DetachedLeases;
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
 using StackExchange.Redis;
 
 namespace RedisLocking.Administration;

@@ -1,6 +1,7 @@
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks.Deadlocks;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Deadlocks;
-using RedisLocking.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using StackExchange.Redis;

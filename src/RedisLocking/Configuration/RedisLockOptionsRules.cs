@@ -1,4 +1,4 @@
-using RedisLocking.Flows;
+using RedisLocking.Core.Locks.Flows;
 
 namespace RedisLocking.Configuration;
 

@@ -20,6 +20,9 @@ internal sealed class Peer(ClientFactory factory) : IAsyncDisposable
     /// <summary>Whether the first attempt to connect has ended, and there is no connection now. A Sentinel that promotes a server closes the connections of its clients.</summary>
     public bool IsCutOff => _connecting is { IsCompleted: true } connected && (!connected.IsCompletedSuccessfully || !connected.Result.IsConnected);
 
+    /// <summary>Why the server has refused to tell its role. Null if it has not refused.</summary>
+    public string? Refusal { get; private set; }
+
     /// <summary>Asks whether the server is a primary. Returns false while it is not connected. Concurrent callers share one call.</summary>
     public Task<bool> IsPrimaryAsync()
     {
@@ -39,6 +42,7 @@ internal sealed class Peer(ClientFactory factory) : IAsyncDisposable
                 return false;
 
             var said = (string?)await multiplexer.GetDatabase().ExecuteAsync("INFO", "replication").ConfigureAwait(false);
+            Refusal = null;
             if (said?.Contains("role:master", StringComparison.Ordinal) != true)
             {
                 _wasReplica = true;
@@ -51,8 +55,10 @@ internal sealed class Peer(ClientFactory factory) : IAsyncDisposable
             _wasReplica = false;
             return true;
         }
-        catch (Exception)
+        catch (Exception error)
         {
+            if (error is RedisServerException && error.Message.StartsWith("NOPERM", StringComparison.Ordinal))
+                Refusal = $"the Redis user lacks a permission, +info; Redis answered '{error.Message}'";
             return false;
         }
     }

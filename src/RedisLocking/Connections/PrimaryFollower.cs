@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Timing;
 using StackExchange.Redis;
@@ -80,8 +81,13 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     {
         ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, typeof(ILockProvider));
         var answer = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
-        if (!await SaysPrimaryAsync(await NextAsync(answer.Primary).ConfigureAwait(false), AnswerTimeout).ConfigureAwait(false))
-            throw new NoPrimaryException($"{EndPointText.Of(answer.Primary)}, which the Sentinels name as the primary of '{_sentinels.Service}', does not answer as one");
+        var named = await NextAsync(answer.Primary).ConfigureAwait(false);
+        if (!await SaysPrimaryAsync(named, AnswerTimeout).ConfigureAwait(false))
+        {
+            var why = named.Refusal is { } refusal ? $": {refusal}" : "";
+            throw new NoPrimaryException(
+                $"{EndPointText.Of(answer.Primary)}, which the Sentinels name as the primary of '{_sentinels.Service}', does not answer as one{why}");
+        }
 
         (_primary, _next) = (_next, null);
         _following = FollowAsync();

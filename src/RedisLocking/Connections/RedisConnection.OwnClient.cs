@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RedisLocking.Configuration;
+using RedisLocking.Core.Threads;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 
@@ -28,9 +29,11 @@ internal sealed partial class RedisConnection
     /// <summary>Returns why a new client could not be set up or log in.</summary>
     private Func<string?> Trouble { get; init; } = static () => null;
 
-    public static RedisConnection To(string connectionString, MonotonicClock clock, ILogger logger, ClientCredentials credentials = default)
+    public static RedisConnection To(string connectionString, MonotonicClock clock, ILogger logger, ClientCredentials credentials = default) =>
+        To(new ClientFactory(ConnectionText.Parse(connectionString), credentials, clock), clock, logger);
+
+    public static RedisConnection To(ClientFactory factory, MonotonicClock clock, ILogger logger)
     {
-        var factory = new ClientFactory(ConnectionText.Parse(connectionString), credentials, clock);
         var connection = string.IsNullOrEmpty(factory.Options.ServiceName) ? Watched(factory, clock, logger) : Followed(factory, clock, logger);
         connection.WhenOpened(connection.Spare!.Follow);
         connection.WhenRestored(connection.Spare.Suspect);

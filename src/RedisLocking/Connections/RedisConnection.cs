@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Threads;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 

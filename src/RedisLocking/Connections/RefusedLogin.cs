@@ -10,6 +10,9 @@ namespace RedisLocking.Connections;
 /// </summary>
 internal static class RefusedLogin
 {
+    /// <summary>Why there is no connection if Redis accepts the login, but refuses the command with which the client tests the connection.</summary>
+    public const string RefusedHandshake = "the Redis user lacks a permission, +@connection, without which no client can connect";
+
     // The client ends its attempt to connect just before it records the failure. In real time, because an injected clock may stand still.
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(10);
     private const int MostMoments = 10;
@@ -48,6 +51,7 @@ internal static class RefusedLogin
         _ when failure.Message.Contains("NOAUTH", StringComparison.Ordinal) =>
             $"Redis refused the login, because the user or the password from {credentials.Source} is missing, wrong or expired"
             + (credentials.CanChange ? "" : ": set password=… there"),
+        _ when failure.Message.Contains("NOPERM", StringComparison.Ordinal) => RefusedHandshake,
         _ => Explain(failure.InnerException, credentials),
     };
 }

@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks;
 using RedisLocking.Deadlocks;
 using RedisLocking.Leases;
 using RedisLocking.Replicas;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using RedisLocking.Configuration;
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Replicas;
 using RedisLocking.Scripting;

@@ -1,4 +1,4 @@
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;

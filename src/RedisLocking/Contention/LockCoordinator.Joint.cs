@@ -1,4 +1,4 @@
-using RedisLocking.Locks;
+using RedisLocking.Core.Locks;
 using RedisLocking.Scripting;
 using RedisLocking.Waiting;
 

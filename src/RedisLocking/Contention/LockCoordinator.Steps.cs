@@ -1,8 +1,8 @@
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 using RedisLocking.Scripting;
-using RedisLocking.Timing;
 using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;

@@ -1,7 +1,7 @@
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
-using RedisLocking.Providers;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;
 using RedisLocking.Waiting;
@@ -66,7 +66,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     public LeaseHost Host => _kind.Host;
 
-    public string Kind => Keys.Name == HealthCheckLock.Name ? LockKinds.Unmeasured : _kind.Name;
+    public string Kind => Keys.IsMeasured ? _kind.Name : LockKinds.Unmeasured;
 
     public Hold? Session => _kind.Session;
 

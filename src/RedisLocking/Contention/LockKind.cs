@@ -1,6 +1,6 @@
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Deadlocks;
-using RedisLocking.DetachedLeases;
-using RedisLocking.Flows;
 using RedisLocking.Leases;
 using RedisLocking.Replicas;
 using RedisLocking.Scripting;

@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using RedisLocking.Waiting;

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using RedisLocking.Core.Locks;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 using RedisLocking.Scripting;
 using RedisLocking.Waiting;
 

@@ -1,4 +1,4 @@
-using RedisLocking.Timing;
+using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Contention;
 

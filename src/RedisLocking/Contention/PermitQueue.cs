@@ -1,6 +1,6 @@
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Threads;
 using RedisLocking.Scripting;
-using RedisLocking.Timing;
 using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;

@@ -1,11 +1,10 @@
 using System.Diagnostics;
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Diagnostics;
-using RedisLocking.Flows;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
-using RedisLocking.MultiLocks;
-using RedisLocking.Providers;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
 
@@ -23,7 +22,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     public override FlowRules Rules => Host.Rules;
 
     /// <summary>Whether metrics or traces are collected.</summary>
-    public bool IsObserved => (Host.Metrics.MeasuresWaits || LockActivities.HasListeners) && Name != HealthCheckLock.Name;
+    public bool IsObserved => (Host.Metrics.MeasuresWaits || LockActivities.HasListeners) && keys.IsMeasured;
 
     public virtual bool IsOfSession => false;
 

@@ -1,4 +1,5 @@
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 

@@ -1,5 +1,5 @@
-using RedisLocking.Flows;
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Timing;
 using RedisLocking.Waiting;
 

@@ -1,3 +1,5 @@
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Deadlocks;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;

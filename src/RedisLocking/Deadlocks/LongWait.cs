@@ -1,5 +1,5 @@
-using RedisLocking.Leases;
-using RedisLocking.Locks;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Deadlocks;
 using RedisLocking.Waiting;
 
 namespace RedisLocking.Deadlocks;

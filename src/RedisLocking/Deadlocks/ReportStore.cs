@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks.Deadlocks;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using StackExchange.Redis;

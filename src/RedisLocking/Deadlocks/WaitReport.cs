@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using RedisLocking.Core.Locks.Deadlocks;
 
 namespace RedisLocking.Deadlocks;
 

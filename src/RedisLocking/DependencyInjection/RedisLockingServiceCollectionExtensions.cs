@@ -4,10 +4,12 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking;
 using RedisLocking.Configuration;
+using RedisLocking.Core.Attributes.Providers;
+using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Development;
+using RedisLocking.Core.Text;
 using RedisLocking.DependencyInjection;
-using RedisLocking.Development;
-using RedisLocking.Providers;
-using RedisLocking.SetUp;
 using StackExchange.Redis;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -112,13 +114,17 @@ public static class RedisLockingServiceCollectionExtensions
         return services;
     }
 
-    private static ILockAdministration AdministrationOf(ILockProvider locks) => locks is RedisLockProvider redis
-        ? redis.Administration
-        : throw new InvalidOperationException($"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}. Register its {nameof(ILockAdministration)} too.");
+    private static ILockAdministration AdministrationOf(ILockProvider locks) => ProviderFeatures.Find<ILockAdministration>(locks)
+        ?? throw new InvalidOperationException(
+            $"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}. Register its {nameof(ILockAdministration)} too.{AdviceForWrapper(locks)}");
 
-    private static IAnswerStore AnswersOf(ILockProvider locks) => locks is RedisLockProvider redis
-        ? redis.Answers
-        : throw new InvalidOperationException($"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}, which stores no answers. Register an {nameof(IAnswerStore)} too.");
+    private static IAnswerStore AnswersOf(ILockProvider locks) => ProviderFeatures.Find<IAnswerStore>(locks)
+        ?? throw new InvalidOperationException(
+            $"The registered {nameof(ILockProvider)} is a {locks.GetType().Name}, which stores no answers. "
+            + $"Register an {nameof(IAnswerStore)} too.{AdviceForWrapper(locks)}");
+
+    private static string AdviceForWrapper(ILockProvider locks) =>
+        locks is IServiceProvider ? "" : $" If it wraps another provider, let it implement {nameof(IServiceProvider)} and pass that call on.";
 
     private static bool UsesClientOfApplication(IServiceProvider services, string name, bool hasFactory)
     {

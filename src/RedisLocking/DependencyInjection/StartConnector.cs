@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Scripting;
-using RedisLocking.SetUp;
 
 namespace RedisLocking.DependencyInjection;
 

@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
 
 namespace RedisLocking.DetachedLeases;

@@ -1,4 +1,5 @@
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using RedisLocking.Timing;
+using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Diagnostics;
 

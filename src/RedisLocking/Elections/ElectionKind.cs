@@ -1,7 +1,8 @@
 using System.Globalization;
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Elections;
 using RedisLocking.Deadlocks;
-using RedisLocking.DetachedLeases;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Mutexes;

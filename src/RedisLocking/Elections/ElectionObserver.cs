@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using RedisLocking.Core.Locks.Elections;
 
 namespace RedisLocking.Elections;
 

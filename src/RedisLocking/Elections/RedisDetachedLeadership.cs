@@ -1,4 +1,6 @@
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Elections;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Scripting;
 

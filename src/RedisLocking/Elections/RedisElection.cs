@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using RedisLocking.Connections;
 using RedisLocking.Contention;
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Elections;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Elections;

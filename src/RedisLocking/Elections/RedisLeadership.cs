@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks.Elections;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;

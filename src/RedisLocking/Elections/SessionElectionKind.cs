@@ -1,5 +1,6 @@
 using RedisLocking.Contention;
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
 using RedisLocking.Sessions;
 

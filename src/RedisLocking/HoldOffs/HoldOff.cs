@@ -1,4 +1,5 @@
 using RedisLocking.Scripting;
+using StackExchange.Redis;
 
 namespace RedisLocking.HoldOffs;
 
@@ -35,7 +36,7 @@ internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan ope
         await runner.OpenAsync(runner.Clock.Now + operationDeadline).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
         var options = new ParallelOptions { MaxDegreeOfParallelism = BlocksAtOnce * BlockSize, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, runner.IsCluster() ? HashSlot.Count : 1, options, async (slot, stopped) =>
-            await RunAsync(_firstUse, slot).WaitAsync(stopped).ConfigureAwait(false)).ConfigureAwait(false);
+            await MarkAsync(slot).WaitAsync(stopped).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     /// <summary>Called when a slot of a Cluster has refused a grant, for this remaining time.</summary>
@@ -50,6 +51,19 @@ internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan ope
         }
 
         _ = SpreadAsync();
+    }
+
+    // Among thousands of calls, StackExchange.Redis 2.8 can fail to write one. That says nothing about the server, unlike a broken connection.
+    private async Task MarkAsync(int slot)
+    {
+        try
+        {
+            await RunAsync(_firstUse, slot).ConfigureAwait(false);
+        }
+        catch (StoreFailure failure) when (failure.InnerException is RedisConnectionException { FailureType: ConnectionFailureType.InternalFailure })
+        {
+            await RunAsync(_firstUse, slot).ConfigureAwait(false);
+        }
     }
 
     private async Task SpreadAsync()

@@ -1,6 +1,6 @@
 -- Lets an unused server, or one of its hash slots, grant locks at once. Running it again changes nothing.
 --
--- The call is never sent again if it may have run. If it is unanswered and arrives late, it counts as made at that time.
+-- The call is sent again only if the client has failed to write it. If it is unanswered and arrives late, it counts as made at that time.
 --
 -- KEYS[1]  the last token
 -- ARGV     none

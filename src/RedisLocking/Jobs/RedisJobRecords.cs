@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Leases;
 using RedisLocking.Replicas;
 using RedisLocking.Scripting;
@@ -9,6 +10,7 @@ namespace RedisLocking.Jobs;
 internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, TimeSpan operationDeadline) : IJobRecords
 {
     private static readonly RedisScript Read = RedisScript.Load("Jobs/read.lua");
+    private static readonly RedisScript Schedule = RedisScript.Load("Jobs/schedule.lua");
     private static readonly RedisScript Begin = RedisScript.Load("Jobs/begin.lua");
     private static readonly RedisScript Complete = RedisScript.Load("Jobs/complete.lua");
     private static readonly RedisScript Cancel = RedisScript.Load("Jobs/cancel.lua");
@@ -21,9 +23,13 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
 
     public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken) => ReadAsync(name, [Lifetime], cancellationToken);
 
-    public async ValueTask<JobStart> BeginAsync(JobLease lease, DateTimeOffset occurrence, int maxAttempts, CancellationToken cancellationToken)
+    public async ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken) =>
+        await RunAsync(Schedule, name, [JobSchedulers.Format(scheduler), since.ToUnixTimeMilliseconds(), Lifetime], cancellationToken).ConfigureAwait(false);
+
+    public async ValueTask<JobStart> BeginAsync(
+        JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken)
     {
-        var reply = await WriteAsync(Begin, lease, occurrence, [maxAttempts], cancellationToken).ConfigureAwait(false);
+        var reply = await WriteAsync(Begin, lease, occurrence, [maxAttempts, JobSchedulers.Format(scheduler)], cancellationToken).ConfigureAwait(false);
         return (string?)reply[0] switch
         {
             "run" => JobStart.Of((int)reply[1]),
@@ -36,7 +42,10 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
 
     public async ValueTask<bool> CompleteAsync(JobLease lease, DateTimeOffset occurrence, CancellationToken cancellationToken)
     {
-        if ((await WriteAsync(Complete, lease, occurrence, [], cancellationToken).ConfigureAwait(false))[0] != "completed")
+        var end = (await WriteAsync(Complete, lease, occurrence, [], cancellationToken).ConfigureAwait(false))[0];
+        if (end == "settled")
+            throw Occurrences.Settled(occurrence, lease.Name);
+        if (end != "completed")
             return false;
         if (acks is null)
             return true;
@@ -67,9 +76,13 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     private async ValueTask<JobStatus> ReadAsync(LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {
         var fields = (RedisValue[])(await RunAsync(Read, name, arguments, cancellationToken).ConfigureAwait(false))!;
-        return new JobStatus(FromMilliseconds(fields[5])!.Value, FromSeconds(fields[0]), (int?)fields[1] ?? 0, FromSeconds(fields[2]), FromMilliseconds(fields[3]))
+        return new JobStatus(
+            FromMilliseconds(fields[10])!.Value, FromSeconds(fields[0]), (int?)fields[1] ?? 0, FromSeconds(fields[2]), FromMilliseconds(fields[3]))
         {
             Registered = FromMilliseconds(fields[4]),
+            StartedBy = fields[5] == fields[6] ? JobSchedulers.Parse(fields[7]) : null,
+            Scheduler = JobSchedulers.Parse(fields[8]),
+            ScheduledSince = FromMilliseconds(fields[9]),
         };
     }
 

@@ -11,6 +11,7 @@
 -- ARGV[4]  how far it may be ahead of the clock in ms
 -- ARGV[5]  how long the record lasts in ms
 -- ARGV[6]  the largest number of attempts
+-- ARGV[7]  the scheduler, or an empty text
 -- Returns  { 'run', attempt }, { 'completed' }, { 'superseded' }, { 'given-up' }, { 'lost' }, or { 'ahead', the clock in ms }
 -- Needs    Jobs/record.lua, Scripting/clock.lua
 local job, occurrence = read_job(), tonumber(ARGV[3])
@@ -32,6 +33,5 @@ local now = clock_ms()
 if occurrence * 1000 > now + ARGV[4] then
   return { 'ahead', now }
 end
-redis.call('HMSET', KEYS[1], 'started', ARGV[3], 'attempts', attempt, 'holder', ARGV[1], 'token', ARGV[2])
-redis.call('PEXPIRE', KEYS[1], ARGV[5])
+write_job(job, ARGV[5], 'started', ARGV[3], 'attempts', attempt, 'holder', ARGV[1], 'token', ARGV[2], 'starter', ARGV[7], 'starts', ARGV[2])
 return { 'run', attempt }

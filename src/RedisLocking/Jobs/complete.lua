@@ -11,13 +11,15 @@
 -- ARGV[3]  the occurrence
 -- ARGV[4]  how far it may be ahead of the clock in ms
 -- ARGV[5]  how long the record lasts in ms
--- Returns  { 'completed' }, { 'lost' }, or { 'ahead', the clock in ms }
+-- Returns  { 'completed' }, { 'lost' }, { 'settled' } if the holder names an occurrence that is over, or { 'ahead', the clock in ms }
 -- Needs    Jobs/record.lua, Scripting/clock.lua
 local job, occurrence = read_job(), tonumber(ARGV[3])
-if occurrence == job.completed then
-  return { job.winner == tonumber(ARGV[2]) and 'completed' or 'lost' }
-elseif occurrence < job.started or not is_holder(job) then
+if occurrence == job.completed and job.winner == tonumber(ARGV[2]) then
+  return { 'completed' }
+elseif not is_holder(job) then
   return { 'lost' }
+elseif occurrence == job.completed or occurrence < job.started then
+  return { 'settled' }
 end
 
 local now = clock_ms()
@@ -27,7 +29,6 @@ end
 local attempts = occurrence == job.started and job.attempts or 1
 -- A full Redis allows this write, and then lets the script finish. Finished work would otherwise run again.
 redis.call('PEXPIRE', KEYS[1], ARGV[5])
-redis.call('HMSET', KEYS[1], 'started', ARGV[3], 'attempts', attempts, 'holder', ARGV[1], 'token', ARGV[2],
+write_job(job, ARGV[5], 'started', ARGV[3], 'attempts', attempts, 'holder', ARGV[1], 'token', ARGV[2],
   'completed', ARGV[3], 'winner', ARGV[2], 'success', string.format('%.0f', now))
-redis.call('PEXPIRE', KEYS[1], ARGV[5])
 return { 'completed' }

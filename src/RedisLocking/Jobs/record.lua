@@ -1,5 +1,6 @@
 -- The record of a job, a hash. Occurrences are seconds since 1970.
 --
+--   version    2. Version 1 has no such field, and none of the last four. Its processes keep fields that they do not know.
 --   started    the latest occurrence that has begun
 --   attempts   the number of its attempts
 --   holder     the id under which the last attempt held the lock
@@ -8,16 +9,21 @@
 --   winner     the fencing token of the attempt that completed it
 --   success    when it did so, in ms since 1970
 --   since      when the job was registered, in ms since 1970
+--   starter    the scheduler of an attempt: its application, environment and schedule, each on a line
+--   starts     the fencing token of that attempt. If it is not 'token', a later attempt has named no scheduler.
+--   scheduler  the scheduler that last recorded itself
+--   scheduled  since when its schedule applies, in ms since 1970
 --
 -- KEYS     of the calling script: the record, then the lock
 -- ARGV     of the calling script: the id of the hold, then the fencing token of the lease
 -- Returns  read_job()      the fields as a table, with numbers as numbers
+--          write_job(job, lifetime in ms, field, value, ...)  sets fields, and never lowers the version
 --          is_last(job)    whether the last attempt is that of this lease
 --          is_holder(job)  whether this lease has the lock. Inside a process the lock passes on under one id, so the token must
 --                          also be the newest of that id.
 -- Needs    Scripting/layout.lua
 local function read_job()
-  local fields = redis.call('HMGET', KEYS[1], 'started', 'attempts', 'holder', 'token', 'completed', 'winner')
+  local fields = redis.call('HMGET', KEYS[1], 'started', 'attempts', 'holder', 'token', 'completed', 'winner', 'version')
   return {
     started = tonumber(fields[1]) or -1,
     attempts = tonumber(fields[2]) or 0,
@@ -25,7 +31,13 @@ local function read_job()
     token = tonumber(fields[4]),
     completed = tonumber(fields[5]),
     winner = tonumber(fields[6]),
+    version = tonumber(fields[7]) or 1,
   }
+end
+
+local function write_job(job, lifetime, ...)
+  redis.call('HMSET', KEYS[1], 'version', math.max(job.version, 2), ...)
+  redis.call('PEXPIRE', KEYS[1], lifetime)
 end
 
 local function is_last(job)

@@ -1,3 +1,5 @@
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;

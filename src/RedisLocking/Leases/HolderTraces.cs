@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using RedisLocking.Connections;
+using RedisLocking.Core.Threads;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;
 using StackExchange.Redis;

@@ -1,8 +1,9 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Connections;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
-using RedisLocking.Flows;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;
 

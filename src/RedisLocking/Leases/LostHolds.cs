@@ -1,3 +1,5 @@
+using RedisLocking.Core.Locks;
+
 namespace RedisLocking.Leases;
 
 /// <summary>

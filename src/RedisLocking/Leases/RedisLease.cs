@@ -1,9 +1,10 @@
 using System.Globalization;
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
-using RedisLocking.Flows;
 using RedisLocking.Scripting;
-using RedisLocking.Timing;
 using StackExchange.Redis;
 
 namespace RedisLocking.Leases;

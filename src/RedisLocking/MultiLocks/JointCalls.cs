@@ -1,6 +1,7 @@
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 using RedisLocking.Scripting;
 using RedisLocking.Waiting;
 using StackExchange.Redis;

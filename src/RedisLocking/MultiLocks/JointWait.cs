@@ -1,7 +1,8 @@
 using System.Threading.Tasks.Sources;
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 using RedisLocking.Waiting;
 
 namespace RedisLocking.MultiLocks;

@@ -1,6 +1,7 @@
 using RedisLocking.Contention;
-using RedisLocking.Flows;
-using RedisLocking.Locks;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.MultiLocks;
 

@@ -18,7 +18,7 @@
 --          { 0, 0, 0 }          the id is no longer in the queue: join again with a new id
 -- Errors   LOCK, LAYOUT: a key holds what this version did not write. Nothing was changed.
 -- Late     A late join is swept. Any other late ask only sets the full TTL of an id that has the lock.
--- Needs    Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua, Waiting/wake.lua, Waiting/alert.lua, Mutexes/handoff.lua
+-- Needs    Scripting/token.lua, Scripting/layout.lua, Scripting/session.lua, Mutexes/mark.lua, Waiting/wake.lua, Waiting/alert.lua, Mutexes/handoff.lua
 local lock, queue, counter = KEYS[1], KEYS[2], KEYS[3]
 local id, ttl, joins = ARGV[1], tonumber(ARGV[2]), ARGV[4] ~= '0'
 local holder = holder_of(lock)
@@ -74,12 +74,13 @@ end
 redis.call('ZADD', queue, place + (heard and 0.5 or 0), id)
 redis.call('PEXPIRE', queue, ARGV[7])
 
+if holder and string.sub(holder, -1) ~= '+' and not add_mark(lock) then
+  holder = false
+end
 if not holder then
   local head = hand_off(lock, queue, counter, ARGV[5], ARGV[6])
   if head == id then
     return granted()
   end
-elseif string.sub(holder, -1) ~= '+' then
-  redis.call('APPEND', lock, '+')
 end
 return { heard and 2 or 3, math.max(time_left(lock, holder), 0), redis.call('ZRANK', queue, id) or 0 }

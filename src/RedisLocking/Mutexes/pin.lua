@@ -8,7 +8,7 @@
 -- Returns  1  pinned: the lock's value is the id with the mark
 --          0  another lease has the lock, or none; nothing was changed
 -- Late     A late one never shortens the TTL, and a pinned id has no later holder.
--- Needs    Scripting/refusals.lua, Scripting/layout.lua, Scripting/session.lua, Scripting/outlast.lua
+-- Needs    Scripting/refusals.lua, Scripting/layout.lua, Scripting/session.lua, Scripting/outlast.lua, Mutexes/mark.lua
 local holder = holder_of(KEYS[1])
 if is_denied(holder) then
   redis.call('GET', KEYS[1])
@@ -17,8 +17,8 @@ if not is_held_by(holder, ARGV[1]) then
   return 0
 end
 
-if holder == ARGV[1] then
-  redis.call('APPEND', KEYS[1], '+')
+if holder == ARGV[1] and not add_mark(KEYS[1]) then
+  return 0
 end
 outlast(KEYS[1], ARGV[2])
 return 1

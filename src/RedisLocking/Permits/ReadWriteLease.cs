@@ -1,5 +1,6 @@
 using RedisLocking.Contention;
-using RedisLocking.Flows;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Permits;

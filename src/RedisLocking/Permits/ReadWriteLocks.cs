@@ -1,7 +1,7 @@
 using RedisLocking.Contention;
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 using RedisLocking.Scripting;
 using RedisLocking.Waiting;
 

@@ -1,5 +1,5 @@
 using RedisLocking.Contention;
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Permits;

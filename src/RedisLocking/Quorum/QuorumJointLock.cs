@@ -1,5 +1,5 @@
 using RedisLocking.Contention;
-using RedisLocking.MultiLocks;
+using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Quorum;
 

@@ -1,6 +1,6 @@
 using RedisLocking.Connections;
+using RedisLocking.Core.Locks;
 using RedisLocking.Leases;
-using RedisLocking.Providers;
 using RedisLocking.Scripting;
 using RedisLocking.Waiting;
 using StackExchange.Redis;

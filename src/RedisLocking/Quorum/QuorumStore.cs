@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Threads;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
 using RedisLocking.Timing;

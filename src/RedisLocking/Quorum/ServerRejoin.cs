@@ -13,7 +13,7 @@ namespace RedisLocking.Quorum;
 /// The tokens of the other servers are read after the waiting time and not before. A grant that was in progress when the
 /// server started has ended by then, and the others know its token. If all servers answer but too few of them are
 /// members, as at the first start, the waiting time alone must be enough, and the clock keeps the tokens rising.
-/// <c>tests/model/quorum.pml</c> shows what happens without each of these rules.
+/// <c>tests/System/model/quorum.pml</c> shows what happens without each of these rules.
 /// </remarks>
 internal sealed class ServerRejoin : IDisposable
 {

@@ -1,4 +1,5 @@
 using RedisLocking.Connections;
+using RedisLocking.Core.Threads;
 using RedisLocking.Timing;
 
 namespace RedisLocking.Scripting;

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
-using RedisLocking.Providers;
 using RedisLocking.Timing;
 
 namespace RedisLocking.Scripting;
@@ -121,7 +121,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     [SuppressMessage("Reliability", "CA2012", Justification = "The awaiter is kept; its result is taken once, in Complete.")]
     private void Start(ScriptBatch batch)
     {
-        if (batch.OnlyCall?.Keys.Name != HealthCheckLock.Name)
+        if (batch.OnlyCall?.Keys.IsMeasured != false)
             _metrics.Shared(_script.Script.Operation, batch.Count);
         batch.Answer = _sender.SendAsync(batch).ConfigureAwait(false).GetAwaiter();
     }

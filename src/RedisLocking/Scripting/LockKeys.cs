@@ -1,4 +1,5 @@
 using System.Text;
+using RedisLocking.Core.Locks;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
@@ -14,6 +15,9 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
     private byte[]? _lock;
 
     public LockName Name => name;
+
+    /// <summary>Whether metrics and traces include this lock. They leave out that of the health check.</summary>
+    public bool IsMeasured => name != HealthCheckLock.Name;
 
     public string Lock
     {

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using RedisLocking.Timing;
+using RedisLocking.Core.Threads;
 using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;

@@ -27,7 +27,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     public bool InBackground => script.InBackground;
 
     /// <summary>Releases are sent before the other calls of their dispatch, because an acquire of the same lock may follow one at once.</summary>
-    public bool GoesFirst { get; } = script.Script.Operation == "release";
+    public bool GoesFirst { get; } = script.Script.IsRelease;
 
     public void Add(BatchedCall call, bool alone) => _waiting.Add(call, alone);
 

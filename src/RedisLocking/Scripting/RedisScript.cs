@@ -43,6 +43,12 @@ internal sealed class RedisScript
     /// <summary>The name without folder and extension, for metrics.</summary>
     public string Operation { get; }
 
+    /// <summary>Whether the script gives up a lock that is held.</summary>
+    public bool IsRelease => Operation == "release";
+
+    /// <summary>Whether the script takes a waiter out of a queue.</summary>
+    public bool IsLeave => Operation == "leave";
+
     public string Text { get; }
 
     /// <summary>Whether the script must know on which server it runs, for a hold-off or a quorum.</summary>

@@ -1,3 +1,4 @@
+using RedisLocking.Core.Threads;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 

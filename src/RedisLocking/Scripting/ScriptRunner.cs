@@ -1,4 +1,5 @@
 using RedisLocking.Connections;
+using RedisLocking.Core.Threads;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 
@@ -96,7 +97,13 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
 
                 // The last repetition has only moments left, and its timeout must not hide why the call was repeated.
                 var why = error is TimeoutException && passing is not null ? $"{failure.Message}; before that, {passing}" : failure.Message;
-                throw new StoreFailure(why, failure.MayHaveRun, error) { OfLock = failure.OfLock, IsSessionOver = failure.IsSessionOver, IsLasting = failure.IsLasting };
+                throw new StoreFailure(why, failure.MayHaveRun, error)
+                {
+                    OfLock = failure.OfLock,
+                    IsOtherKind = failure.IsOtherKind,
+                    IsSessionOver = failure.IsSessionOver,
+                    IsLasting = failure.IsLasting,
+                };
             }
 
             await PauseAsync(change, deadline, deadline - began, passing).ConfigureAwait(false);
@@ -133,7 +140,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         var answer = SendAsync(client, script, keys, arguments, deadline);
 
         // A waiter's next call must not overtake its leave and find its own place, whichever client sends it. A leave can be repeated.
-        return connection.Spare is { HasReplaced: true } spare && script.Operation == "leave" && (client == first ? spare.Replacing(first) : first) is { } other
+        return connection.Spare is { HasReplaced: true } spare && script.IsLeave && (client == first ? spare.Replacing(first) : first) is { } other
             ? EitherLeaveAsync(answer, SendAsync(other, script, keys, arguments, deadline))
             : answer;
     }

@@ -14,6 +14,7 @@ internal static partial class ServerErrors
     // The errors of our scripts if a key has an unexpected value. For the lock itself, the text continues a sentence after its name. For any
     // other key, it is a whole sentence.
     private const string OfLock = "LOCK ";
+    private const string OtherKind = "LOCK KIND ";
     private const string HeldOff = "HELDOFF ";
     private const string OfSession = "SESSION ";
     private const string Layout = "LAYOUT ";
@@ -89,7 +90,13 @@ internal static partial class ServerErrors
     {
         StoreFailure failure => failure,
         NoPrimaryException => new StoreFailure(error.Message, mayHaveRun: false, error),
-        RedisServerException => new StoreFailure(Explain(error, script), mayHaveRun: false, error) { OfLock = RestOfLock(error.Message), IsSessionOver = Begins(error, OfSession), IsLasting = !IsPassing(error) },
+        RedisServerException => new StoreFailure(Explain(error, script), mayHaveRun: false, error)
+        {
+            OfLock = RestOfLock(error.Message),
+            IsOtherKind = Begins(error, OtherKind),
+            IsSessionOver = Begins(error, OfSession),
+            IsLasting = !IsPassing(error),
+        },
         RedisCommandException => new StoreFailure(Explain(error), mayHaveRun: false, error) { IsLasting = !IsPassing(error) },
         TimeoutException => new StoreFailure(NoAnswer, mayHaveRun: true, error),
         _ => new StoreFailure($"the connection to Redis broke before the answer ({error.Message})", mayHaveRun: true, error),
@@ -97,7 +104,12 @@ internal static partial class ServerErrors
 
     /// <summary>The failure for an error that a script has returned as a part of its answer.</summary>
     public static StoreFailure OfLayout(string error, RedisScript? script = null) =>
-        new(Explain(error, script), mayHaveRun: false, innerException: null) { OfLock = RestOfLock(error), IsLasting = true };
+        new(Explain(error, script), mayHaveRun: false, innerException: null)
+        {
+            OfLock = RestOfLock(error),
+            IsOtherKind = error.StartsWith(OtherKind, StringComparison.Ordinal),
+            IsLasting = true,
+        };
 
     /// <summary>The error for people, with advice if there is any. Lines of the script are named by their files.</summary>
     public static string Explain(Exception error, RedisScript? script = null) => error switch
@@ -116,8 +128,8 @@ internal static partial class ServerErrors
             return string.Create(CultureInfo.InvariantCulture, $"the server was started, emptied or promoted, and grants nothing for another {left.TotalSeconds:0.0} s, because earlier holders may still use their locks");
         if (error.StartsWith(OfSession, StringComparison.Ordinal))
             return "the session " + error[OfSession.Length..];
-        if (error.StartsWith(OfLock, StringComparison.Ordinal))
-            return "the lock " + error[OfLock.Length..];
+        if (RestOfLock(error) is { } rest)
+            return "the lock " + rest;
 
         var advice =
             error.Contains("NOAUTH", StringComparison.Ordinal) ? "Redis asks for a password, and got none or a wrong one: set password=… in the connection string"
@@ -126,27 +138,30 @@ internal static partial class ServerErrors
             : error.Contains(NotInScripts, StringComparison.Ordinal) ? $"this server allows no {RefusedCommand.In(error)?.ToUpperInvariant() ?? "such command"} in scripts"
             : error.Contains("READONLY", StringComparison.Ordinal) ? "the server is a replica and takes no writes: connect to the primary, or to the Sentinels with serviceName=…"
             : error.Contains("NOREPLICAS", StringComparison.Ordinal) ? "the primary has fewer replicas than min-replicas-to-write and takes no writes"
-            : error.Contains("OOM", StringComparison.Ordinal) ? "Redis has reached its maxmemory (use the policy noeviction and give it more)"
+            : OutOfMemory().IsMatch(error) ? "Redis has reached its maxmemory: raise it, or delete data that is no longer needed"
             : error.Contains("non deterministic commands", StringComparison.Ordinal) ? "Redis has the setting 'lua-replicate-commands no', with which no lock can be granted: set it to yes, the default"
-            : error.Contains("MISCONF", StringComparison.Ordinal) ? "Redis cannot persist and refuses writes"
+            : error.Contains("MISCONF", StringComparison.Ordinal) ? "Redis cannot persist and refuses writes: check its disk and its log"
             : null;
         var answer = ScriptLine().Replace(error, place => script?.SourceOf(int.Parse(place.Groups["line"].ValueSpan, CultureInfo.InvariantCulture)) ?? place.Value);
         return advice is null ? $"Redis answered '{answer}'" : $"{advice}; Redis answered '{answer}'";
     }
 
-    // The client's own text continues with lines about its buffers.
+    // The client's own text continues with lines about its buffers, or with the counters of its threads.
     private static string ExplainConnection(string error)
     {
         if (error.Contains("NOAUTH", StringComparison.Ordinal) || error.Contains("WRONGPASS", StringComparison.Ordinal))
-            return Explain(error);
+            return Explain(ClientDetails().Replace(error, ""));
 
         var text = error[(error.IndexOf(';', StringComparison.Ordinal) + 1)..].Trim();
-        return text.IndexOf(", origin", StringComparison.Ordinal) is var end and > 0 ? text[..end] : text;
+        return IsMissingPermission(error) ? RefusedLogin.RefusedHandshake : ClientDetails().Replace(text, "");
     }
 
     private static bool IsMissingPermission(string error) => MissingPermission.Any(words => error.Contains(words, StringComparison.Ordinal));
 
-    private static string? RestOfLock(string error) => error.StartsWith(OfLock, StringComparison.Ordinal) ? error[OfLock.Length..] : null;
+    private static string? RestOfLock(string error) =>
+        error.StartsWith(OtherKind, StringComparison.Ordinal) ? error[OtherKind.Length..]
+        : error.StartsWith(OfLock, StringComparison.Ordinal) ? error[OfLock.Length..]
+        : null;
 
     private static bool IsUnfollowedRedirect(Exception error) => UnfollowedRedirects.Any(words => Begins(error, words));
 
@@ -160,4 +175,10 @@ internal static partial class ServerErrors
     // Lua writes "user_script:12". Redis writes "@user_script:12", and before version 7 also "@user_script: 12".
     [GeneratedRegex(@"@?user_script: ?(?<line>[0-9]{1,6})\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex ScriptLine();
+
+    [GeneratedRegex(@"\bOOM\b", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex OutOfMemory();
+
+    [GeneratedRegex(", (origin|mc): .*", RegexOptions.ExplicitCapture | RegexOptions.Singleline, Timeout.Infinite)]
+    private static partial Regex ClientDetails();
 }

@@ -10,7 +10,7 @@ internal sealed class StoreFailure : Exception
     public string? OfLock { get; init; }
 
     /// <summary>Whether the lock is held as another kind than the requested one (<c>other_kind</c> in Scripting/layout.lua).</summary>
-    public bool IsOtherKind => OfLock?.StartsWith("is held as ", StringComparison.Ordinal) == true;
+    public bool IsOtherKind { get; init; }
 
     /// <summary>Whether the session of the call has ended, according to Redis.</summary>
     public bool IsSessionOver { get; init; }

@@ -45,10 +45,14 @@ local function other_kind(lock, asked)
   if not held then
     return { err = 'LOCK holds what this version did not write' }
   end
-  return { err = 'LOCK is held as ' .. held .. ' and was asked for as ' .. (kinds[asked] or 'a mutex') .. ': a name stands for one kind of lock' }
+  return { err = 'LOCK KIND is held as ' .. held .. ' and was asked for as ' .. (kinds[asked] or 'a mutex') .. ': a name stands for one kind of lock' }
 end
 
 local function layout_error(value, lock)
+  if not value then
+    -- On Garnet, a key can expire between two commands of a script.
+    return nil
+  end
   if type(value) == 'table' then
     if not string.find(value.err, 'WRONGTYPE', 1, true) then
       -- Not about the lock, but a missing permission, for example: ends the script with that error.

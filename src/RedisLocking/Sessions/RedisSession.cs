@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 using RedisLocking.MultiLocks;
 using RedisLocking.Scripting;
 

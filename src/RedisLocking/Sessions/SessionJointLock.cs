@@ -1,5 +1,5 @@
 using RedisLocking.Contention;
-using RedisLocking.Locks;
+using RedisLocking.Core.Locks;
 using RedisLocking.MultiLocks;
 
 namespace RedisLocking.Sessions;

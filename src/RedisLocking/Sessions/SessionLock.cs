@@ -1,6 +1,5 @@
 using RedisLocking.Contention;
-using RedisLocking.Leases;
-using RedisLocking.Locks;
+using RedisLocking.Core.Locks;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Sessions;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 using RedisLocking.Scripting;
 
 namespace RedisLocking.Sessions;

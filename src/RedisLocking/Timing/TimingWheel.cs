@@ -1,4 +1,5 @@
 using System.Numerics;
+using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Timing;
 

@@ -1,6 +1,6 @@
 using System.Threading.Tasks.Sources;
-using RedisLocking.Locks;
-using RedisLocking.Timing;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Waiting;
 

@@ -1,4 +1,4 @@
-using RedisLocking.Deadlocks;
+using RedisLocking.Core.Locks.Deadlocks;
 
 namespace RedisLocking.Waiting;
 

@@ -1,5 +1,5 @@
-using RedisLocking.Flows;
-using RedisLocking.Locks;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
 
 namespace RedisLocking.Waiting;
 
@@ -17,7 +17,7 @@ internal abstract partial class Waiter
     // Set until the second step, which looks for a cycle in front of the wait.
     private bool _mustWatch;
 
-    /// <inheritdoc cref="Deadlocks.RecentDeadlocks.MustGiveWay"/>
+    /// <inheritdoc cref="Core.Locks.Deadlocks.RecentDeadlocks.MustGiveWay"/>
     public bool GivesWay { get; private set; }
 
     /// <summary>Set while the waiter is the chosen victim of a cycle. Ends it as that victim if the search is too late to do so.</summary>

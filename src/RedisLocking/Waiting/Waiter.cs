@@ -1,6 +1,6 @@
-using RedisLocking.Flows;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
 using RedisLocking.Leases;
-using RedisLocking.Locks;
 using RedisLocking.Timing;
 
 namespace RedisLocking.Waiting;

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using RedisLocking.Core.Optimistic;
 using RedisLocking.Names;
 
 namespace RedisLocking.Optimistic;

@@ -1,3 +1,5 @@
+using RedisLocking.Core.Optimistic;
+
 namespace RedisLocking.Optimistic;
 
 /// <summary>

@@ -1,3 +1,5 @@
+using RedisLocking.Core.Optimistic;
+
 namespace RedisLocking.Optimistic;
 
 /// <summary>Takes numbers in blocks, so that most calls need no round trip.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 

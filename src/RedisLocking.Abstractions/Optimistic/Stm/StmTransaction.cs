@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
-using RedisLocking.Policies;
+using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 

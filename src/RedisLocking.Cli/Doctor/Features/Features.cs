@@ -7,6 +7,7 @@ namespace RedisLocking.Cli.Doctor;
 internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyList<Node> primaries, CancellationToken cancellationToken)
 {
     private const string Mutex = "mutex", Waiting = "waiting", Values = "values";
+    private const string AllowMoreTime = "Run this again with a longer --timeout.";
 
     private readonly List<Check> _checks = [];
 
@@ -70,18 +71,9 @@ internal sealed class Features(Sandbox sandbox, DoctorClient client, IReadOnlyLi
             // If the server has gone away, the feature is not to blame, and each further trial would wait in vain.
             await client.PingAsync();
             var late = $"The trial did not end within {DurationText.Rounded(patience)}.";
-            return !tooLong.IsCancellationRequested ? VerdictOf(error, isEssential)
-                : scans ? Verdict.Unknown($"{late} It scans all keys of the server.", "Run this again with a longer --timeout.")
-                : Verdict.Failed(late);
+            return !tooLong.IsCancellationRequested ? TrialFailure.VerdictOf(error, isEssential)
+                : scans ? Verdict.Unknown($"{late} It scans all keys of the server.", AllowMoreTime)
+                : Verdict.Failed(late, AllowMoreTime);
         }
-    }
-
-    private static Verdict VerdictOf(Exception error, bool isEssential)
-    {
-        // The outer message adds only the name of a lock or an entry that the user does not know.
-        var why = (error.InnerException as StoreFailure ?? error).Message;
-        return why.Contains("the Redis user lacks a permission", StringComparison.Ordinal)
-            ? new Verdict(isEssential ? Status.Failed : Status.Warning, Sentence.Of(why), "See the check 'rights'.")
-            : Verdict.Failed(Sentence.Of(why));
     }
 }

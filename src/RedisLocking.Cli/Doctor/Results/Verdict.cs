@@ -16,7 +16,7 @@ internal sealed record Verdict(Status Status, string Summary, string? Advice = n
 
     public static Verdict Warning(string summary, string advice) => new(Status.Warning, summary, advice);
 
-    public static Verdict Failed(string summary, string? advice = null) => new(Status.Failed, summary, advice);
+    public static Verdict Failed(string summary, string advice) => new(Status.Failed, summary, advice);
 
     /// <summary>Joins the verdicts of nodes. If they differ, the result has those that are not ok, the worst first, and names their nodes.</summary>
     public static Verdict OfNodes(IEnumerable<(string Address, Verdict Verdict)> nodes)

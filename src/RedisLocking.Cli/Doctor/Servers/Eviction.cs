@@ -7,10 +7,9 @@ internal static class Eviction
 
     public static Verdict Check(Node node)
     {
-        var policy = node.Info.GetValueOrDefault("maxmemory_policy") ?? node.Settings.GetValueOrDefault("maxmemory-policy");
-        var limit = Node.Number(node.Info.GetValueOrDefault("maxmemory") ?? node.Settings.GetValueOrDefault("maxmemory"));
+        var policy = node.EvictionPolicy;
         var evicted = Node.Number(node.Info.GetValueOrDefault("evicted_keys")) > 0 ? " It has evicted keys since its start." : "";
-        return (policy, limit) switch
+        return (policy, node.MemoryLimit) switch
         {
             (null, _) => Verdict.Unknown("Neither INFO nor CONFIG tells the eviction policy.", "Look up maxmemory-policy in the settings of your server or service. It must be noeviction."),
             ("noeviction", _) => Verdict.Ok("The policy is noeviction."),

@@ -17,7 +17,7 @@ internal static class Members
 
         var silent = survey.Nodes.Where(node => !node.Answers).ToList();
         var withSilent = $"{setup} No answer from {string.Join(", ", silent.Select(node => node.Address))}.";
-        const string Reach = "Check that these servers run, and that this machine can reach them and log in.";
+        const string Reach = "Check that these servers run, and that this machine can reach them and log in. The user needs +@connection on each of them.";
         return silent.Exists(node => node.IsPrimary) ? Verdict.Failed(withSilent, Reach)
             : survey.UnservedSlots > 0 ? Verdict.Failed($"{setup} No primary serves {Sentence.Count(survey.UnservedSlots, "hash slot", "hash slots")}.", "Run redis-cli --cluster check.")
             : survey.Setup != Survey.Cluster && AreSeveral(survey.Primaries)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using RedisLocking.Connections;
+using StackExchange.Redis;
 
 namespace RedisLocking.Cli.Doctor;
 
@@ -28,6 +29,11 @@ internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
     // Valkey also reports the version of Redis that it is compatible with.
     public string? Version => Info.TryGetValue("valkey_version", out var valkey) ? $"Valkey {valkey}" : Info.TryGetValue("redis_version", out var redis) ? $"Redis {redis}" : null;
 
+    public string? EvictionPolicy => Info.GetValueOrDefault("maxmemory_policy") ?? Settings.GetValueOrDefault("maxmemory-policy");
+
+    /// <summary>Its maxmemory in bytes, which is 0 without a limit.</summary>
+    public long? MemoryLimit => Number(Info.GetValueOrDefault("maxmemory") ?? Settings.GetValueOrDefault("maxmemory"));
+
     public int? ReplicaCount => (int?)Number(Info.GetValueOrDefault("connected_slaves"));
 
     /// <summary>The fields of each replica, from lines such as <c>slave0:ip=10.0.0.2,port=6379,state=online</c>.</summary>
@@ -35,6 +41,13 @@ internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
         Enumerable.Range(0, ReplicaCount ?? 0).Select(number => Info.GetValueOrDefault($"slave{number}")).OfType<string>().Select(line => Pairs(line.Split(','), '='));
 
     public static long? Number(string? text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    /// <summary>Reads the address of a server from the fields that a primary or a Sentinel lists for it.</summary>
+    public static EndPoint? EndPointOf(IReadOnlyDictionary<string, string> fields)
+    {
+        var (host, port) = (fields.GetValueOrDefault("ip", ""), fields.GetValueOrDefault("port"));
+        return EndPointCollection.TryParse(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}");
+    }
 
     /// <summary>Reads names and values. Parts without the separator are left out.</summary>
     public static IReadOnlyDictionary<string, string> Pairs(IEnumerable<string> parts, char separator) =>

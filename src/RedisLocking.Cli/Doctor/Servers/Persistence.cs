@@ -3,12 +3,14 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Checks that a server still knows its locks after a restart. A snapshot does not count, because it is older than most leases.</summary>
 internal static class Persistence
 {
+    public const string CureOfFailedWrites = "Check the disk and the log of the server.";
+
     private const string OrHoldOff = "or use the option RestartHoldOff of the library.";
 
     public static Verdict Check(Node node)
     {
         if (node.Info.GetValueOrDefault("aof_last_write_status") == "err")
-            return Verdict.Failed("The server cannot write its append-only file.", "Check the disk and the log of the server.");
+            return Verdict.Failed("The server cannot write its append-only file.", CureOfFailedWrites);
 
         return (node.Info.GetValueOrDefault("aof_enabled") ?? node.Settings.GetValueOrDefault("appendonly"), node.Settings.GetValueOrDefault("appendfsync")) switch
         {

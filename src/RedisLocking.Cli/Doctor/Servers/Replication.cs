@@ -3,6 +3,8 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Checks the replicas of a primary, and that the primary stops granting when it is cut off from them.</summary>
 internal static class Replication
 {
+    public const string CureOfTooFew = "Start the missing replicas, or lower min-replicas-to-write.";
+
     private const string Asynchronous = "A failover can lose the newest grants, unless you use ReplicaAcks.";
 
     public static Verdict Check(Node primary, bool isCluster)
@@ -13,7 +15,7 @@ internal static class Replication
         var replicas = $"The primary has {Sentence.Count(count, "replica", "replicas")}";
         var required = RequiredReplicas(primary);
         if (required > count)
-            return Verdict.Failed($"{replicas}, but min-replicas-to-write is {required}. It refuses all writes.", "Start the missing replicas, or lower min-replicas-to-write.");
+            return Verdict.Failed($"{replicas}, but min-replicas-to-write is {required}. It refuses all writes.", CureOfTooFew);
         if (count == 0)
             return Verdict.Ok("No replica is connected. There are no locks while the server is down.");
         if (primary.Replicas.Any(replica => replica.GetValueOrDefault("state", "online") != "online"))

@@ -7,40 +7,58 @@ namespace RedisLocking.Cli.Doctor;
 /// Sends every command that a feature needs, and names all that the ACL refuses. The features alone would show one missing command
 /// at a time, and none that only a rare path of a script calls.
 /// </summary>
-internal sealed class Rights(DoctorClient client, Sandbox sandbox, Node primary)
+internal sealed class Rights(DoctorClient client, Sandbox sandbox, Survey survey)
 {
+    private const string OnEveryServer = "Each server has its own users, so change the replicas too.";
     private const string Name = "rights";
 
     public async Task<Verdict> CheckAsync(CancellationToken cancellationToken)
     {
         // After a refused login, the client goes on as the user 'default' if that one has no password.
-        if (client.Options.User is { Length: > 0 } user && (string?)await client.UnlessRefusedAsync("ACL", "WHOAMI") is "default" && user != "default")
-            return Verdict.Failed($"The login as '{user}' was refused, and all commands ran as 'default', which has no password.", "Correct the user or the password.");
+        if (client.User is not "default" and var user && (string?)await client.UnlessRefusedAsync("ACL", "WHOAMI") is "default")
+        {
+            return Verdict.Failed(
+                $"The login as '{user}' was refused, and all commands ran as 'default', which has no password.", "Correct the user or the password.");
+        }
 
-        var lacking = new List<(Permissions Of, List<string> Rules)>();
+        var primaries = new List<(string Address, MissingRules Rules)>();
+        foreach (var primary in survey.Primaries)
+            primaries.Add((primary.Address, await FindMissingAsync(primary, cancellationToken)));
+
+        var verdict = Verdict.OfNodes(primaries.Select(primary => (primary.Address, VerdictOf(primary.Rules))));
+        return verdict.Status == Status.Ok ? verdict : verdict with { Advice = AdviceFor(primaries) };
+    }
+
+    private static Verdict VerdictOf(MissingRules rules) => rules.IsEmpty
+        ? Verdict.Ok("The user may use all commands, keys and channels that are needed.")
+        : new Verdict(rules.AreEssential ? Status.Failed : Status.Warning, $"The Redis user lacks {rules.Summary}.");
+
+    private string AdviceFor(List<(string Address, MissingRules Rules)> primaries)
+    {
+        var groups = primaries.Where(primary => !primary.Rules.IsEmpty)
+            .GroupBy(primary => primary.Rules.Commands(client.User), primary => primary.Address, StringComparer.Ordinal).ToList();
+        var commands = primaries.Count == 1
+            ? $": {groups[0].Key}"
+            : $", {string.Join("; ", groups.Select(same => $"on {string.Join(", ", same)}: {same.Key}"))}";
+        var hasReplicas = survey.Nodes.Any(node => !node.IsPrimary || node.ReplicaCount > 0);
+        return $"Add the rules for the features that you use. {(hasReplicas ? $"{OnEveryServer} " : "")}For all{commands}";
+    }
+
+    private async Task<MissingRules> FindMissingAsync(Node primary, CancellationToken cancellationToken)
+    {
+        var tried = new List<TriedCommand>();
         foreach (var permissions in Permissions.All.Where(one => !one.NeedsReplicas || primary.ReplicaCount is not 0))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var refused = await Task.WhenAll(permissions.Trials.Select(words => TryAsync(words, permissions.IsOfStore)).ToList());
-            if (refused.OfType<string>().Except(lacking.SelectMany(earlier => earlier.Rules), StringComparer.Ordinal).ToList() is [_, ..] rules)
-                lacking.Add((permissions, rules));
+            tried.AddRange(await Task.WhenAll(permissions.Trials.Select(words => TryAsync(primary, permissions, words)).ToList()));
         }
 
-        if (lacking.Count == 0)
-            return Verdict.Ok("The user may use all commands, keys and channels that are needed.");
-
-        var isEssential = lacking.Exists(one => one.Of.IsEssential);
-        var all = string.Join(' ', lacking.SelectMany(one => one.Rules));
-        return new Verdict(
-            isEssential ? Status.Failed : Status.Warning,
-            $"The Redis user lacks {string.Join("; ", lacking.Select(one => $"{string.Join(' ', one.Rules)} for {one.Of.Purpose}"))}.",
-            $"Add the rules for the features that you use. For all: ACL SETUSER {client.Options.User ?? "default"} {all}");
+        return new MissingRules(tried);
     }
 
-    /// <summary>Returns the ACL rule that is missing for a command, or null.</summary>
-    private async Task<string?> TryAsync(string[] words, bool isOfStore)
+    private async Task<TriedCommand> TryAsync(Node primary, Permissions permissions, string[] words)
     {
-        var area = isOfStore ? sandbox.StoreArea : sandbox.LockArea;
+        var area = permissions.IsOfStore ? sandbox.StoreArea : sandbox.LockArea;
         var channel = RedisChannel.Literal($"{area.Prefix}:{Name}");
         object[] arguments = [.. words.Skip(1).Select(word => word switch
         {
@@ -59,10 +77,14 @@ internal sealed class Rights(DoctorClient client, Sandbox sandbox, Node primary)
             _ => multiplexer.GetDatabase().ExecuteAsync(words[0], arguments, ScriptRunner.OnPrimary),
         });
 
+        var pattern = words.Contains("CHANNEL", StringComparer.Ordinal) ? area.ChannelRule
+            : words.Contains("KEY", StringComparer.Ordinal) ? area.KeyRule
+            : null;
+
         // Redis checks the ACL first, so a command with any other error is allowed.
-        return refusal?.StartsWith("NOPERM", StringComparison.Ordinal) != true ? null
+        var missing = refusal?.StartsWith("NOPERM", StringComparison.Ordinal) != true ? null
             : refusal.Contains(" to run ", StringComparison.Ordinal) ? $"+{words[0]}"
-            : words.Contains("CHANNEL", StringComparer.Ordinal) ? area.ChannelRule
-            : area.KeyRule;
+            : pattern ?? area.KeyRule;
+        return new TriedCommand(permissions, words[0], pattern, missing);
     }
 }

@@ -35,7 +35,7 @@ internal sealed record Survey(string Setup, IReadOnlyList<Node> Nodes)
     private static async Task<Survey> OfClusterAsync(DoctorClient client, IServer[] servers)
     {
         var cluster = servers.FirstOrDefault(server => server is { IsConnected: true, ClusterConfiguration: not null })?.ClusterConfiguration
-            ?? throw FailedException.Unavailable("The Cluster does not list its nodes. The Redis user needs +cluster.");
+            ?? throw FailedException.Unavailable($"The Cluster does not list its nodes. The Redis user needs +cluster. {EntryRules.Advice(client)}");
         var members = cluster.Nodes.Where(node => node.EndPoint is not null && (node.IsReplica || node.Slots.Count > 0)).ToList();
         var nodes = await Task.WhenAll(members.Select(member =>
         {
@@ -52,15 +52,12 @@ internal sealed record Survey(string Setup, IReadOnlyList<Node> Nodes)
             return new(client.HasSlots ? Sharded : Single, InOrder(nodes));
 
         // Only Sentinels send clients to the addresses that a primary lists. Those of a managed service may be private.
-        var replicas = nodes.SelectMany(node => node.Replicas).Select(replica => EndPointCollection.TryParse(Address(replica))).OfType<EndPoint>();
+        var replicas = nodes.SelectMany(node => node.Replicas).Select(Node.EndPointOf).OfType<EndPoint>();
         return new(Sentinel, InOrder([.. nodes, .. await Task.WhenAll(replicas.Select(replica => VisitAsync(client, new Node(replica, IsPrimary: false))))]));
     }
 
     private static async Task<Node> VisitAsync(DoctorClient client, Node replica) =>
         await client.VisitAsync<Node>(ConnectionText.OfPrimary(client.Options, replica.EndPoint), async server => await new NodeReader(server, client).ReadAsync(replica)) ?? replica;
-
-    private static string Address(IReadOnlyDictionary<string, string> replica) =>
-        (replica.GetValueOrDefault("ip", ""), replica.GetValueOrDefault("port")) is var (host, port) && host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";
 
     private static Node[] InOrder(Node[] nodes) => [.. nodes.OrderBy(node => !node.IsPrimary).ThenBy(node => node.Address, StringComparer.Ordinal)];
 }

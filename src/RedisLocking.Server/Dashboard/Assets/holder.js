@@ -6,12 +6,18 @@ import { nameNodes, plainName } from "./names.js";
 
 export const badge = text => make("span", { className: "badge", textContent: text });
 
+const releasedText = "released, in its minimum hold";
+
+/** Whether the lease was released, and the lock stays taken only for its minimum hold. The last part but one of its id tells it. A waiter has no id. */
+const isReleased = holder => /\/released-[^/]*\/[^/]*$/.test(holder.leaseId ?? "");
+
 /** The label of the owner, or a text that there is none. */
 export function ownerNodes(holder) {
   const owner = holder.owner === null
     ? make("span", { className: "quiet", textContent: "no label" })
     : make("bdi", { className: "owner" }, ...nameNodes(holder.owner));
-  return holder.mode === null ? [owner] : [owner, " ", badge(holder.mode)];
+  const marks = [holder.mode, isReleased(holder) && releasedText].filter(Boolean);
+  return [owner, ...marks.flatMap(mark => [" ", badge(mark)])];
 }
 
 /** The machine and the process of the holder. */
@@ -25,7 +31,8 @@ export function placeNodes(holder) {
 export function holderText(holder) {
   const place = holder.detached ? "detached" : holder.machine === null ? null : `${plainName(holder.machine)}, process ${holder.processId ?? "?"}`;
   const owner = holder.owner === null ? "no label" : plainName(holder.owner);
-  return place === null ? owner : `${owner} (${place})`;
+  const notes = [place, isReleased(holder) && releasedText].filter(Boolean);
+  return notes.length === 0 ? owner : `${owner} (${notes.join("; ")})`;
 }
 
 /** The time since the grant. */

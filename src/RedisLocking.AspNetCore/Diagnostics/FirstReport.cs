@@ -1,0 +1,10 @@
+namespace RedisLocking.AspNetCore.Diagnostics;
+
+/// <summary>Lets one mistake of an endpoint be logged once, and not for each request.</summary>
+internal sealed class FirstReport
+{
+    private int _isTaken;
+
+    /// <summary>Returns true only once.</summary>
+    public bool TryTake() => Interlocked.Exchange(ref _isTaken, 1) == 0;
+}

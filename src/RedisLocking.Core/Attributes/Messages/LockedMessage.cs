@@ -1,0 +1,111 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Attributes.Transactions;
+
+namespace RedisLocking.Core.Attributes.Messages;
+
+/// <summary>The lock settings of a message type. Read once, and checked as far as possible without a message.</summary>
+[RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+internal sealed record LockedMessage
+{
+    // For each template, its placeholders.
+    private readonly PlaceholderPath[][] _paths;
+
+    private LockedMessage(Type type, LockPolicy policy, bool shareHeld, IFencedWork? fenced, IReadOnlyList<LockTemplate> templates)
+    {
+        Type = type;
+        Policy = policy;
+        ShareHeld = shareHeld;
+        Fenced = fenced;
+        Templates = templates;
+        _paths = [.. templates.Select(template => template.Placeholders.Select(placeholder => new PlaceholderPath(type, placeholder)).ToArray())];
+    }
+
+    public Type Type { get; private init; }
+
+    public LockPolicy Policy { get; }
+
+    public bool ShareHeld { get; }
+
+    /// <summary>Null if the message has no transaction of its own.</summary>
+    public IFencedWork? Fenced { get; private init; }
+
+    /// <summary>The property of a wrapper with the message whose locks it takes. Null for other messages.</summary>
+    public PropertyInfo? Inner { get; private init; }
+
+    /// <summary>Whether a wrapper takes these locks for the message inside of it.</summary>
+    public bool IsForInner { get; private init; }
+
+    /// <summary>Empty if the message is an <see cref="ILockedMessage"/>.</summary>
+    public IReadOnlyList<LockTemplate> Templates { get; }
+
+    /// <summary>Returns null if messages of this type have no lock.</summary>
+    /// <exception cref="LockedMessageException">The lock of the type is wrong.</exception>
+    public static LockedMessage? Find(Type type, LockPolicies policies)
+    {
+        var attribute = type.GetCustomAttribute<LockedAttribute>(inherit: true);
+        var saysItself = type.IsAssignableTo(typeof(ILockedMessage));
+        if (attribute is null && !saysItself)
+            return type.IsFenced() ? throw new LockedMessageException(type, "it is [Fenced], but has no lock that could guard its transaction; add [Locked(\"order:{Id}\")]") : null;
+
+        attribute ??= new LockedAttribute();
+        if (attribute.ShowConflictInForm)
+            throw new LockedMessageException(type, $"only a page has a form; remove {nameof(LockedAttribute.ShowConflictInForm)} from [Locked]");
+        if (attribute.Inner is { } inner)
+            return OfWrapper(type, attribute, inner);
+        if (saysItself == attribute.Templates.Count > 0)
+        {
+            throw new LockedMessageException(type, saysItself
+                ? $"it has two names, in the templates of [Locked] and in its {nameof(ILockedMessage.LockName)}; remove one of them"
+                : "[Locked] has no template, as in [Locked(\"order:{Id}\")]");
+        }
+
+        if (attribute.Methods is not null)
+            throw new LockedMessageException(type, $"{nameof(LockedAttribute.Methods)} of [Locked] are HTTP methods, which only an endpoint has; remove them");
+
+        try
+        {
+            var policy = policies.For(attribute);
+            return new LockedMessage(type, policy, attribute.ShareHeld, FindFenced(type, policy), [.. attribute.Templates.Select(LockTemplate.Parse)]);
+        }
+        catch (Exception mistake) when (mistake is FormatException or ArgumentException)
+        {
+            throw new LockedMessageException(type, mistake.Message.TrimEnd('.'), mistake);
+        }
+    }
+
+    /// <summary>These settings for a wrapper. The transaction still belongs to the message inside of it.</summary>
+    public LockedMessage TakenBy(Type wrapper) => this with { Type = wrapper, Fenced = null, IsForInner = true };
+
+    /// <exception cref="LockTemplateValueException">A value of the message cannot be part of a name.</exception>
+    public RequestNames NamesOf(object message)
+    {
+        var names = new RequestNames(Policy.WhenValueIsMissing);
+        if (_paths.Length == 0)
+            names.Add(((ILockedMessage)message).LockName);
+        for (var index = 0; index < _paths.Length; index++)
+            names.Add(Templates[index], Array.ConvertAll(_paths[index], path => path.Read(message)));
+        return names;
+    }
+
+    private static LockedMessage OfWrapper(Type type, LockedAttribute attribute, string inner)
+    {
+        var isBare = attribute is { Templates.Count: 0, Policy: null, Wait: null, Ttl: null, MinHoldMilliseconds: 0, Permits: 0, ShareHeld: false, Methods: null }
+            and { Mode: LockMode.Exclusive, WhenValueIsMissing: WhenValueIsMissing.Reject };
+        if (!isBare || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced())
+            throw new LockedMessageException(type, "it takes the locks of the message inside of it, so names, settings and [Fenced] belong on that message");
+
+        var property = PlaceholderPath.Property(type, type, inner, $"{nameof(LockedAttribute.Inner)} of [Locked]");
+        return new LockedMessage(type, new LockPolicy(), shareHeld: false, fenced: null, templates: []) { Inner = property };
+    }
+
+    private static IFencedWork? FindFenced(Type type, LockPolicy policy) => type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Distinct().ToArray() switch
+    {
+        [] => null,
+        [_, _, ..] => throw new LockedMessageException(type, FencingRules.TwoDatabases),
+        _ when !policy.CanGuard() => throw new LockedMessageException(type, FencingRules.ManyHolders),
+        _ when policy.WhenUnavailable == WhenUnavailable.Proceed => throw new LockedMessageException(type, FencingRules.Proceeds),
+        [var only] => (IFencedWork)only,
+    };
+}

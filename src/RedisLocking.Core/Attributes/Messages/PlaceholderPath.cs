@@ -1,0 +1,83 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Reflection;
+using RedisLocking.Core.Attributes.Policies;
+
+namespace RedisLocking.Core.Attributes.Messages;
+
+/// <summary>
+/// Reads the value of a placeholder from a message: <c>{User.Email}</c> is <c>message.User?.Email</c>. The text of the value is the
+/// same in every culture. No code is generated, so it also works under native AOT.
+/// </summary>
+[RequiresUnreferencedCode(ReadsProperties)]
+internal sealed class PlaceholderPath
+{
+    public const string ReadsProperties = "The properties that a lock template names are found by reflection.";
+
+    private static readonly Type[] Dates = [typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly)];
+    private static readonly Type[] WithSpellings = [typeof(bool), typeof(decimal), typeof(double), typeof(float), typeof(DateTime), typeof(DateTimeOffset)];
+
+    private readonly List<MethodInvoker> _getters = [];
+    private readonly bool _isFormattable;
+    private readonly bool _hasSpellings;
+    private readonly string? _format;
+
+    /// <exception cref="LockedMessageException">The path does not exist, or its value is not a single value.</exception>
+    public PlaceholderPath(Type message, LockPlaceholder placeholder)
+    {
+        if (placeholder.Source is { } source)
+            throw new LockedMessageException(message, $"{placeholder} has the source '{source}'; the values of a request are its properties, which have no source. Write {{{placeholder.Path}}}");
+
+        var type = message;
+        foreach (var name in placeholder.Path.Split('.'))
+        {
+            var property = Property(message, type, name, placeholder.Text);
+            _getters.Add(MethodInvoker.Create(property.GetMethod!));
+            type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+        }
+
+        _isFormattable = type.IsAssignableTo(typeof(IFormattable));
+        _hasSpellings = WithSpellings.Contains(type);
+        _format = Dates.Contains(type) ? "O" : null;
+        if (type.IsByRefLike || !ValueText.ExistsFor(type))
+            throw new LockedMessageException(message, $"{placeholder} is a {type.Name}, which is not a single value; name a part of it: {{{placeholder.Path}.…}}, where it has {Properties(type)}");
+    }
+
+    /// <exception cref="LockedMessageException">The type has no such property.</exception>
+    public static PropertyInfo Property(Type message, Type type, string name, string asker) =>
+        Readable(type).FirstOrDefault(property => property.Name == name)
+        ?? throw new LockedMessageException(message, $"{asker} asks for '{name}'; {type.Name} has {Properties(type)}");
+
+    public PlaceholderValue Read(object message)
+    {
+        var value = message;
+        foreach (var getter in _getters)
+        {
+            value = getter.Invoke(value);
+            if (value is null)
+                return default;
+        }
+
+        var former = _isFormattable ? ((IFormattable)value).ToString(_format, CultureInfo.InvariantCulture) : value.ToString();
+        return new PlaceholderValue(_hasSpellings ? ValueText.Of(value) : former, former);
+    }
+
+    private static string Properties(Type type)
+    {
+        var names = Readable(type).Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
+        return names.Count == 0 ? "no properties" : $"the properties {string.Join(", ", names)}";
+    }
+
+    // The most derived type comes first, so that a property that hides another one is found. An interface also has the
+    // properties of its base interfaces.
+    private static IEnumerable<PropertyInfo> Readable(Type type) =>
+        (type.IsInterface ? type.GetInterfaces().Prepend(type) : Bases(type))
+        .SelectMany(owner => owner.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly))
+        .Where(property => property.GetMethod is { IsPublic: true } && property.GetIndexParameters().Length == 0);
+
+    private static IEnumerable<Type> Bases(Type? type)
+    {
+        for (; type is not null; type = type.BaseType)
+            yield return type;
+    }
+}

@@ -1,0 +1,81 @@
+using RedisLocking.Core.Locks.MultiLocks;
+
+namespace RedisLocking.Core.Attributes.Policies;
+
+/// <summary>The names of the locks that one request takes.</summary>
+/// <remarks>
+/// Releases before 0.4 name a lock by the spelling of a value. A request takes that name too if it differs, so that old and new processes
+/// exclude each other.
+/// </remarks>
+internal sealed class RequestNames(WhenValueIsMissing whenMissing)
+{
+    private readonly List<LockName> _all = new(capacity: 1);
+    private List<LockName>? _respelled;
+    private int _current;
+
+    /// <summary>The names in the order of their templates, and then the former ones. Two may be equal.</summary>
+    public IReadOnlyList<LockName> All => _all;
+
+    /// <summary>The first placeholder without a value. Its template has added no name.</summary>
+    public LockPlaceholder? Missing { get; private set; }
+
+    /// <summary>Whether such a value was not even sent empty, as a browser does for each text field of its form.</summary>
+    public bool IsAnyAbsent { get; private set; }
+
+    /// <summary>Whether releases before 0.4 took another name in place of this one.</summary>
+    public bool IsRespelled(LockName name) => _respelled?.Contains(name) is true;
+
+    /// <summary>The lease that the handler gets. It lacks the former names, because upgrades and comparisons need the lease of one lock.</summary>
+    /// <param name="all">The lease of <see cref="All"/>.</param>
+    public ILockLease ForHandler(ILockLease all)
+    {
+        if (_respelled is null || all.Parts.Count < 2)
+            return all;
+
+        ILockLease[] current = [.. all.Parts.Where(part => _all.IndexOf(part.Name) < _current)];
+        return current is [var only] ? only : new JointLease(current);
+    }
+
+    public void Add(LockName name) => _all.Insert(_current++, name);
+
+    /// <exception cref="LockTemplateValueException">A value cannot be part of a name.</exception>
+    public void Add(LockTemplate template, PlaceholderValue[] values)
+    {
+        var texts = Array.ConvertAll(values, static value => value.Text);
+        if (whenMissing is WhenValueIsMissing.Proceed && Array.FindIndex(texts, string.IsNullOrWhiteSpace) is >= 0 and var missing)
+            (Missing, IsAnyAbsent) = (Missing ?? template.Placeholders[missing], IsAnyAbsent || texts[missing] is null);
+        else if (Array.TrueForAll(values, static value => value.Text == value.Former))
+            Add(template.Format(texts));
+        else
+            AddBoth(template, texts, former: TryFormat(template, Array.ConvertAll(values, static value => value.Former)));
+    }
+
+    private static LockName? TryFormat(LockTemplate template, string?[] texts)
+    {
+        try
+        {
+            return template.Format(texts);
+        }
+        catch (LockTemplateValueException)
+        {
+            return null;
+        }
+    }
+
+    // One usable spelling is enough. A GUID may be sent in braces, and the text of an application's type may have some.
+    private void AddBoth(LockTemplate template, string?[] texts, LockName? former)
+    {
+        var name = former is null ? template.Format(texts) : TryFormat(template, texts) ?? former;
+        Add(name);
+        if (former is null || former == name)
+            return;
+
+        (_respelled ??= []).Add(name);
+        _all.Add(former);
+    }
+}
+
+/// <summary>The value of a placeholder. Both texts are null if there is none.</summary>
+/// <param name="Text">Its <see cref="ValueText"/>.</param>
+/// <param name="Former">Its text in releases before 0.4.</param>
+internal readonly record struct PlaceholderValue(string? Text, string? Former);

@@ -1,0 +1,33 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Runtime.CompilerServices;
+
+namespace RedisLocking.Core.Attributes.Policies;
+
+/// <summary>The text of a value in the name of a lock. Equal values have one text, for endpoints and messages and in every culture.</summary>
+/// <remarks>Processes exclude each other by these texts, so they are a stored format.</remarks>
+internal static class ValueText
+{
+    private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
+
+    public static string? Of(object value) => value switch
+    {
+        bool flag => flag ? "true" : "false",
+        0m or 0d or 0f => "0",
+        decimal number => number.ToString("0.############################", Invariant),
+        DateTime { Kind: DateTimeKind.Local } time => Of(time.ToUniversalTime()),
+        DateTime time => DateTime.SpecifyKind(time, DateTimeKind.Utc).ToString("O", Invariant),
+        DateTimeOffset time => Of(time.UtcDateTime),
+        DateOnly or TimeOnly => ((IFormattable)value).ToString("O", Invariant),
+        IFormattable formattable => formattable.ToString(format: null, Invariant),
+        _ => value.ToString(),
+    };
+
+    /// <summary>Whether the values of the type have a text of their own. The generated one of a record changes when a property is added.</summary>
+    public static bool ExistsFor([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)] Type type) =>
+        type.IsAssignableTo(typeof(IFormattable))
+        || (type.GetMethod(nameof(ToString), Type.EmptyTypes) is { } method
+            && method.DeclaringType != typeof(object)
+            && method.DeclaringType != typeof(ValueType)
+            && method.GetCustomAttributes(typeof(CompilerGeneratedAttribute), inherit: false) is []);
+}

@@ -1,0 +1,58 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Attributes.Messages;
+
+namespace RedisLocking.Core.Attributes.Providers;
+
+/// <summary>Finds the locks of a message by its type. The attribute of each type is read once.</summary>
+internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, LockPolicies? policies, ILoggerFactory? loggers) : IMessageLocks
+{
+    private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _byType = new();
+    private readonly ILogger? _logger = loggers?.CreateLogger("RedisLocking.Messages");
+
+    [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+    public Task RunAsync(object message, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
+        RunAsync(message, WithResult(work), cancellationToken);
+
+    [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+    public Task<TResult> RunAsync<TResult>(object message, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default) =>
+        RunCoreAsync(message, scope: null, work, cancellationToken);
+
+    [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+    public Task RunAsync(object message, IServiceProvider scope, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
+        RunAsync(message, scope, WithResult(work), cancellationToken);
+
+    [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+    public Task<TResult> RunAsync<TResult>(object message, IServiceProvider scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(scope);
+
+        // A singleton has the root's services. A transaction begun there would not be the one that a scoped handler uses.
+        return RunCoreAsync(message, ReferenceEquals(scope.GetService<IServiceProvider>(), root) ? null : scope, work, cancellationToken);
+    }
+
+    private static Func<CancellationToken, Task<bool>> WithResult(Func<CancellationToken, Task> work)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        return async token =>
+        {
+            await work(token).ConfigureAwait(false);
+            return true;
+        };
+    }
+
+    [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+    private Task<TResult> RunCoreAsync<TResult>(object message, IServiceProvider? scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        ArgumentNullException.ThrowIfNull(work);
+        var type = message.GetType();
+        if (!_byType.TryGetValue(type, out var ofType))
+            ofType = _byType.GetOrAdd(type, MessageTypeLocks.Find(type, locks, policies, _logger));
+        if (scope is null && ofType is { IsFenced: true })
+            throw new LockedMessageException(type, "it is [Fenced], which needs the scoped services of its handler; call RunAsync(message, services, work) from a scoped behavior or filter");
+        return ofType is null ? work(cancellationToken) : ofType.RunAsync(message, scope, work, onConflict: null, cancellationToken);
+    }
+}

@@ -1,0 +1,63 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RedisLocking.Core.Attributes.Messages;
+using RedisLocking.Core.Attributes.SetUp;
+
+namespace RedisLocking.Core.Attributes.Providers;
+
+/// <summary>
+/// Stops the start of an application that has <c>[Locked]</c> but not the package that reads it. Such an application compiles, because
+/// every package brings the attribute.
+/// </summary>
+/// <param name="services">The application's services.</param>
+/// <param name="beforeStart">The attributes that are known before any hosted service runs. They are enumerated then.</param>
+/// <param name="afterStart">The others. Endpoints exist only once the web host has started.</param>
+internal sealed class MissingPackageCheck(IServiceProvider services, IEnumerable<AttributeWithoutReader> beforeStart, IEnumerable<AttributeWithoutReader> afterStart)
+    : IHostedLifecycleService
+{
+    public static void AddForEndpoints(IServiceCollection services) =>
+        services.AddSingleton<IHostedService>(static provider => new MissingPackageCheck(provider, [], OnEndpoints(provider)));
+
+    public static void AddForRequests(IServiceCollection services) =>
+        services.AddSingleton<IHostedService>(provider => new MissingPackageCheck(provider, OnRequests(services), []));
+
+    public Task StartingAsync(CancellationToken cancellationToken) => RefuseAsync(beforeStart);
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => RefuseAsync(afterStart);
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private Task RefuseAsync(IEnumerable<AttributeWithoutReader> attributes)
+    {
+        AttributeWithoutReader.Refuse(services, attributes);
+        return Task.CompletedTask;
+    }
+
+    private static IEnumerable<AttributeWithoutReader> OnEndpoints(IServiceProvider services)
+    {
+        var endpoints = Type.GetType("Microsoft.AspNetCore.Routing.EndpointDataSource, Microsoft.AspNetCore.Routing")?.GetProperty("Endpoints");
+        var metadata = Type.GetType("Microsoft.AspNetCore.Http.Endpoint, Microsoft.AspNetCore.Http.Abstractions")?.GetProperty("Metadata");
+        if (endpoints is null || metadata is null || services.GetService(endpoints.DeclaringType!) is not { } source)
+            yield break;
+
+        foreach (var endpoint in (IEnumerable<object>)endpoints.GetValue(source)!)
+        {
+            foreach (var attribute in ((IEnumerable<object>)metadata.GetValue(endpoint)!).Where(static one => one is LockedAttribute or IFencedWork))
+                yield return AttributeWithoutReader.OnEndpoint(attribute is IFencedWork ? AttributeWithoutReader.Fenced : AttributeWithoutReader.Locked, endpoint).InPackage("RedisLocking.AspNetCore");
+        }
+    }
+
+    private static IEnumerable<AttributeWithoutReader> OnRequests(IServiceCollection registrations) =>
+        from registration in registrations
+        let handler = registration.ServiceType
+        where handler is { IsConstructedGenericType: true, Namespace: "MediatR", Name: "IRequestHandler`1" or "IRequestHandler`2" or "IStreamRequestHandler`2" }
+        let request = handler.GenericTypeArguments[0]
+        where request.HasLock()
+        select AttributeWithoutReader.OnRequest(request).InPackage("RedisLocking.MediatR");
+}

@@ -1,0 +1,49 @@
+using System.Reflection;
+using System.Reflection.Metadata;
+using System.Reflection.Metadata.Ecma335;
+using System.Runtime.CompilerServices;
+
+namespace RedisLocking.Core.Attributes.SetUp;
+
+/// <summary>What an assembly does with the types of the namespace <c>RedisLocking</c>, as its metadata shows.</summary>
+internal sealed class AssemblyUses
+{
+    private static readonly ConditionalWeakTable<Assembly, AssemblyUses?> Known = [];
+
+    private readonly Dictionary<EntityHandle, string> _named;
+    private readonly HashSet<string> _read;
+
+    private AssemblyUses(MetadataReader metadata)
+    {
+        _named = metadata.TypeReferences
+            .Where(type => metadata.StringComparer.Equals(metadata.GetTypeReference(type).Namespace, "RedisLocking"))
+            .ToDictionary(EntityHandle (type) => type, type => metadata.GetString(metadata.GetTypeReference(type).Name));
+        _read = _named.Count == 0 ? [] : [.. OwnersOfGetters(metadata).Concat(TypeArguments(metadata)).Where(_named.ContainsKey).Select(type => _named[type])];
+    }
+
+    /// <summary>Returns null under native AOT, which keeps no such metadata.</summary>
+    public static unsafe AssemblyUses? Of(Assembly assembly) =>
+        RuntimeFeature.IsDynamicCodeSupported
+            ? Known.GetValue(assembly, static assembly => assembly.TryGetRawMetadata(out var bytes, out var length) ? new(new MetadataReader(bytes, length)) : null)
+            : null;
+
+    public bool Names(string type) => _named.ContainsValue(type);
+
+    /// <summary>Whether it gets a property of the type, or looks for it as in <c>GetMetadata&lt;T&gt;()</c>. Applying an attribute does neither.</summary>
+    public bool Reads(string type) => _read.Contains(type);
+
+    private static IEnumerable<EntityHandle> OwnersOfGetters(MetadataReader metadata) =>
+        metadata.MemberReferences.Select(metadata.GetMemberReference).Where(member => metadata.StringComparer.StartsWith(member.Name, "get_")).Select(member => member.Parent);
+
+    // ECMA-335, II.23.2.15: a header, the number of arguments, then their types.
+    private static IEnumerable<EntityHandle> TypeArguments(MetadataReader metadata)
+    {
+        for (var row = 1; row <= metadata.GetTableRowCount(TableIndex.MethodSpec); row++)
+        {
+            var signature = metadata.GetBlobReader(metadata.GetMethodSpecification(MetadataTokens.MethodSpecificationHandle(row)).Signature);
+            signature.ReadSignatureHeader();
+            if (signature.ReadCompressedInteger() == 1 && signature.ReadSignatureTypeCode() == SignatureTypeCode.TypeHandle)
+                yield return signature.ReadTypeHandle();
+        }
+    }
+}

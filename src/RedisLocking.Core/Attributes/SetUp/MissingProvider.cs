@@ -1,0 +1,11 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RedisLocking.Core.Attributes.SetUp;
+
+internal static class MissingProvider
+{
+    /// <exception cref="InvalidOperationException">The application has no provider. The message has the line to add.</exception>
+    public static ILockProvider Require(IServiceProvider services) =>
+        services.GetService<ILockProvider>()
+        ?? throw new InvalidOperationException("No lock provider is registered: call builder.Services.AddRedisLocking(…), or AddInMemoryLocking() for one process.");
+}

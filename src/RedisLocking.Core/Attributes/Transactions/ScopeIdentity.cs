@@ -1,0 +1,24 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace RedisLocking.Core.Attributes.Transactions;
+
+/// <summary>Recognizes a scope of services. Some containers have several <see cref="IServiceProvider"/> objects for one scope.</summary>
+internal sealed class ScopeIdentity
+{
+    public static void Add(IServiceCollection services) => services.TryAddScoped(static _ => new ScopeIdentity());
+
+    public static bool AreSame(IServiceProvider one, IServiceProvider other) => ReferenceEquals(one, other) || (Find(one) is { } identity && identity == Find(other));
+
+    private static ScopeIdentity? Find(IServiceProvider services)
+    {
+        try
+        {
+            return services.GetService<ScopeIdentity>();
+        }
+        catch (InvalidOperationException)
+        {
+            return null; // The scope is disposed, or it is the root of a container that validates scopes.
+        }
+    }
+}

@@ -1,0 +1,15 @@
+using Microsoft.Extensions.Logging;
+
+namespace RedisLocking.Core.Attributes.Transactions;
+
+/// <summary>What is logged about the transactions of a request, in the category of its adapter. The ids are stable, because alerts may use them.</summary>
+internal static partial class TransactionLog
+{
+    [LoggerMessage(100, LogLevel.Warning,
+        "The lock of {Request} is released while {Transaction} is still open, so the next holder may not see its writes. Take the lock outside "
+        + "of the transaction, or call AddFencing<TContext>(options => options.GuardOwnTransactions = true), which keeps it until the commit")]
+    public static partial void LockEndsBeforeCommit(ILogger logger, string request, string transaction);
+
+    [LoggerMessage(108, LogLevel.Error, "Work that waited for a commit has failed. The request is committed, and the work is not repeated")]
+    public static partial void WorkAfterCommitFailed(this ILogger logger, Exception failure);
+}

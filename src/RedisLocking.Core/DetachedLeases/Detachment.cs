@@ -1,7 +1,0 @@
-using System.Runtime.InteropServices;
-
-namespace RedisLocking.DetachedLeases;
-
-/// <summary>The result of detaching a lease: its part of the handle, and the detached lease.</summary>
-[StructLayout(LayoutKind.Auto)]
-internal readonly record struct Detachment(DetachedGrant Grant, IDetachedLease Lease);

@@ -1,0 +1,112 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace RedisLocking.Core.Locks.DetachedLeases;
+
+/// <summary>
+/// The text of a handle, version 1, in URL-safe base64. It consists of the byte 1, the data of each lock (kind, secret,
+/// TTL in ticks, token, name and owner), and a checksum of four bytes. The checksum distinguishes a truncated or mistyped
+/// handle from a handle whose lease has ended. It is not a signature: a forged handle can be read, but no lease is found
+/// for it.
+/// </summary>
+/// <remarks>
+/// Version 2 adds the MinHold in ticks to each lock. It is written only if a lock has one. The first two releases refuse it, so they cannot
+/// free such a lock too soon.
+/// </remarks>
+internal static class HandleText
+{
+    private const byte Version = 1, VersionWithMinHold = 2;
+    private const int ChecksumBytes = 4;
+
+    public static LeaseHandle Write(IReadOnlyList<DetachedGrant> grants)
+    {
+        var hasMinHold = grants.Any(static grant => grant.MinHold is not null);
+        using var bytes = new MemoryStream();
+        using (var writer = new BinaryWriter(bytes, Encoding.UTF8, leaveOpen: true))
+        {
+            writer.Write(hasMinHold ? VersionWithMinHold : Version);
+            foreach (var grant in grants)
+            {
+                writer.Write(grant.Kind);
+                writer.Write(grant.Secret.Span);
+                writer.Write7BitEncodedInt64(grant.Ttl.Ticks);
+                writer.Write7BitEncodedInt64(grant.Token.Value);
+                writer.Write(grant.Name.Value);
+                writer.Write(grant.Owner ?? "");
+                if (hasMinHold)
+                    writer.Write7BitEncodedInt64(grant.MinHold?.Ticks ?? 0);
+            }
+        }
+
+        bytes.Write(Checksum(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
+        return new LeaseHandle(Base64Url.EncodeToString(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
+    }
+
+    /// <exception cref="ArgumentException">The text is not a handle of this version, or is truncated or altered. The message does not repeat it.</exception>
+    public static IReadOnlyList<DetachedGrant> Read(LeaseHandle handle)
+    {
+        ArgumentNullException.ThrowIfNull(handle);
+        try
+        {
+            var bytes = Base64Url.DecodeFromChars(handle.Value);
+            if (bytes.Length > ChecksumBytes && Checksum(bytes.AsSpan(0, bytes.Length - ChecksumBytes)).SequenceEqual(bytes.AsSpan(bytes.Length - ChecksumBytes)))
+                return Read(bytes.AsMemory(0, bytes.Length - ChecksumBytes));
+        }
+        catch (Exception malformed) when (malformed is FormatException or IOException or ArgumentException or OverflowException)
+        {
+            throw Unreadable(malformed);
+        }
+
+        throw Unreadable(inner: null);
+    }
+
+    /// <summary>Whether the handle is whole, and of a version that the first two releases refuse.</summary>
+    public static bool HasMinHold(LeaseHandle handle)
+    {
+        try
+        {
+            return Read(handle).Any(static grant => grant.MinHold is not null);
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private static List<DetachedGrant> Read(ReadOnlyMemory<byte> bytes)
+    {
+        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray(), writable: false), Encoding.UTF8);
+        var version = reader.ReadByte();
+        if (version is not (Version or VersionWithMinHold))
+            throw new FormatException("The handle has another version.");
+
+        var grants = new List<DetachedGrant>();
+        while (reader.BaseStream.Position < reader.BaseStream.Length)
+            grants.Add(ReadGrant(reader, version));
+        return grants.Count is > 0 and <= ILockProvider.MaxLocks ? grants : throw new FormatException("The handle contains no lock or too many.");
+    }
+
+    private static DetachedGrant ReadGrant(BinaryReader reader, byte version)
+    {
+        var kind = reader.ReadString();
+        var secret = reader.ReadBytes(DetachedGrant.SecretBytes);
+        var ttl = TimeSpan.FromTicks(reader.Read7BitEncodedInt64());
+        var token = new FencingToken(reader.Read7BitEncodedInt64());
+        var name = new LockName(reader.ReadString());
+        var options = new LeaseOptions
+        {
+            Ttl = ttl,
+            Owner = reader.ReadString() is { Length: > 0 } label ? label : null,
+            MinHold = version == VersionWithMinHold && reader.Read7BitEncodedInt64() is not 0 and var ticks ? TimeSpan.FromTicks(ticks) : null,
+        };
+        return secret.Length == DetachedGrant.SecretBytes && KindSuffix.IsValid(kind)
+            ? new DetachedGrant(name, kind, options.Owner, ttl, token, secret, options.MinHold)
+            : throw new FormatException("The handle contains an unknown kind of lock.");
+    }
+
+    private static ReadOnlySpan<byte> Checksum(ReadOnlySpan<byte> bytes) => SHA256.HashData(bytes).AsSpan(0, ChecksumBytes);
+
+    private static ArgumentException Unreadable(Exception? inner) =>
+        new("This is not a lease handle of this version, or it was truncated or altered. Pass the text that DetachAsync returned without changes.", "handle", inner);
+}

@@ -1,0 +1,70 @@
+namespace RedisLocking.Core.Locks.Elections;
+
+/// <summary>The common part of all providers' elections. It checks the arguments, and makes sure that a candidate campaigns only once at a time.</summary>
+internal abstract class Election(LockName name) : IElection
+{
+    private readonly Lock _gate = new();
+    private bool _campaigns;
+    private LockLease? _leadership;
+
+    public LockName Name => name;
+
+    public ValueTask<ILeadership> CampaignAsync(string value, CancellationToken cancellationToken = default)
+    {
+        LeaderValue.Checked(value);
+        Enter();
+        return RunCampaignAsync(value, Timeout.InfiniteTimeSpan, cancellationToken)!;
+    }
+
+    public ValueTask<ILeadership?> TryCampaignAsync(string value, TimeSpan wait, CancellationToken cancellationToken = default)
+    {
+        LeaderValue.Checked(value);
+        if (wait < TimeSpan.Zero && wait != Timeout.InfiniteTimeSpan)
+            throw new ArgumentOutOfRangeException(nameof(wait), wait, $"The wait for the leadership of election '{name}' must be 0 or more, or Timeout.InfiniteTimeSpan.");
+        Enter();
+        return RunCampaignAsync(value, wait, cancellationToken);
+    }
+
+    public abstract ValueTask<LeaderInfo?> GetLeaderAsync(CancellationToken cancellationToken = default);
+
+    public abstract IAsyncEnumerable<LeadershipChange> ObserveAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Waits until this candidate leads, and proclaims the value. Returns an <see cref="ILeadership"/>, or null if
+    /// another candidate led during the whole wait.
+    /// </summary>
+    /// <param name="value">The value to proclaim.</param>
+    /// <param name="wait">0 or more, or infinite.</param>
+    /// <param name="cancellationToken">Stops waiting.</param>
+    protected abstract ValueTask<LockLease?> CampaignCoreAsync(string value, TimeSpan wait, CancellationToken cancellationToken);
+
+    private async ValueTask<ILeadership?> RunCampaignAsync(string value, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        LockLease? leadership = null;
+        try
+        {
+            leadership = await CampaignCoreAsync(value, wait, cancellationToken).ConfigureAwait(false);
+            return (ILeadership?)leadership;
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _leadership = leadership;
+                _campaigns = false;
+            }
+        }
+    }
+
+    private void Enter()
+    {
+        lock (_gate)
+        {
+            if (_campaigns)
+                throw new InvalidOperationException($"This candidate of election '{name}' already campaigns. Ask the provider for another candidate.");
+            if (_leadership is { IsLive: true })
+                throw new InvalidOperationException($"This candidate already leads election '{name}' and would wait for itself. Resign first, or ask the provider for another candidate.");
+            _campaigns = true;
+        }
+    }
+}

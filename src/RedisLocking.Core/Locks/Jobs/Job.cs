@@ -1,0 +1,132 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Core.Locks.Jobs;
+
+/// <summary>A job of any provider: reads the record, waits for the mutex, begins an attempt, works, and records the completion.</summary>
+internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOptions? options, TimeProvider time, ILogger? logger = null) : IDistributedJob
+{
+    private readonly JobOptions _options = options ?? new JobOptions();
+
+    public LockName Name => mutex.Name;
+
+    private JobScheduler Scheduler => _options.Scheduler ?? JobSchedulers.OfProcess;
+
+    /// <summary>The host of a cron job reads the record itself, and its warning names its own options.</summary>
+    private bool WarnsOfOthers => logger is not null && Scheduler.Schedule is null;
+
+    public Task<JobOutcome> RunOnceAsync(DateTimeOffset occurrence, Func<JobRun, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        Occurrences.ThrowIfInvalid(occurrence, Name);
+        return RunOnceCoreAsync(occurrence, work, cancellationToken);
+    }
+
+    public ValueTask<JobStatus> GetStatusAsync(CancellationToken cancellationToken = default) => records.ReadAsync(Name, cancellationToken);
+
+    public ValueTask<JobStatus> RegisterAsync(CancellationToken cancellationToken = default) => records.RegisterAsync(Name, cancellationToken);
+
+    public ValueTask RecordSchedulerAsync(DateTimeOffset since, CancellationToken cancellationToken = default) =>
+        records.RecordSchedulerAsync(Name, Scheduler, since, cancellationToken);
+
+    private async Task<JobOutcome> RunOnceCoreAsync(DateTimeOffset occurrence, Func<JobRun, CancellationToken, Task> work, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // A late server must not wait for the run of a later occurrence.
+            var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
+            Occurrences.ThrowIfUnset(occurrence, Name, status);
+            if (status.OutcomeOf(occurrence) is { } settled)
+            {
+                WarnIfTaken(occurrence, status);
+                return settled;
+            }
+        }
+        catch (LockUnavailableException) when (_options.Wait != TimeSpan.Zero)
+        {
+            // The wait for the mutex outlasts a failover, and the beginning checks the record again.
+        }
+
+        var outcome = JobOutcome.Busy;
+        try
+        {
+            await mutex.TryRunAsync(
+                _options.Wait, async (lease, stop) => outcome = await AttemptAsync(lease, occurrence, run => work(run, stop), cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+        }
+        catch (LockLostException) when (outcome != JobOutcome.Busy)
+        {
+            // The store has decided the outcome while the lease was held.
+        }
+
+        if (outcome != JobOutcome.Completed && WarnsOfOthers && await TryReadAsync(cancellationToken).ConfigureAwait(false) is { } after)
+            WarnIfTaken(occurrence, after);
+        return outcome;
+    }
+
+    private void WarnIfTaken(DateTimeOffset occurrence, JobStatus status)
+    {
+        if (WarnsOfOthers && status.LastStarted >= occurrence && status.StartedBy is { } other && !other.IsSameApplication(Scheduler))
+            logger?.JobIsTaken(Name, JobSchedulers.NameOf(Scheduler), occurrence, JobSchedulers.NameOf(other));
+    }
+
+    private async Task<JobStatus?> TryReadAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<JobOutcome> AttemptAsync(ILockLease lease, DateTimeOffset occurrence, Func<JobRun, Task> work, CancellationToken cancellationToken)
+    {
+        // Not cancellable, because the attempt could be counted without a chance to take it back.
+        var (held, ttl) = (JobLease.Of(lease), lease.Ttl ?? LeaseOptions.DefaultTtl);
+        var start = await JobStep.RepeatAsync(
+            () => records.BeginAsync(held, occurrence, _options.MaxAttempts, Scheduler, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
+            .ConfigureAwait(false);
+        if (start.Refusal is { } refusal)
+        {
+            // Each waiting server would otherwise keep the mutex for its MinHold in turn, and delay the next occurrence.
+            LockLease.MarkUnused(lease);
+            return refusal;
+        }
+
+        var hasStarted = false;
+        try
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            lease.ThrowIfLost();
+            hasStarted = true;
+            await work(new JobRun(occurrence, start.Attempt, lease)).ConfigureAwait(false);
+        }
+        catch (Exception) when (!hasStarted || cancellationToken.IsCancellationRequested)
+        {
+            // A rolling deployment would otherwise use up the attempts of a long job. Database drivers report a cancellation in their own ways.
+            LockLease.MarkUnused(lease);
+            await CancelAsync(held, start.Attempt).ConfigureAwait(false);
+            throw;
+        }
+
+        lease.ThrowIfLost();
+        return await JobStep.RepeatAsync(() => records.CompleteAsync(held, occurrence, CancellationToken.None).AsTask(), ttl, time, lease.Lost).ConfigureAwait(false)
+            ? JobOutcome.Completed
+            : throw new LockLostException(Name, string.Create(CultureInfo.InvariantCulture, $"The lease of job '{Name}' was lost before its run for {occurrence:u} was recorded as complete."));
+    }
+
+    private async Task CancelAsync(JobLease lease, int attempt)
+    {
+        try
+        {
+            await records.CancelAsync(lease, attempt, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (LockUnavailableException)
+        {
+            // The attempt stays counted, as after a crash. The caller gets the exception of the work.
+        }
+    }
+}

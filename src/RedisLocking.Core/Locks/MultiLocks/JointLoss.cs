@@ -1,0 +1,48 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace RedisLocking.Core.Locks.MultiLocks;
+
+/// <summary>A token that is cancelled with that of any part of a <see cref="JointLease"/>.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and holders may read its token after the release.")]
+internal sealed class JointLoss
+{
+    private readonly CancellationTokenSource _source = new();
+    private readonly ILockLease[] _parts;
+    private readonly Func<ILockLease, CancellationToken> _tokenOf;
+    private readonly CancellationTokenRegistration[] _links;
+
+    public JointLoss(ILockLease[] parts, Func<ILockLease, CancellationToken> tokenOf)
+    {
+        _parts = parts;
+        _tokenOf = tokenOf;
+        _links = new CancellationTokenRegistration[parts.Length];
+        for (var index = 0; index < parts.Length; index++)
+            _links[index] = tokenOf(parts[index]).UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), _source);
+    }
+
+    public CancellationToken Token
+    {
+        get
+        {
+            // Each part reads its clock. The link to its token is a callback, which may not have run yet.
+            for (var index = 0; index < _parts.Length && !_source.IsCancellationRequested; index++)
+            {
+                if (_tokenOf(_parts[index]) is { IsCancellationRequested: true } lost)
+                    return lost;
+            }
+
+            return _source.Token;
+        }
+    }
+
+    /// <summary>Removes the links to shared parts. Their leases outlive the joint one, and would keep this object.</summary>
+    public void UnlinkShared()
+    {
+        for (var index = 0; index < _parts.Length; index++)
+        {
+            // The callback for an earlier loss must still run.
+            if (_parts[index] is SharedLease shared && !_tokenOf(shared).IsCancellationRequested)
+                _links[index].Unregister();
+        }
+    }
+}

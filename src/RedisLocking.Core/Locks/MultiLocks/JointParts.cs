@@ -1,0 +1,51 @@
+namespace RedisLocking.Core.Locks.MultiLocks;
+
+/// <summary>Validates the arguments of <see cref="ILockProvider.AllOf"/>.</summary>
+internal static class JointParts
+{
+    /// <summary>Returns the single locks. A lock that stands for several is replaced by its parts.</summary>
+    /// <param name="locks">The locks that the caller passed.</param>
+    /// <param name="owner">The provider's table, or another object that only its locks have.</param>
+    /// <param name="isOf">Whether a lock belongs to that owner.</param>
+    /// <exception cref="ArgumentException">
+    /// There are no locks or too many, or a lock belongs to another provider or to a session. The message names it.
+    /// </exception>
+    public static TLock[] Of<TLock, TOwner>(IReadOnlyList<IDistributedLock> locks, TOwner owner, Func<TLock, TOwner, bool> isOf)
+        where TLock : DistributedLock
+    {
+        ArgumentNullException.ThrowIfNull(locks);
+        var named = locks as IDistributedLock[] ?? [.. locks];
+        var count = 0;
+        foreach (var one in named)
+            count += one is JointLock joint ? joint.Locks.Length : 1;
+        if (count is 0 or > ILockProvider.MaxLocks)
+            throw new ArgumentException($"AllOf takes 1 to 1,000 locks; {count} were passed.", nameof(locks));
+
+        var parts = new TLock[count];
+        var next = 0;
+        foreach (var one in named)
+        {
+            if (one is not JointLock joint)
+            {
+                parts[next++] = Part(one, owner, isOf);
+                continue;
+            }
+
+            foreach (var part in joint.Locks)
+                parts[next++] = Part(part, owner, isOf);
+        }
+
+        return parts;
+    }
+
+    private static TLock Part<TLock, TOwner>(IDistributedLock named, TOwner owner, Func<TLock, TOwner, bool> isOf)
+        where TLock : DistributedLock
+    {
+        return named switch
+        {
+            TLock part when isOf(part, owner) => part,
+            null => throw new ArgumentException("AllOf takes 1 to 1,000 locks; one of those passed is null.", "locks"),
+            _ => throw new ArgumentException($"Lock '{named.Name}' belongs to another provider or session. AllOf takes only locks that were created by the same object.", "locks"),
+        };
+    }
+}

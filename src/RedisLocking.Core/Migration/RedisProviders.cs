@@ -1,0 +1,19 @@
+using RedisLocking.Core.Locks;
+
+namespace RedisLocking.Core.Migration;
+
+/// <summary>Fits the calls of the old libraries to a provider with a hold-off, which those libraries do not have.</summary>
+internal static class RedisProviders
+{
+    /// <summary>Tells the provider that it replaces an old library, and returns its features.</summary>
+    public static ProviderFeatures Adopt(ILockProvider locks)
+    {
+        var features = ProviderFeatures.Of(locks);
+        features.ExpectUnusedServers?.Invoke();
+        return features;
+    }
+
+    /// <summary>The allowed TTL that is nearest to an expiry. A shorter one ends no lease, because leases are renewed.</summary>
+    public static TimeSpan NearestTtl(this ProviderFeatures features, TimeSpan expiry) =>
+        TimeSpan.FromTicks(Math.Clamp(expiry.Ticks, LeaseOptions.MinTtl.Ticks, features.LongestTtl.Ticks));
+}

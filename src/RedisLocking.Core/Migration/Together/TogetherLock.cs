@@ -1,0 +1,74 @@
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.Flows;
+using RedisLocking.Core.Locks.MultiLocks;
+
+namespace RedisLocking.Core.Migration.Together;
+
+/// <summary>One lock in both libraries.</summary>
+internal sealed class TogetherLock(IDistributedLock ours, IOldLock old, bool isSemaphore, TogetherProvider provider) : DistributedLock(ours.Name)
+{
+    public bool IsOf(TogetherProvider other) => provider == other;
+
+    public override FlowRules Rules => provider.Rules;
+
+    public override bool ExcludesItself => !isSemaphore;
+
+    public override LockAccess Access => (ours as DistributedLock)?.Access ?? base.Access;
+
+    protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        if (wait != TimeSpan.Zero)
+            FlowLeases.LendInner<TogetherLease>(Rules, static lease => lease.Ours);
+        var budget = new WaitBudget(provider.Time, wait);
+        while (true)
+        {
+            var lease = onConflict == OnConflict.Throw
+                ? await ours.AcquireAsync(budget.Left, cancellationToken).ConfigureAwait(false)
+                : await ours.TryAcquireAsync(budget.Left, cancellationToken).ConfigureAwait(false);
+            if (lease is null)
+                return null;
+
+            IOldHold? hold = null;
+            try
+            {
+                hold = await AcquireOldAsync(lease, budget.Left, cancellationToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                if (hold is null)
+                    await lease.DisposeAsync().ConfigureAwait(false);
+            }
+
+            if (hold is not null)
+                return TogetherLease.Start(lease, hold, provider);
+            if (lease.Lost.IsCancellationRequested && budget.Left != TimeSpan.Zero)
+                continue; // Ours ended while this caller waited for the old one, for example by its MaxHold.
+            return onConflict == OnConflict.ReturnNull ? null : throw new LockConflictException(Name, wait);
+        }
+    }
+
+    protected override ValueTask<LeaseHandle?> AcquireDetachedCoreAsync(TimeSpan wait, CancellationToken cancellationToken) =>
+        throw TogetherLease.CannotBeDetached(Name);
+
+    /// <summary>Returns null if another caller holds the lock for all of the wait, or if <paramref name="lease"/> is lost meanwhile.</summary>
+    private async ValueTask<IOldHold?> AcquireOldAsync(ILockLease lease, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        using var either = wait == TimeSpan.Zero ? null : CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, cancellationToken);
+        try
+        {
+            return await old.TryAcquireAsync(wait, either?.Token ?? cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && lease.Lost.IsCancellationRequested)
+        {
+            return null;
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new OperationCanceledException(cancellationToken);
+        }
+        catch (Exception failure) when (failure is not LockException)
+        {
+            throw new LockUnavailableException(Name, $"The old library could not take lock '{Name}': {failure.Message}", failure);
+        }
+    }
+}

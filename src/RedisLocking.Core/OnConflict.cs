@@ -1,8 +1,0 @@
-namespace RedisLocking.Locks;
-
-/// <summary>What a caller gets if another caller holds the lock.</summary>
-internal enum OnConflict : byte
-{
-    ReturnNull,
-    Throw,
-}

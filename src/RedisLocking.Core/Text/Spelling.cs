@@ -1,0 +1,37 @@
+namespace RedisLocking.Core.Text;
+
+/// <summary>Finds the name that the developer probably meant.</summary>
+internal static class Spelling
+{
+    /// <summary>The only name that differs just by case, or else by one or two letters. Null if there is none, or more than one.</summary>
+    public static string? Closest(string written, IReadOnlyCollection<string> names)
+    {
+        var sameButCase = names.Where(name => string.Equals(name, written, StringComparison.OrdinalIgnoreCase)).ToList();
+        if (sameButCase.Count > 0)
+            return sameButCase.Count == 1 ? sameButCase[0] : null;
+
+        var near = names.Where(name => Edits(written, name) <= MaxEdits(Math.Min(name.Length, written.Length))).ToList();
+        return near.Count == 1 ? near[0] : null;
+    }
+
+    // In a short word, two letters would be most of it.
+    private static int MaxEdits(int length) => length switch { < 2 => 0, < 4 => 1, _ => 2 };
+
+    // The Levenshtein distance, computed row by row.
+    private static int Edits(string one, string other)
+    {
+        var row = Enumerable.Range(0, other.Length + 1).ToArray();
+        for (var i = 1; i <= one.Length; i++)
+        {
+            var diagonal = row[0];
+            row[0] = i;
+            for (var j = 1; j <= other.Length; j++)
+            {
+                var same = char.ToUpperInvariant(one[i - 1]) == char.ToUpperInvariant(other[j - 1]);
+                (diagonal, row[j]) = (row[j], Math.Min(Math.Min(row[j], row[j - 1]) + 1, diagonal + (same ? 0 : 1)));
+            }
+        }
+
+        return row[other.Length];
+    }
+}

@@ -1,0 +1,65 @@
+using System.Buffers;
+using System.Globalization;
+
+namespace RedisLocking.Core.Text;
+
+/// <summary>Parses durations as people type them: <c>250ms</c>, <c>1.5s</c>, <c>30 s</c>, <c>5min</c>, <c>1h30m</c>.</summary>
+internal static class TypedDuration
+{
+    /// <summary>The allowed form, as the end of a sentence.</summary>
+    public const string Form = "a number and a unit, such as \"250ms\", \"30s\", \"5m\" or \"24h\"";
+
+    private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
+    private static readonly SearchValues<char> EndsOfUnits = SearchValues.Create(" 0123456789.");
+
+    // Longer than any wait or TTL, and short enough that a few of them can be added.
+    private static readonly TimeSpan Longest = TimeSpan.FromDays(1000);
+
+    private static readonly (string Name, TimeSpan Length)[] Units =
+    [
+        ("h", TimeSpan.FromHours(1)), ("min", TimeSpan.FromMinutes(1)), ("m", TimeSpan.FromMinutes(1)), ("sec", TimeSpan.FromSeconds(1)), ("s", TimeSpan.FromSeconds(1)), ("ms", TimeSpan.FromMilliseconds(1)),
+    ];
+
+    /// <summary>
+    /// Parses a duration. 0 needs no unit. Only the last number may have a fraction, and each unit must be smaller than
+    /// the one before. Durations above 1,000 days are reduced to 1,000 days.
+    /// </summary>
+    public static bool TryParse(ReadOnlySpan<char> text, out TimeSpan duration)
+    {
+        duration = TimeSpan.Zero;
+        var rest = text.Trim();
+        if (rest is "0")
+            return true;
+        var before = TimeSpan.MaxValue;
+        var sum = TimeSpan.Zero;
+        do
+        {
+            var end = rest.IndexOfAnyExcept(Digits);
+            if (end <= 0 || !decimal.TryParse(rest[..end], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+                return false;
+            rest = rest[end..].TrimStart();
+            if (TakeUnit(ref rest) is not { } unit || unit >= before || (!rest.IsEmpty && !decimal.IsInteger(number)))
+                return false;
+            sum += number < Longest.Ticks / unit.Ticks ? TimeSpan.FromTicks((long)(number * unit.Ticks)) : Longest;
+            before = unit;
+        }
+        while (!rest.IsEmpty);
+
+        duration = sum < Longest ? sum : Longest;
+        return true;
+    }
+
+    private static TimeSpan? TakeUnit(ref ReadOnlySpan<char> text)
+    {
+        var end = text.IndexOfAny(EndsOfUnits);
+        var name = end < 0 ? text : text[..end];
+        text = text[name.Length..].TrimStart();
+        foreach (var (unit, length) in Units)
+        {
+            if (name.Equals(unit, StringComparison.OrdinalIgnoreCase))
+                return length;
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,37 @@
+namespace RedisLocking.Core.Threads;
+
+/// <summary>Calls back once after a time span. By the injected clock it is never early, and the span can be of any length.</summary>
+internal sealed class Alarm : IDisposable
+{
+    // The limit of a timer is 49 days. A timer below its resolution could fire early again and again.
+    private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(1);
+    private static readonly TimeSpan ShortestTimer = TimeSpan.FromMilliseconds(1);
+
+    private readonly TimeProvider _time;
+    private readonly long _since;
+    private readonly TimeSpan _span;
+    private readonly Action _callback;
+    private readonly ITimer _timer;
+
+    public Alarm(TimeProvider time, long since, TimeSpan span, Action callback)
+    {
+        _time = time;
+        _since = since;
+        _span = span;
+        _callback = callback;
+        _timer = ThreadTimer.Create(time, static alarm => ((Alarm)alarm!).CallBackOrWait(), this);
+    }
+
+    public void Start() => CallBackOrWait();
+
+    public void Dispose() => _timer.Dispose();
+
+    private void CallBackOrWait()
+    {
+        var remaining = _span - _time.GetElapsedTime(_since);
+        if (remaining <= TimeSpan.Zero)
+            _callback();
+        else
+            _timer.Change(TimeSpan.FromTicks(Math.Clamp(remaining.Ticks, ShortestTimer.Ticks, LongestTimer.Ticks)), Timeout.InfiniteTimeSpan);
+    }
+}

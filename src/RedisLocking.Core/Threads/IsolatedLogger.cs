@@ -1,0 +1,64 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace RedisLocking.Core.Threads;
+
+/// <summary>
+/// Stands before the application's logger, which may be slow, block or throw. Lines of <see cref="TimeCritical"/> threads go
+/// through a queue. Other lines are written at once, so that they have the scopes of their caller.
+/// </summary>
+internal sealed partial class IsolatedLogger : ILogger
+{
+    private readonly ILogger _inner;
+    private readonly TelemetryQueue _queue;
+
+    public IsolatedLogger(ILogger? inner)
+    {
+        _inner = inner ?? NullLogger.Instance;
+        _queue = new TelemetryQueue(count => LinesDropped(this, count));
+    }
+
+    /// <inheritdoc cref="TelemetryQueue.EmptiedAsync"/>
+    public Task FlushAsync() => _queue.EmptiedAsync();
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => _inner.BeginScope(state);
+
+    public bool IsEnabled(LogLevel logLevel)
+    {
+        try
+        {
+            // A filter is code of the application too, so the queue asks it.
+            return _inner is not NullLogger && (TimeCritical.IsActive || _inner.IsEnabled(logLevel));
+        }
+        catch (Exception error)
+        {
+            ApplicationErrors.Report(error);
+            return false;
+        }
+    }
+
+    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        try
+        {
+            if (TimeCritical.IsActive)
+                LogLater(logLevel, eventId, state, exception, formatter);
+            else
+                _inner.Log(logLevel, eventId, state, exception, formatter);
+        }
+        catch (Exception error)
+        {
+            ApplicationErrors.Report(error);
+        }
+    }
+
+    private void LogLater<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => _queue.Add(() =>
+    {
+        if (IsEnabled(logLevel))
+            Log(logLevel, eventId, state, exception, formatter);
+    });
+
+    [LoggerMessage(21, LogLevel.Warning, "{Count} log lines were dropped, because the logger did not keep up")]
+    private static partial void LinesDropped(ILogger logger, long count);
+}

@@ -1,0 +1,80 @@
+namespace RedisLocking.Core.Threads;
+
+/// <summary>The thread on which every <see cref="ThreadTimer"/> fires. It starts when the first timer is set.</summary>
+internal static class TimerThread
+{
+    private static readonly object Gate = new();
+    private static readonly long Start = TimeProvider.System.GetTimestamp();
+    private static readonly SortedSet<ThreadTimer> Armed = new(Comparer<ThreadTimer>.Create(static (one, other) =>
+        one.Due == other.Due ? one.Number.CompareTo(other.Number) : Nullable.Compare(one.Due, other.Due)));
+
+    private static long _lastNumber;
+    private static bool _isStarted;
+    private static TimeSpan _sleepsUntil;
+
+    private static TimeSpan Now => TimeProvider.System.GetElapsedTime(Start);
+
+    public static long NextNumber() => Interlocked.Increment(ref _lastNumber);
+
+    /// <summary>Sets the timer to fire after this time, and replaces its previous time. An infinite time stops it.</summary>
+    public static void Arm(ThreadTimer timer, TimeSpan dueTime)
+    {
+        lock (Gate)
+        {
+            if (timer.Due is not null)
+                Armed.Remove(timer);
+            timer.Due = dueTime == Timeout.InfiniteTimeSpan ? null : Now + dueTime;
+            if (timer.Due is not { } due)
+                return;
+
+            Armed.Add(timer);
+            if (!_isStarted)
+                StartThread_NeedsGate();
+            else if (due < _sleepsUntil)
+                Monitor.Pulse(Gate);
+        }
+    }
+
+    private static void StartThread_NeedsGate()
+    {
+        new Thread(Run) { IsBackground = true, Name = "RedisLocking timers" }.UnsafeStart();
+        _isStarted = true;
+    }
+
+    private static void Run()
+    {
+        using var critical = TimeCritical.Enter();
+        while (true)
+            WaitForNext().Ring();
+    }
+
+    private static ThreadTimer WaitForNext()
+    {
+        lock (Gate)
+        {
+            while (true)
+            {
+                var now = Now;
+                var next = Armed.Min;
+                if (next?.Due <= now)
+                {
+                    Armed.Remove(next);
+                    next.Due = null;
+                    return next;
+                }
+
+                Sleep_NeedsGate(next?.Due, now);
+            }
+        }
+    }
+
+    private static void Sleep_NeedsGate(TimeSpan? until, TimeSpan now)
+    {
+        _sleepsUntil = until ?? TimeSpan.MaxValue;
+        var milliseconds = until is { } due ? (int)Math.Min(Math.Ceiling((due - now).TotalMilliseconds), int.MaxValue) : Timeout.Infinite;
+        Monitor.Wait(Gate, milliseconds);
+
+        // The thread is awake and checks all timers before it sleeps again.
+        _sleepsUntil = TimeSpan.Zero;
+    }
+}

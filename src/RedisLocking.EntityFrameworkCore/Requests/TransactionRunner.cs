@@ -1,0 +1,84 @@
+using System.Runtime.ExceptionServices;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
+using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.Tables;
+using RedisLocking.EntityFrameworkCore.Tracking;
+
+namespace RedisLocking.EntityFrameworkCore.Requests;
+
+/// <summary>Begins or joins the transaction of a fenced handler, and leaves nothing of it in the database or the context unless it commits.</summary>
+internal static class TransactionRunner
+{
+    /// <param name="context">The context of the request's scope.</param>
+    /// <param name="idleLimit">The option of that name.</param>
+    /// <param name="work">Guards the transaction, calls the handler, and commits.</param>
+    /// <param name="cancellationToken">Cancels the begin.</param>
+    public static async Task<TResult> RunAsync<TResult>(
+        DbContext context, TimeSpan? idleLimit, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken)
+    {
+        var (manager, tables) = (ContextSetUp.ManagerOf(context), LockingTables.Of(context));
+        if (TransactionWatch.Find(context) is { HasHandler: true })
+            throw new InvalidOperationException($"Two fenced handlers use one {context.GetType().Name} at the same time. Give each its own scope, and register the context as scoped.");
+
+        var before = TrackedEntities.Objects(context.ChangeTracker.Entries());
+        var own = manager.CurrentTransaction is null && Transaction.Current is null ? await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false) : null;
+        var watch = TransactionWatch.Start(context);
+        var transaction = new HandlerTransaction(watch, own);
+        (watch.HasHandler, watch.HasUndoneWrites, watch.IdleLimit) = (true, false, idleLimit);
+        try
+        {
+            using var flow = new FencedFlow(watch);
+            await transaction.BeginAsync(cancellationToken).ConfigureAwait(false);
+            var result = await new RunOnce(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
+            if (!transaction.HasCommitted && watch.Writes.Any)
+                RunningRequest.Innermost?.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
+            return result;
+        }
+        catch (Exception failure) when (watch is { HasHandler: true, IsDisconnected: true, Passed.First: { } lease } && Outages.Find(failure) is { } outage)
+        {
+            // The commit was not sent, so the caller may repeat the request.
+            throw new LockUnavailableException(lease.Name, $"The transaction under lock '{lease.Name}' has lost its connection, and nothing is committed: {outage.Message}", failure);
+        }
+        finally
+        {
+            await transaction.EndAsync().ConfigureAwait(false);
+            if (!transaction.HasCommitted || watch.HasUndoneWrites)
+                await RestoreAsync(context, transaction.HasCommitted ? null : before).ConfigureAwait(false);
+        }
+    }
+
+    // A retrying strategy may repeat the begin, because nothing has run yet.
+    private static async Task<IDbContextTransaction> BeginAsync(DbContext context, LockingTables tables, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await context.Database.BeginTransactionAsync(tables.Provider.IsolationLevel, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (Outages.Find(failure) is { } outage && outage != failure)
+        {
+            ExceptionDispatchInfo.Throw(outage);
+            throw;
+        }
+    }
+
+    // The caller may still hold the entities from before, so they stay tracked. A failure here must not hide the outcome of the handler.
+    private static async Task RestoreAsync(DbContext context, HashSet<object>? only)
+    {
+        try
+        {
+            if (only is { Count: 0 })
+                context.ChangeTracker.Clear();
+            else
+                await new RunOnce(context).ExecuteAsync(() => TrackedEntities.ReloadAsync(context, only, CancellationToken.None)).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not ObjectDisposedException)
+        {
+            context.ChangeTracker.Clear();
+        }
+    }
+}

@@ -1,0 +1,35 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Locks.Jobs;
+using RedisLocking.Diagnostics;
+
+namespace RedisLocking.Jobs;
+
+/// <summary>Logs a changed schedule, and other applications and schedules that use the name of a job.</summary>
+internal sealed class ClaimReporter(LockName job, JobScheduler own, TimeProvider time, ILogger logger)
+{
+    /// <summary>A server sees a clash in each round, which can be every second.</summary>
+    private static readonly TimeSpan Repetition = TimeSpan.FromHours(1);
+
+    private long? _applicationReported;
+    private long? _scheduleReported;
+
+    public void Report(ClaimStep step)
+    {
+        if (step.FormerSchedule is { } former)
+            logger.JobIsRescheduled(job, former, own.Schedule);
+        if (step.Dropped is { } dropped)
+            logger.JobDrops(job, dropped);
+        if (step.OtherApplication is { } application && TakeTurn(ref _applicationReported))
+            logger.JobHasTwoApplications(job, JobSchedulers.NameOf(own), JobSchedulers.NameOf(application));
+        if (step.OtherSchedule is { } schedule && TakeTurn(ref _scheduleReported))
+            logger.JobHasTwoSchedules(job, own.Schedule, schedule);
+    }
+
+    private bool TakeTurn(ref long? reported)
+    {
+        if (reported is { } last && time.GetElapsedTime(last) < Repetition)
+            return false;
+        reported = time.GetTimestamp();
+        return true;
+    }
+}

@@ -1,0 +1,83 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.Diagnostics;
+using RedisLocking.Lifetimes;
+
+namespace RedisLocking.Jobs;
+
+/// <summary>Runs the application's work for one call of a cron job, and warns if it is late, hangs or ignores its cancellation.</summary>
+/// <param name="job">The job.</param>
+/// <param name="storeNow">The store's clock when this object was created.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">The logger.</param>
+internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProvider time, ILogger logger)
+{
+    /// <summary>How long work may go on after its lease is lost, before the schedule goes on without it.</summary>
+    private static readonly TimeSpan TimeToStop = TimeSpan.FromSeconds(30);
+
+    /// <summary>How often a run is checked for holding up the schedule. A shorter run that does so shows in the warnings about skips.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
+
+    private readonly long _created = time.GetTimestamp();
+
+    /// <summary>The exception of the work, which is logged already.</summary>
+    public Exception? Failure { get; private set; }
+
+    private DateTimeOffset Now => storeNow + time.GetElapsedTime(_created);
+
+    public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
+    {
+        logger.JobStarts(job.Name, run.Occurrence, run.Attempt, run.FencingToken);
+        if (job.Options.MissedRuns == MissedRuns.Skip && Now - run.Occurrence > CronPlanner.Grace)
+            logger.JobStartsLate(job.Name, run.Occurrence, Rounded(Now - run.Occurrence));
+        try
+        {
+            await WorkAsync(run, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
+        {
+            Failure = failure;
+            logger.JobFailed(failure, job.Name, run.Occurrence, run.Attempt, job.Options.MaxAttempts);
+
+            // The delay passes under the lease, because the waiting servers would otherwise use up all attempts at once.
+            if (run.Attempt < job.Options.MaxAttempts)
+                await Task.Delay(job.Options.RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        if (cancellationToken.IsCancellationRequested && !run.Lease.Lost.IsCancellationRequested)
+            logger.JobReturnedAfterCancellation(job.Name, run.Occurrence);
+    }
+
+    private static TimeSpan Rounded(TimeSpan span) => TimeSpan.FromSeconds((long)span.TotalSeconds);
+
+    // Work that hangs and ignores its token must not stop the schedule for good.
+    private async Task WorkAsync(JobRun run, CancellationToken cancellationToken)
+    {
+        using var hanging = WatchForHang(run.Occurrence);
+        using var ignoring = new StopReminder(() => logger.JobIgnoresCancellation(job.Name, run.Occurrence, StopReminder.Patience), time, cancellationToken);
+        var running = Task.Run(() => job.Work.RunAsync(run, cancellationToken), CancellationToken.None);
+        await running.WaitAsync(run.Lease.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await running.WaitAsync(TimeToStop, time, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        if (!running.IsCompleted)
+            throw new LockLostException(job.Name, $"The lease of job '{job.Name}' is lost, but its work ignores the cancellation and still runs.");
+        await running.ConfigureAwait(false);
+    }
+
+    /// <summary>Warns when the run lasts beyond the next occurrence, and again each time that it has lasted twice as long.</summary>
+    private ITimer WatchForHang(DateTimeOffset occurrence)
+    {
+        var began = Now;
+        var next = job.Schedule.After(began);
+        var limit = next - began;
+        return time.CreateTimer(_ => Check(Now - began), state: null, CheckInterval, CheckInterval);
+
+        void Check(TimeSpan lasted)
+        {
+            if (lasted < limit)
+                return;
+            limit = lasted * 2;
+            logger.JobHoldsUpSchedule(job.Name, occurrence, Rounded(lasted), next);
+        }
+    }
+}
