@@ -1,13 +1,14 @@
 """Takes a lock, although any request or answer can be lost.
 
 A request is open until the service has told its outcome. An open request is repeated with its Idempotency-Key, so a
-grant whose answer was lost is found again, and is either used or released.
+grant whose answer was lost is found again, and is either used or withdrawn.
 """
 
 import contextlib
 import re
 import time
 import uuid
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 
 from ._answer import Answer
@@ -23,6 +24,18 @@ _SHORT_WAIT = 1.0
 # The service takes a waiter out of the queue a moment after its connection has closed.
 _WITHDRAWAL_PAUSE = 0.1
 
+# A request that is repeated only to find its grant waits anew if its record has just been removed.
+_LONGEST_REPETITION = 1.0
+
+
+@dataclass(frozen=True)
+class Stay:
+    """How long a caller keeps its socket while other callers of the process need one."""
+
+    longest_request: float
+    # Asked after each conflict. True ends the wait with that conflict.
+    is_over: Callable[[], bool]
+
 
 @dataclass(eq=False)
 class _Request:
@@ -33,20 +46,32 @@ class _Request:
 
 
 class Acquisition:
-    def __init__(self, service: Service, terms: Terms, stop: Stop) -> None:
+    def __init__(self, service: Service, terms: Terms, stay: Stay, stop: Stop) -> None:
         self._service = service
         self._terms = terms
+        self._stay = stay
         self._stop = stop
         self._deadline = time.monotonic() + terms.wait
         self._open: list[_Request] = []
+        self._doubts_name = terms.has_fragile_name
 
     def run(self) -> Grant:
         try:
             return self._repeat()
         except BaseException as error:
             # A failure has used up its time. A cancellation has not.
-            self._withdraw(patience=0 if isinstance(error, LockError) else self._service.timeout)
+            self.withdraw(patience=0 if isinstance(error, LockError) else self._service.timeout)
             raise
+
+    def withdraw(self, patience: float) -> None:
+        """Frees what the open requests were granted. What stays unknown ends by its TTL."""
+        deadline = time.monotonic() + patience
+        while True:
+            for request in list(self._open):
+                self._give_back(request, deadline - time.monotonic())
+            if not self._open or time.monotonic() >= deadline:
+                return
+            time.sleep(_WITHDRAWAL_PAUSE)
 
     def _repeat(self) -> Grant:
         name = self._terms.name
@@ -69,15 +94,17 @@ class Acquisition:
             if pause >= self._left() + self._service.timeout:
                 raise failure
             sleep(pause, self._stop)
+            if isinstance(failure, LockConflictError) and not self._open and self._stay.is_over():
+                raise failure
 
     def _attempt(self) -> Grant | None:
         """Returns None if somebody else holds the lock."""
         for request in list(self._open):
-            if grant := self._follow_up(request, self._terms, self._stop):
+            if grant := self._follow_up(request, self._terms, self._service.timeout, self._stop):
                 return self._confirm(request, grant)
 
         # A request that is still in progress may have died with its server, so a new one asks beside it.
-        wait = min(max(self._left(), 0), self._service.max_wait)
+        wait = min(max(self._left(), 0), self._service.max_wait, self._stay.longest_request)
         request = _Request(min(wait, _SHORT_WAIT) if self._open else wait)
         self._open.append(request)
         answer = self._service.acquire(
@@ -89,9 +116,14 @@ class Acquisition:
             return self._attempt()
         if grant := self._record(request, answer):
             return self._confirm(request, grant)
-        return None if answer.problem == "conflict" else self._service.reject(answer)
+        if answer.problem != "conflict":
+            self._service.reject(answer)
+        if self._doubts_name:  # A conflict does not say which lock is held.
+            self._check_name(self._service.echo_name(self._terms, self._stop) or self._terms.name)
+            self._doubts_name = False
+        return None
 
-    def _follow_up(self, request: _Request, probe: Terms, stop: Stop) -> Grant | None:
+    def _follow_up(self, request: _Request, probe: Terms, timeout: float, stop: Stop) -> Grant | None:
         """Asks for the outcome of an open request.
 
         If the service has no record of the key, the same body would start the whole wait again. So the key is first
@@ -101,18 +133,21 @@ class Acquisition:
             return request.grant
         answer = self._service.acquire(probe, request.key, 0, self._service.timeout, stop)
         if answer.problem == "idempotency-mismatch":
-            answer = self._service.acquire(self._terms, request.key, request.wait, self._service.timeout, stop)
+            answer = self._service.acquire(self._terms, request.key, request.wait, timeout, stop)
         return self._record(request, answer)
 
     def _record(self, request: _Request, answer: Answer) -> Grant | None:
         handle, token, expiry = answer.text("lease"), answer.number("token"), answer.expiry(self._terms.ttl)
         if answer.status == 201 and re.fullmatch(r"[A-Za-z0-9_-]+", handle) and isinstance(token, int) and expiry:
-            request.grant = Grant(handle, token, expiry)
+            request.grant = Grant(handle, answer.text("name"), token, expiry)
         elif answer.problem in ("conflict", "lease-gone"):
             self._open.remove(request)
         elif answer.problem == "request-in-progress":
             if time.monotonic() > request.began + request.wait + self._service.timeout:
                 self._open.remove(request)  # Its wait is over, so only the record of a dead server is left.
+        elif self._terms.has_fragile_name and (answer.problem == "not-found" or answer.status == 405):
+            self._open.remove(request)
+            raise self._changed_name(f"got no request for the lock {self._terms.name!r}")
         else:
             try:
                 self._service.reject(answer)
@@ -122,7 +157,8 @@ class Acquisition:
         return request.grant
 
     def _confirm(self, request: _Request, grant: Grant) -> Grant:
-        """Makes sure that the block begins with one lease, and with most of its TTL."""
+        """Makes sure that the block begins with one lease, of the right lock, and with most of its TTL."""
+        self._check_name(grant.name)
         for other in [one for one in self._open if one is not request]:
             self._give_back(other, patience=0)
 
@@ -133,25 +169,32 @@ class Acquisition:
                 self._open.remove(request)
             if expiry is None or expiry.left() <= 0:
                 raise TransientError("the answer of the service took longer than the TTL")
-            return Grant(grant.handle, grant.token, expiry)
+            return replace(grant, expiry=expiry)
         return grant
 
-    def _withdraw(self, patience: float) -> None:
-        """Releases what the open requests were granted. What stays unknown ends by its TTL."""
-        deadline = time.monotonic() + patience
-        while True:
-            for request in list(self._open):
-                self._give_back(request, deadline - time.monotonic())
-            if not self._open or time.monotonic() >= deadline:
-                return
-            time.sleep(_WITHDRAWAL_PAUSE)
+    def _check_name(self, name: str) -> None:
+        if name != self._terms.name:
+            raise self._changed_name(f"got the name {name!r} in place of {self._terms.name!r}")
+
+    def _changed_name(self, what: str) -> LockUsageError:
+        return LockUsageError(
+            f"{self._service.url} {what}, because a proxy changes the path. Let the proxy pass the path on unchanged."
+        )
 
     def _give_back(self, request: _Request, patience: float) -> None:
         with contextlib.suppress(TransientError, LockUsageError):
-            # If the request never arrived, this one takes the lock, which must not stay taken for work that never ran.
-            if grant := self._follow_up(request, replace(self._terms, min_hold=None), Stop()):
-                self._service.release(self._terms.name, grant.handle, patience)
+            if self._service.withdraw(request.key):
                 self._open.remove(request)
+            else:
+                self._give_back_by_repetition(request, patience)
+
+    def _give_back_by_repetition(self, request: _Request, patience: float) -> None:
+        """The released versions of the service have no withdrawals."""
+        # If the request never arrived, the probe takes the lock, which must not stay taken for work that never ran.
+        probe = replace(self._terms, min_hold=None)
+        if grant := self._follow_up(request, probe, min(self._service.timeout, _LONGEST_REPETITION), Stop()):
+            self._service.release(self._terms.name, grant.handle, patience)
+            self._open.remove(request)
 
     def _pause_after_conflict(self) -> float:
         """No pause is needed if the next request waits in the service."""

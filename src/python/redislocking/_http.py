@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import os
 import re
 import socket
 import ssl
@@ -13,10 +14,23 @@ from typing import Any
 from urllib.parse import quote, urlsplit
 
 from ._errors import LockUsageError, TransientError
-from ._threads import Stop, StoppedError, in_thread
+from ._threads import NoThreadError, Stop, StoppedError, in_thread
 
 # The service's answers are far smaller. The limit protects against an address that is something else.
 _LARGEST_BODY = 64 * 1024
+
+_open_sockets: set[socket.socket] = set()
+
+
+def _close_inherited_sockets() -> None:
+    """A fork would keep the requests of its parent open, so the service could not tell that a waiter has died."""
+    while _open_sockets:
+        with contextlib.suppress(OSError):
+            os.close(_open_sockets.pop().detach())
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_inherited_sockets)
 
 
 @dataclass(frozen=True)
@@ -55,8 +69,16 @@ class Endpoint:
     ) -> Response:
         """Runs the request on another thread, because a socket's timeout limits neither DNS nor the sum of reads."""
         exchange = _Exchange(self._connection(timeout))
+
+        def run() -> Response:
+            return exchange.run(method, self._base + path, self._headers | headers, body)
+
         try:
-            response = in_thread(lambda: exchange.run(method, self._base + path, self._headers | headers, body))
+            try:
+                response = in_thread(run)
+            except NoThreadError:  # A release or a renewal must not fail for that.
+                stop.add_done_callback(lambda _: exchange.hang_up())
+                return run()
             either: list[Future[Any]] = [response, stop]
             futures.wait(either, timeout, futures.FIRST_COMPLETED)
             if response.done():
@@ -93,13 +115,17 @@ class _Exchange:
             with self._gate:
                 if self._is_hung_up:
                     raise ConnectionAbortedError
-                self._socket = connection.sock
-            connection.request(method, path, body, headers)
-            with connection.getresponse() as response:
-                content = response.read(_LARGEST_BODY)
-                if response.length and len(content) < _LARGEST_BODY:
-                    raise http.client.IncompleteRead(b"")
-                return Response(response.status, response.getheader("Retry-After", ""), content)
+                self._socket = sock = connection.sock
+            _open_sockets.add(sock)
+            try:
+                connection.request(method, path, body, headers)
+                with connection.getresponse() as response:
+                    content = response.read(_LARGEST_BODY)
+                    if response.length and len(content) < _LARGEST_BODY:
+                        raise http.client.IncompleteRead(b"")
+                    return Response(response.status, response.getheader("Retry-After", ""), content)
+            finally:
+                _open_sockets.discard(sock)
 
     def hang_up(self) -> None:
         with self._gate, contextlib.suppress(OSError):

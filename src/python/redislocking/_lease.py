@@ -1,18 +1,22 @@
 """A held lock, and the thread that renews it."""
 
+import os
+import sys
 import threading
 import time
 from collections.abc import Callable
 from concurrent import futures
 from dataclasses import dataclass, field
 
+from . import _rooms
 from ._errors import LockLostError, LockUsageError, TransientError
 from ._expiry import LONGEST_SLEEP, Expiry
 from ._service import Service
-from ._threads import Stop, StoppedError, in_thread, sleep
+from ._threads import NoThreadError, Stop, StoppedError, in_thread, sleep
 
 _TAKEN_AWAY = "it was taken away, or its TTL has passed"
 _NO_ATTEMPT = "the process was paused or too busy"
+_FORKED = "this process is a fork, and only the process that took the lease renews it"
 
 # Less than the smallest margin of an expiry.
 _SHORTEST_ATTEMPT = 0.005
@@ -21,6 +25,7 @@ _SHORTEST_ATTEMPT = 0.005
 @dataclass(frozen=True)
 class Grant:
     handle: str = field(repr=False)
+    name: str
     token: int
     expiry: Expiry
 
@@ -37,6 +42,7 @@ class Lease:
         self._gate = threading.Lock()
         self._why_ended: str | None = None
         self._ended = Stop()
+        self._pid = os.getpid()
 
     def __repr__(self) -> str:
         return f"Lease(name={self._name!r}, token={self.token})"
@@ -55,7 +61,7 @@ class Lease:
     def is_held(self) -> bool:
         """Whether the lease can still be relied on. It reads the clock and sends no request. False is final."""
         if self._expiry.left() <= 0:
-            self._end(f"it was not renewed within its TTL: {self._last_failure}")
+            self._end(f"it was not renewed within its TTL: {_FORKED if self._is_in_fork() else self._last_failure}")
         return self._why_ended is None
 
     def raise_if_lost(self) -> None:
@@ -67,11 +73,18 @@ class Lease:
         """Like time.sleep, but raises LockLostError as soon as the lease is lost."""
         deadline = time.monotonic() + seconds
         while self.is_held and (left := deadline - time.monotonic()) > 0:
-            futures.wait([self._ended], min(left, LONGEST_SLEEP))
+            if self._has_no_threads():
+                time.sleep(max(min(left, LONGEST_SLEEP, self._expiry.left()), 0))
+            else:
+                futures.wait([self._ended], max(min(left, LONGEST_SLEEP, self._expiry.left()), 0))
         self.raise_if_lost()
 
     def _start(self) -> None:
-        in_thread(self._keep)
+        try:
+            in_thread(self._keep)
+        except NoThreadError as error:
+            self._last_failure = str(error)
+            raise
 
     def _on_end(self, callback: Callable[[], object]) -> None:
         self._ended.add_done_callback(lambda _: callback())
@@ -79,12 +92,22 @@ class Lease:
     def _release(self) -> LockLostError | None:
         """Returns the loss, if the lease ended before this call."""
         was_held = self.is_held and self._end("its block has ended")
-        # Repetitions end before the lease does, so that its expiry is not mistaken for a loss.
-        patience = min(self._expiry.left(), 2 * self._service.timeout)
-        was_there = self._service.release(self._name, self._grant.handle, patience)
+        was_there = self._is_in_fork() or self._release_in_turn()
         if not was_held:
             return self._loss(self._why_ended)
         return None if was_there else self._loss(_TAKEN_AWAY)
+
+    def _release_in_turn(self) -> bool:
+        if self._has_no_threads():
+            return self._send_release()
+        with _rooms.releases.enter(self._service.url) as ticket:
+            futures.wait([ticket], max(min(self._expiry.left() / 2, self._service.timeout), 0))
+            return self._send_release()
+
+    def _send_release(self) -> bool:
+        # Repetitions end before the lease does, so that its expiry is not mistaken for a loss.
+        patience = min(self._expiry.left(), 2 * self._service.timeout)
+        return self._service.release(self._name, self._grant.handle, patience)
 
     def _keep(self) -> None:
         try:
@@ -117,12 +140,26 @@ class Lease:
 
     def _end(self, why: str) -> bool:
         """Returns False if the lease had already ended."""
+        if self._has_no_threads():
+            return self._note_end(why)
         with self._gate:
-            if self._why_ended is not None:
-                return False
-            self._why_ended = why
-        self._ended.set_result(None)
+            is_first = self._note_end(why)
+        if is_first:
+            self._ended.set_result(None)
+        return is_first
+
+    def _note_end(self, why: str) -> bool:
+        if self._why_ended is not None:
+            return False
+        self._why_ended = why
         return True
+
+    def _is_in_fork(self) -> bool:
+        return os.getpid() != self._pid
+
+    def _has_no_threads(self) -> bool:
+        """Whether the other threads are gone. Any lock that they held then stays taken."""
+        return self._is_in_fork() or sys.is_finalizing()
 
     def _loss(self, why: str | None) -> LockLostError:
         return LockLostError(f"Lock {self._name!r} is lost: {why}.")

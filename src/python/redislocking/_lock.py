@@ -4,78 +4,77 @@ import asyncio
 import contextlib
 import sys
 import threading
-from concurrent.futures import Future
+from collections.abc import Callable
 from types import TracebackType
 
-from ._acquisition import Acquisition
+from ._callers import CallingTask, CallingThread
 from ._errors import LockLostError, LockUsageError
 from ._lease import Lease
 from ._service import Service
 from ._terms import Terms
-from ._threads import Stop, in_thread
+from ._threads import finish_in_thread
+from ._waiting import Wait
 
 
 class Lock:
-    """Holds a lock for one `with` or `async with` block. LockClient.lock creates it."""
+    """Holds a lock for one `with` or `async with` block, or from acquire to release. LockClient.lock creates it."""
 
-    _lease: Lease
     _interruption: "_Interruption"
 
     def __init__(self, service: Service, terms: Terms) -> None:
         self._service = service
         self._terms = terms
         self._entered = threading.Lock()
+        self._released = threading.Lock()
+        self._lease: Lease | None = None
+
+    def acquire(self) -> Lease:
+        """Takes the lock, as the beginning of a `with` block does. The lease is renewed until release is called."""
+        self._enter_once()
+        caller = CallingThread(self._service, self._terms)
+        self._lease = caller.run(Wait(self._service, self._terms, caller).run())
+        return self._lease
+
+    def release(self) -> None:
+        """Raises LockLostError if the lease was lost, as the end of a block does. A second call does nothing."""
+        _raise_loss(self._release(), None)
 
     def __enter__(self) -> Lease:
-        self._enter_once()
-        return self._acquire(Stop())
+        return self.acquire()
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
     ) -> None:
-        _raise_loss(self._lease._release(), error)
+        _raise_loss(self._release(), error)
 
     async def __aenter__(self) -> Lease:
         self._enter_once()
-        stop = Stop()
-        acquiring = in_thread(lambda: self._acquire(stop))
-        try:
-            lease = await asyncio.wrap_future(acquiring)
-        except asyncio.CancelledError:
-            stop.set_result(None)
-            # This thread is no daemon, so it finishes after a second cancellation too.
-            await asyncio.wrap_future(in_thread(lambda: _give_back(acquiring), daemon=False))
-            raise
-        self._interruption = _Interruption(lease)
-        return lease
+        self._lease = await Wait(self._service, self._terms, CallingTask(self._service, self._terms)).run()
+        self._interruption = _Interruption(self._lease, self._released.locked)
+        return self._lease
 
     async def __aexit__(
         self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
     ) -> None:
         is_own_cancellation = self._interruption.end() and isinstance(error, asyncio.CancelledError)
-        loss = await asyncio.wrap_future(in_thread(self._lease._release, daemon=False))
-        _raise_loss(loss, None if is_own_cancellation else error)
+        _raise_loss(await finish_in_thread(self._release), None if is_own_cancellation else error)
 
     def _enter_once(self) -> None:
         # A second block would overwrite the lease of the first.
         if not self._entered.acquire(blocking=False):
             raise LockUsageError("This object has already been used. Call client.lock(...) for each block.")
 
-    def _acquire(self, stop: Stop) -> Lease:
-        grant = Acquisition(self._service, self._terms, stop).run()
-        self._lease = Lease(self._service, self._terms.name, grant)
-        try:
-            self._lease._start()
-        except BaseException:  # After ^C in this moment, no block would ever end the renewals.
-            self._lease._release()
-            raise
-        return self._lease
+    def _release(self) -> LockLostError | None:
+        if self._lease is None:
+            raise LockUsageError("This object has not taken its lock.")
+        return self._lease._release() if self._released.acquire(blocking=False) else None
 
 
 class _Interruption:
     """Cancels the current task when its lease is lost, as asyncio.timeout does when its time is over."""
 
-    def __init__(self, lease: Lease) -> None:
+    def __init__(self, lease: Lease, is_released: Callable[[], bool]) -> None:
+        self._is_released = is_released
         self._loop = asyncio.get_running_loop()
         self._task = asyncio.current_task()
         self._has_cancelled = False
@@ -95,13 +94,8 @@ class _Interruption:
             self._loop.call_soon_threadsafe(self._cancel)
 
     def _cancel(self) -> None:
-        if self._task:
+        if self._task and not self._is_released():
             self._has_cancelled = self._task.cancel()
-
-
-def _give_back(acquiring: Future[Lease]) -> None:
-    if acquiring.exception() is None:
-        acquiring.result()._release()
 
 
 def _raise_loss(loss: LockLostError | None, error: BaseException | None) -> None:

@@ -1,4 +1,4 @@
-"""The three calls of the lock service."""
+"""The calls of the lock service."""
 
 import json
 import time
@@ -12,17 +12,34 @@ from ._http import Endpoint
 from ._terms import Terms
 from ._threads import Stop
 
+# Repeats the name, so that the service can restore it if a proxy has changed the path.
+_NAME = "RedisLocking-Name"
+
 
 class Service:
     def __init__(self, endpoint: Endpoint, timeout: float) -> None:
         self._endpoint = endpoint
+        self.url = endpoint.url
         self.timeout = timeout
         # The default of Service:MaxWait, until the service names a smaller limit.
         self.max_wait = 60.0
 
     def acquire(self, terms: Terms, key: str, wait: float, timeout: float, stop: Stop) -> Answer:
-        headers = {"Idempotency-Key": key, "Content-Type": "application/json"}
-        return self._call("POST", terms.path, headers, json.dumps(terms.body(wait)).encode(), timeout, stop)
+        headers = {"Idempotency-Key": key, "Content-Type": "application/json", _NAME: terms.encoded_name}
+        body = json.dumps(terms.body(wait)).encode()
+        return self._call("POST", f"/v1/locks/{terms.encoded_name}", headers, body, timeout, stop)
+
+    def withdraw(self, key: str) -> bool:
+        """Makes sure that a request holds nothing. Returns False if the service has no withdrawals."""
+        answer = self._call("DELETE", "/v1/request", {"Idempotency-Key": key}, None, self.timeout, Stop())
+        if answer.status in (408, 409, 429) or answer.status >= 500:
+            self.reject(answer)
+        return answer.status == 204
+
+    def echo_name(self, terms: Terms, stop: Stop) -> str:
+        """The name as the service gets it, or nothing. To read the job with this name changes nothing."""
+        headers = {_NAME: terms.encoded_name}
+        return self._call("GET", f"/v1/jobs/{terms.encoded_name}", headers, None, self.timeout, stop).text("name")
 
     def renew(self, handle: str, ttl: float, timeout: float, stop: Stop) -> Expiry | None:
         """Returns None if the lease has ended."""
@@ -50,7 +67,7 @@ class Service:
 
     def reject(self, answer: Answer) -> NoReturn:
         """Raises the error for an answer that the caller cannot use."""
-        reason = f"{self._endpoint.url} {answer.describe()}"
+        reason = f"{self.url} {answer.describe()}"
         # Some proxies answer 404 while no server is ready.
         if answer.status < 300 or answer.status >= 500 or answer.status in (404, 408, 409, 410, 429):
             raise TransientError(reason, answer.retry_after)

@@ -1,6 +1,7 @@
 """What a caller asks for. The service checks the ranges and names them in its answer."""
 
 import os
+import re
 import socket
 from dataclasses import dataclass
 from datetime import timedelta
@@ -9,6 +10,9 @@ from urllib.parse import quote
 from ._errors import LockUsageError
 
 _LONGEST_NAME = 1024
+
+# An empty segment, a segment of dots, or a character that changes its meaning when a path is decoded.
+_FRAGILE = re.compile(r"(^|/)\.{0,2}/|/\.{1,2}$|[%?#;\\\x00-\x1f]")
 
 
 @dataclass(frozen=True)
@@ -32,8 +36,13 @@ class Terms:
             raise LockUsageError("A URL cannot carry the name '.' or '..', or a name with the character NUL.")
 
     @property
-    def path(self) -> str:
-        return "/v1/locks/" + quote(self.name, safe="")
+    def encoded_name(self) -> str:
+        return quote(self.name, safe="")
+
+    @property
+    def has_fragile_name(self) -> bool:
+        """Whether a proxy that takes a base path off may change the name."""
+        return _FRAGILE.search(self.name) is not None
 
     def body(self, wait: float) -> dict[str, object]:
         members = {

@@ -1,5 +1,7 @@
 """Threads whose results can be awaited with a timeout, together with a signal to stop."""
 
+import asyncio
+import sys
 import threading
 from collections.abc import Callable
 from concurrent import futures
@@ -16,8 +18,17 @@ class StoppedError(Exception):
     """The operation was told to stop."""
 
 
+class NoThreadError(Exception):
+    """The interpreter is ending, or the process has reached its limit of threads."""
+
+    def __init__(self) -> None:
+        super().__init__("no thread can be started")
+
+
 def in_thread(work: Callable[[], T], *, daemon: bool = True) -> Future[T]:
     """Starts the work on a new thread. A pool could be full, and would then delay a renewal."""
+    if sys.is_finalizing():  # Before Python 3.12, the start would never return.
+        raise NoThreadError
     result: Future[T] = Future()
     result.set_running_or_notify_cancel()
 
@@ -27,8 +38,20 @@ def in_thread(work: Callable[[], T], *, daemon: bool = True) -> Future[T]:
         except BaseException as error:
             result.set_exception(error)
 
-    threading.Thread(target=run, name="redislocking", daemon=daemon).start()
+    try:
+        threading.Thread(target=run, name="redislocking", daemon=daemon).start()
+    except RuntimeError:
+        raise NoThreadError from None
     return result
+
+
+async def finish_in_thread(cleanup: Callable[[], T]) -> T:
+    """The cleanup is finished after a cancellation too. Without a thread, it blocks the event loop."""
+    try:
+        finishing = in_thread(cleanup, daemon=False)
+    except NoThreadError:
+        return cleanup()
+    return await asyncio.wrap_future(finishing)
 
 
 def sleep(seconds: float, stop: Stop) -> None:

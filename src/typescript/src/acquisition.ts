@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Answer } from "./answer.js";
-import { isFailedRequest, LockConflictError, LockUnavailableError, TransientError, warn } from "./errors.js";
+import { isFailedRequest, LockConflictError, LockUnavailableError, LockUsageError, TransientError, warn } from "./errors.js";
 import type { Grant, Service } from "./service.js";
 import { sleep } from "./sleep.js";
 import type { Terms } from "./terms.js";
@@ -10,6 +10,16 @@ const shortWaitMs = 1000;
 
 /** The service takes a waiter out of the queue a moment after its connection has closed. */
 const withdrawalPauseMs = 100;
+
+/** A request that is repeated only to find its grant waits anew if its record has just been removed. */
+const longestRepetitionMs = 1000;
+
+/** How long a caller keeps its socket while other callers of the process need one. */
+export interface Stay {
+  readonly longestRequestMs: number;
+  /** Asked after each conflict. True ends the wait with that conflict. */
+  readonly isOver: () => boolean;
+}
 
 interface Request {
   readonly key: string;
@@ -22,18 +32,22 @@ interface Request {
  * Takes a lock, although any request or answer can be lost.
  *
  * A request is open until the service has told its outcome. An open request is repeated with its Idempotency-Key, so a
- * grant whose answer was lost is found again, and is either used or released.
+ * grant whose answer was lost is found again, and is either used or withdrawn.
  */
 export class Acquisition {
   readonly #open = new Set<Request>();
   readonly #deadline: number;
+  #doubtsName: boolean;
 
   constructor(
     private readonly service: Service,
     private readonly terms: Terms,
+    waitMs: number,
+    private readonly stay: Stay,
     private readonly signal: AbortSignal | undefined,
   ) {
-    this.#deadline = performance.now() + terms.waitMs;
+    this.#deadline = performance.now() + waitMs;
+    this.#doubtsName = terms.hasFragileName;
   }
 
   async run(): Promise<Grant> {
@@ -75,6 +89,7 @@ export class Acquisition {
       }
       if (pauseMs >= this.#leftMs + this.service.timeoutMs) throw failure;
       await sleep(pauseMs, this.signal);
+      if (failure instanceof LockConflictError && this.#open.size === 0 && this.stay.isOver()) throw failure;
     }
   }
 
@@ -82,12 +97,12 @@ export class Acquisition {
   async #attempt(): Promise<Grant | undefined> {
     const { service, terms, signal } = this;
     for (const request of this.#open) {
-      const grant = await this.#followUp(request, terms, signal);
+      const grant = await this.#followUp(request, terms, service.timeoutMs, signal);
       if (grant) return this.#confirm(request, grant);
     }
 
     // A request that is still in progress may have died with its server, so a new one asks beside it.
-    const waitMs = Math.min(Math.max(this.#leftMs, 0), service.maxWaitMs, this.#open.size ? shortWaitMs : Infinity);
+    const waitMs = Math.min(Math.max(this.#leftMs, 0), service.maxWaitMs, this.#open.size ? shortWaitMs : this.stay.longestRequestMs);
     const request: Request = { key: randomUUID(), waitMs, began: performance.now() };
     this.#open.add(request);
     const answer = await service.acquire(terms, request.key, waitMs, waitMs + service.timeoutMs, signal);
@@ -98,8 +113,12 @@ export class Acquisition {
     }
     const grant = this.#record(request, answer);
     if (grant) return this.#confirm(request, grant);
-    if (answer.problem === "conflict") return undefined;
-    throw service.failureOf(answer);
+    if (answer.problem !== "conflict") throw service.failureOf(answer);
+
+    // A conflict does not say which lock is held.
+    if (this.#doubtsName) this.#checkName((await service.echoName(terms, signal)) || terms.name);
+    this.#doubtsName = false;
+    return undefined;
   }
 
   /**
@@ -108,12 +127,12 @@ export class Acquisition {
    * If the service has no record of the key, the same body would start the whole wait again. So the key is first
    * sent without a wait. The service refuses that as a mismatch exactly if it has a record of the first body.
    */
-  async #followUp(request: Request, probe: Terms, signal?: AbortSignal): Promise<Grant | undefined> {
+  async #followUp(request: Request, probe: Terms, timeoutMs: number, signal?: AbortSignal): Promise<Grant | undefined> {
     if (request.grant) return request.grant;
     const { service, terms } = this;
     let answer = await service.acquire(probe, request.key, 0, service.timeoutMs, signal);
     if (answer.problem === "idempotency-mismatch") {
-      answer = await service.acquire(terms, request.key, request.waitMs, service.timeoutMs, signal);
+      answer = await service.acquire(terms, request.key, request.waitMs, timeoutMs, signal);
     }
     return this.#record(request, answer);
   }
@@ -121,12 +140,15 @@ export class Acquisition {
   #record(request: Request, answer: Answer): Grant | undefined {
     const [handle, token, expiry] = [answer.text("lease"), answer.number("token"), answer.expiry(this.terms.ttlMs)];
     if (answer.status === 201 && /^[\w-]+$/.test(handle) && token !== undefined && expiry) {
-      request.grant = { handle, token, expiry };
+      request.grant = { handle, name: answer.text("name"), token, expiry };
     } else if (answer.problem === "conflict" || answer.problem === "lease-gone") {
       this.#open.delete(request);
     } else if (answer.problem === "request-in-progress") {
       // Once its wait is over, only the record of a dead server is left.
       if (performance.now() > request.began + request.waitMs + this.service.timeoutMs) this.#open.delete(request);
+    } else if (this.terms.hasFragileName && (answer.problem === "not-found" || answer.status === 405)) {
+      this.#open.delete(request);
+      throw this.#changedName(`got no request for the lock ${this.terms.label}`);
     } else {
       const failure = this.service.failureOf(answer);
       if (!(failure instanceof TransientError)) this.#open.delete(request);
@@ -135,8 +157,10 @@ export class Acquisition {
     return request.grant;
   }
 
-  /** Makes sure that the work begins with one lease, an exact token, and most of the TTL. */
+  /** Makes sure that the work begins with one lease of the right lock, an exact token, and most of the TTL. */
   async #confirm(request: Request, grant: Grant): Promise<Grant> {
+    this.#checkName(grant.name);
+
     // The service's tokens are microseconds since 1970, which reach 2^53 in the year 2255.
     if (!Number.isSafeInteger(grant.token)) {
       throw new LockUnavailableError(`Lock ${this.terms.label} is unavailable: its token is above 2^53.`);
@@ -153,7 +177,15 @@ export class Acquisition {
     return { ...grant, expiry };
   }
 
-  /** Releases what the open requests were granted. What stays unknown ends by its TTL. */
+  #checkName(name: string): void {
+    if (name !== this.terms.name) throw this.#changedName(`got the name ${JSON.stringify(name)} in place of ${this.terms.label}`);
+  }
+
+  #changedName(what: string): LockUsageError {
+    return new LockUsageError(`${this.service.url} ${what}, because a proxy changes the path. Let the proxy pass the path on unchanged.`);
+  }
+
+  /** Frees what the open requests were granted. What stays unknown ends by its TTL. */
   async #withdraw(patienceMs: number): Promise<void> {
     const deadline = performance.now() + patienceMs;
     while (true) {
@@ -165,14 +197,21 @@ export class Acquisition {
 
   async #giveBack(request: Request, patienceMs: number): Promise<void> {
     try {
-      // If the request never arrived, this one takes the lock, which must not stay taken for work that never ran.
-      const grant = await this.#followUp(request, this.terms.withoutMinHold());
-      if (!grant) return;
-      await this.service.release(this.terms, grant, patienceMs);
-      this.#open.delete(request);
+      if (await this.service.withdraw(request.key)) this.#open.delete(request);
+      else await this.#giveBackByRepetition(request, patienceMs);
     } catch (error) {
       if (!isFailedRequest(error)) throw error;
     }
+  }
+
+  /** The released versions of the service have no withdrawals. */
+  async #giveBackByRepetition(request: Request, patienceMs: number): Promise<void> {
+    // If the request never arrived, the probe takes the lock, which must not stay taken for work that never ran.
+    const probe = this.terms.withoutMinHold();
+    const grant = await this.#followUp(request, probe, Math.min(this.service.timeoutMs, longestRepetitionMs));
+    if (!grant) return;
+    await this.service.release(this.terms, grant, patienceMs);
+    this.#open.delete(request);
   }
 
   /** No pause is needed if the next request waits in the service. */

@@ -1,14 +1,15 @@
-import { Acquisition } from "./acquisition.js";
 import { Endpoint } from "./endpoint.js";
 import { LockLostError, LockUsageError } from "./errors.js";
-import { type Lease, RenewedLease } from "./lease.js";
+import { type AcquiredLease, type Lease, RenewedLease } from "./lease.js";
 import { Service } from "./service.js";
-import { checkOptions, type LockOptions, milliseconds, Terms } from "./terms.js";
+import { withOwnSignal } from "./signals.js";
+import { checkOptions, type LockOptions, milliseconds, Terms, text } from "./terms.js";
+import { Wait } from "./waiting.js";
 
 /** Where the lock service is. */
 export interface LockClientOptions {
   /** The address of the service. Default: the variable REDISLOCK_SERVER. */
-  readonly url?: string | undefined;
+  readonly url?: string | URL | undefined;
   /** Default: the variable REDISLOCK_API_KEY, or none. */
   readonly apiKey?: string | undefined;
   /** How long a request may take in addition to its wait. Default: 5,000. */
@@ -26,8 +27,8 @@ export class LockClient {
   /** Checks the options, and sends no request. */
   constructor(options: LockClientOptions = {}) {
     checkOptions(options, ["url", "apiKey", "timeoutMs"]);
-    const url = (options.url ?? process.env.REDISLOCK_SERVER ?? "").trim();
-    const apiKey = (options.apiKey ?? process.env.REDISLOCK_API_KEY ?? "").trim();
+    const url = options.url instanceof URL ? options.url.href : text("url", options.url ?? process.env.REDISLOCK_SERVER ?? "");
+    const apiKey = text("apiKey", options.apiKey ?? process.env.REDISLOCK_API_KEY ?? "");
     const timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 5000);
     if (!url) throw new LockUsageError("Pass the address of the lock service as url, or set REDISLOCK_SERVER.");
     if (timeoutMs === 0 || timeoutMs > longestTimeoutMs) {
@@ -46,19 +47,33 @@ export class LockClient {
   async withLock<T>(name: string, ...rest: [work: Work<T>] | [options: LockOptions, work: Work<T>]): Promise<T> {
     const [options, work] = rest.length === 1 ? [{}, rest[0]] : rest;
     if (typeof work !== "function") throw new LockUsageError("The last argument of withLock must be a function.");
-    const terms = new Terms(name, options);
-    const grant = await new Acquisition(this.#service, terms, options.signal).run();
-    const lease = new RenewedLease(this.#service, terms, grant);
+    const lease = await this.#acquire(name, options);
 
     let result: T;
     try {
       result = await work(lease);
     } catch (error) {
-      const loss = await lease.release();
+      const loss = await lease.end();
       throw loss && loss !== error ? new LockLostError(loss.message, { cause: error }) : error;
     }
-    const loss = await lease.release();
+    const loss = await lease.end();
     if (loss) throw loss;
     return result;
+  }
+
+  /**
+   * Takes the lock. The caller releases it: `await using lease = await client.acquire(name)`.
+   *
+   * @param name 1 to 1,024 bytes of UTF-8.
+   * @throws LockConflictError, LockUnavailableError or LockUsageError.
+   */
+  acquire(name: string, options: LockOptions = {}): Promise<AcquiredLease> {
+    return this.#acquire(name, options);
+  }
+
+  async #acquire(name: string, options: LockOptions): Promise<RenewedLease> {
+    const terms = new Terms(name, options);
+    const grant = await withOwnSignal(options.signal, (signal) => new Wait(this.#service, terms, signal).run());
+    return new RenewedLease(this.#service, terms, grant);
   }
 }

@@ -3,8 +3,10 @@ import { LockUsageError, TransientError } from "./errors.js";
 import { Stopwatch } from "./expiry.js";
 
 export interface Call {
-  readonly method: "POST" | "PUT" | "DELETE";
+  readonly method: "GET" | "POST" | "PUT" | "DELETE";
   readonly path: string;
+  /** Repeats the name in the path, so that the service can restore it if a proxy has changed the path. */
+  readonly encodedName?: string;
   readonly idempotencyKey?: string;
   readonly body?: object;
   readonly timeoutMs: number;
@@ -29,10 +31,11 @@ export class Endpoint {
   }
 
   /** Throws a TransientError if there is no answer, and the reason of the signal if that aborts. */
-  async send({ method, path, idempotencyKey, body, timeoutMs, signal }: Call): Promise<Answer> {
+  async send({ method, path, encodedName, idempotencyKey, body, timeoutMs, signal }: Call): Promise<Answer> {
     signal?.throwIfAborted();
     const headers = new Headers();
     if (this.#apiKey) headers.set("Authorization", `Bearer ${this.#apiKey}`);
+    if (encodedName) headers.set("RedisLocking-Name", encodedName);
     if (idempotencyKey) headers.set("Idempotency-Key", idempotencyKey);
     if (body) headers.set("Content-Type", "application/json");
 

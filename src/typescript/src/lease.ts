@@ -1,5 +1,6 @@
 import { isFailedRequest, LockLostError, TransientError } from "./errors.js";
 import { type Expiry, longestSleepMs } from "./expiry.js";
+import { releases } from "./rooms.js";
 import type { Grant, Service } from "./service.js";
 import { sleep } from "./sleep.js";
 import type { Terms } from "./terms.js";
@@ -15,7 +16,21 @@ export interface Lease {
   /** Aborts with a `LockLostError` when the lease is lost. A blocked event loop delays that, unlike `throwIfLost`. */
   readonly signal: AbortSignal;
   /** Throws a `LockLostError` unless the lease is held. Call it before each step that needs the lock. */
-  throwIfLost(): void;
+  readonly throwIfLost: () => void;
+}
+
+declare global {
+  // Node.js 20 has the symbol. With this, a project needs no newer `lib` for it.
+  interface SymbolConstructor {
+    readonly asyncDispose: unique symbol;
+  }
+}
+
+/** A lease that is renewed until it is released, also by `await using`. Until then, the process does not end. */
+export interface AcquiredLease extends Lease {
+  /** Rejects with a `LockLostError` if the lease was lost. A second call only waits for the first. */
+  readonly release: () => Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 const takenAway = "it was taken away, or its TTL has passed";
@@ -24,7 +39,7 @@ const noAttempt = "the process was paused, or its event loop was blocked";
 /** Less than the smallest margin of an expiry. */
 const shortestAttemptMs = 5;
 
-export class RenewedLease implements Lease {
+export class RenewedLease implements AcquiredLease {
   readonly name: string;
   readonly token: number;
   readonly #service: Service;
@@ -35,6 +50,7 @@ export class RenewedLease implements Lease {
   readonly #ended = new AbortController();
   #expiry: Expiry;
   #lastFailure = noAttempt;
+  #releasing: Promise<LockLostError | undefined> | undefined;
 
   constructor(service: Service, terms: Terms, grant: Grant) {
     this.name = terms.name;
@@ -58,18 +74,36 @@ export class RenewedLease implements Lease {
     return this.#lost.signal;
   }
 
-  throwIfLost(): void {
+  // These two are no methods, so that a caller can take them out of the lease.
+  readonly throwIfLost = (): void => {
     this.#checkClock();
     this.#ended.signal.throwIfAborted();
+  };
+
+  readonly release = async (): Promise<void> => {
+    const isFirst = !this.#releasing;
+    const loss = await this.end();
+    if (loss && isFirst) throw loss;
+  };
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
   }
 
-  /** Returns the loss, if the lease ended before this call. */
-  async release(): Promise<LockLostError | undefined> {
+  /** Releases the lease. Returns the loss, if the lease ended before the first call. */
+  end(): Promise<LockLostError | undefined> {
+    return (this.#releasing ??= this.#release());
+  }
+
+  async #release(): Promise<LockLostError | undefined> {
     const loss = this.isHeld ? undefined : (this.#ended.signal.reason as LockLostError);
     this.#ended.abort(this.#lossOf("its work has ended"));
-    // Repetitions end before the lease does, so that its expiry is not mistaken for a loss.
-    const patienceMs = Math.min(this.#expiry.leftMs, 2 * this.#service.timeoutMs);
-    const wasThere = await this.#service.release(this.#terms, this.#grant, patienceMs);
+    const { url, timeoutMs } = this.#service;
+    const wasThere = await releases.enter(url, async (ticket) => {
+      await ticket.wait(Math.min(this.#expiry.leftMs / 2, timeoutMs));
+      // Repetitions end before the lease does, so that its expiry is not mistaken for a loss.
+      return this.#service.release(this.#terms, this.#grant, Math.min(this.#expiry.leftMs, 2 * timeoutMs));
+    });
     return loss ?? (wasThere ? undefined : this.#lossOf(takenAway));
   }
 

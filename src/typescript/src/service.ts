@@ -8,11 +8,12 @@ import type { Terms } from "./terms.js";
 
 export interface Grant {
   readonly handle: string;
+  readonly name: string;
   readonly token: number;
   readonly expiry: Expiry;
 }
 
-/** The three calls of the lock service. */
+/** The calls of the lock service. */
 export class Service {
   /** The default of Service:MaxWait, until the service names a smaller limit. */
   maxWaitMs = 60_000;
@@ -22,9 +23,28 @@ export class Service {
     readonly timeoutMs: number,
   ) {}
 
+  get url(): string {
+    return this.endpoint.url;
+  }
+
   acquire(terms: Terms, key: string, waitMs: number, timeoutMs: number, signal?: AbortSignal): Promise<Answer> {
-    const body = terms.body(waitMs);
-    return this.endpoint.send({ method: "POST", path: terms.path, idempotencyKey: key, body, timeoutMs, signal });
+    const { encodedName } = terms;
+    const call = { path: `/v1/locks/${encodedName}`, encodedName, idempotencyKey: key, body: terms.body(waitMs) };
+    return this.endpoint.send({ method: "POST", ...call, timeoutMs, signal });
+  }
+
+  /** Makes sure that a request holds nothing. Returns false if the service has no withdrawals. */
+  async withdraw(key: string): Promise<boolean> {
+    const call = { path: "/v1/request", idempotencyKey: key, timeoutMs: this.timeoutMs };
+    const answer = await this.endpoint.send({ method: "DELETE", ...call });
+    if ([408, 409, 429].includes(answer.status) || answer.status >= 500) throw this.failureOf(answer);
+    return answer.status === 204;
+  }
+
+  /** The name as the service gets it, or nothing. To read the job with this name changes nothing. */
+  async echoName({ encodedName }: Terms, signal?: AbortSignal): Promise<string> {
+    const call = { path: `/v1/jobs/${encodedName}`, encodedName, timeoutMs: this.timeoutMs, signal };
+    return (await this.endpoint.send({ method: "GET", ...call })).text("name");
   }
 
   /** Returns undefined if the lease has ended. */
@@ -59,7 +79,7 @@ export class Service {
 
   /** The error for an answer that the caller cannot use. */
   failureOf(answer: Answer): TransientError | LockUsageError {
-    const reason = `${this.endpoint.url} ${answer.describe()}`;
+    const reason = `${this.url} ${answer.describe()}`;
     // Some proxies answer 404 while no server is ready.
     const mayPass = answer.status < 300 || answer.status >= 500 || [404, 408, 409, 410, 429].includes(answer.status);
     return mayPass ? new TransientError(reason, answer.retryAfterMs) : new LockUsageError(`${reason}.`);

@@ -1,4 +1,5 @@
 import { hostname } from "node:os";
+import { inspect } from "node:util";
 import { LockUsageError } from "./errors.js";
 
 /** How to take a lock. */
@@ -15,15 +16,18 @@ export interface LockOptions {
   readonly permits?: number | undefined;
   /** How long after its grant the lock stays taken, even if the work ends earlier. */
   readonly minHoldMs?: number | undefined;
-  /** Ends the wait, and `withLock` rejects with its reason. It has no effect once the work has begun. */
+  /** Ends the wait, and the call rejects with its reason. It has no effect once the work has begun. */
   readonly signal?: AbortSignal | undefined;
 }
 
 const longestName = 1024;
 
+/** An empty segment, a segment of dots, or a character that changes its meaning when a path is decoded. */
+const fragile = /(^|\/)\.{0,2}\/|\/\.{1,2}$|[%?#;\\\p{Cc}]/u;
+
 /** What a caller asks for. The service checks the ranges and names them in its answer. */
 export class Terms {
-  readonly path: string;
+  readonly encodedName: string;
   readonly ttlMs: number;
   readonly waitMs: number;
   readonly #members: object;
@@ -37,7 +41,8 @@ export class Terms {
     const { ttlMs = 30_000, waitMs = 0, owner = defaultOwner(), mode, permits, minHoldMs } = options;
     // JSON would write NaN as null, and the semaphore would become a mutex.
     if (permits !== undefined && !Number.isInteger(permits)) throw new LockUsageError("permits must be a whole number.");
-    this.path = `/v1/locks/${encodeURIComponent(checkedName(name))}`;
+    checkSignal(options.signal);
+    this.encodedName = encodeURIComponent(checkedName(name));
     this.ttlMs = milliseconds("ttlMs", ttlMs);
     this.waitMs = milliseconds("waitMs", waitMs);
     const minHold = minHoldMs === undefined ? undefined : duration(milliseconds("minHoldMs", minHoldMs));
@@ -48,6 +53,11 @@ export class Terms {
   /** The lock, for messages. */
   get label(): string {
     return JSON.stringify(this.name);
+  }
+
+  /** Whether a proxy that takes a base path off may change the name. */
+  get hasFragileName(): boolean {
+    return fragile.test(this.name);
   }
 
   withoutMinHold(): Terms {
@@ -69,7 +79,23 @@ export function checkOptions(options: unknown, known: readonly string[]): void {
 
 export function milliseconds(option: string, value: unknown): number {
   if (typeof value === "number" && value >= 0) return value;
-  throw new LockUsageError(`${option} must be a number of milliseconds, 0 or more; it is ${String(value)}.`);
+  throw new LockUsageError(`${option} must be a number of milliseconds, 0 or more; it is ${describe(value)}.`);
+}
+
+/** The message does not repeat the value, which may be a secret. */
+export function text(option: string, value: unknown): string {
+  if (typeof value === "string") return value.trim();
+  throw new LockUsageError(`${option} must be a string; its type is ${typeof value}.`);
+}
+
+function describe(value: unknown): string {
+  return typeof value === "string" ? `the string ${JSON.stringify(value)}` : inspect(value, { depth: 0 });
+}
+
+/** Accepts the signals of other realms and libraries too. */
+function checkSignal(signal: unknown): void {
+  if (signal === undefined || signal === null || (typeof signal === "object" && "throwIfAborted" in signal)) return;
+  throw new LockUsageError("signal must be an AbortSignal, such as the member signal of an AbortController.");
 }
 
 function checkedName(name: unknown): string {
