@@ -5,6 +5,7 @@ using RedisLocking.ContractTests.Providers;
 namespace RedisLocking.ContractTests;
 
 /// <summary>Keeps a new provider, or a new suite, from being left out quietly.</summary>
+[Tier.Unit]
 public sealed class EveryProviderRunsEveryContract
 {
     private static readonly Type[] Types = typeof(EveryProviderRunsEveryContract).Assembly.GetTypes();

@@ -2,6 +2,7 @@ using RedisLocking.Retries;
 
 namespace RedisLocking.Hosting.Tests;
 
+[Tier.Unit]
 public sealed class BackoffTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Hosting.Tests;
 
 /// <summary>A service that runs on the leader only, over servers that share their locks.</summary>
+[Tier.Unit]
 public sealed class LeaderElectedServiceTests : IAsyncDisposable
 {
     private readonly ManualTime _time = new();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests;
 
+[Tier.Unit]
 public sealed class RegistrationTests
 {
     [Fact]

@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests;
 
+[Tier.Unit]
 public sealed class InMemoryLockProviderTests
 {
     [Theory]

@@ -4,6 +4,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>200 synchronous callers in a process whose thread pool has no free thread, and cannot add one.</summary>
+[Tier.System]
 public sealed class BlockingCallerTests
 {
     private static readonly string[] FreeLocks = ["RedLock: ok", "DistributedLock: ok"];

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>Applications that were written for the old libraries run on our locks in Redis. Only the creation of the provider differs.</summary>
+[Tier.Redis]
 public sealed class DocumentedUseTests(RedisServerFixture redis) : IAsyncDisposable
 {
     private readonly RedisLockProvider _locks = new(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });

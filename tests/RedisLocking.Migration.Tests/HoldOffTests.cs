@@ -7,6 +7,7 @@ using RedLockNet;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>The old libraries have no hold-off, so their calls must work on a provider that has one.</summary>
+[Tier.System]
 public sealed class HoldOffTests : IDisposable
 {
     private const string Admitted = "they vote without waiting";

@@ -6,6 +6,7 @@ using RedisLocking.TestWorker.Migration;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>The old libraries take any text as a name.</summary>
+[Tier.Redis]
 public sealed class NameTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);

@@ -5,6 +5,7 @@ using RedLockNet;
 
 namespace RedisLocking.Migration.Tests;
 
+[Tier.Unit]
 public sealed class RegistrationTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Migration.Tests;
 
+[Tier.System]
 public sealed class StallTests
 {
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>The synchronous methods of the old libraries, where a careless wait for asynchronous code deadlocks.</summary>
+[Tier.Redis]
 public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposable
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);

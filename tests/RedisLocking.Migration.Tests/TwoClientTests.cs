@@ -5,9 +5,11 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>Synchronous calls use the second client of a provider, and asynchronous ones the first.</summary>
+[Tier.Redis]
 public sealed class TwoClientTests
 {
     [Fact]
+    [Tier.System]
     public async Task Synchronous_calls_follow_the_first_client_to_another_server_behind_the_same_name()
     {
         await using var former = await RedisServer.StartAsync();

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.Optimistic.Tests;
 
+[Tier.Unit]
 public sealed class ConfigurationTests
 {
     [Theory]

@@ -4,6 +4,7 @@ using RedisLocking.Optimistic.Tests.Stores;
 namespace RedisLocking.Optimistic.Tests;
 
 /// <summary>Keeps a new store, or a new suite, from being left out quietly.</summary>
+[Tier.Unit]
 public sealed class EveryStoreRunsEveryContract
 {
     private static readonly Type[] Types = typeof(EveryStoreRunsEveryContract).Assembly.GetTypes();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests;
 
+[Tier.Redis]
 public sealed class StoreMetricsTests : IAsyncLifetime
 {
     private readonly Measurements _measured = new();

@@ -4,6 +4,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests;
 
 /// <summary>The OpenAPI document.</summary>
+[Tier.Unit]
 public sealed class ApiDescriptionTests
 {
     [Fact]
@@ -14,19 +15,19 @@ public sealed class ApiDescriptionTests
         var document = (await service.Http.GetAsync("/openapi/v1.json")).Json;
 
         document.GetProperty("paths").EnumerateObject().Select(path => path.Name).Order().ShouldBe(
-            ["/healthz", "/readyz", "/v1/changes", "/v1/contention", "/v1/elections/{name}", "/v1/events", "/v1/history/{name}", "/v1/jobs/{name}", "/v1/kv", "/v1/kv/{key}", "/v1/leases/{lease}", "/v1/leases/{lease}/job/begin", "/v1/leases/{lease}/job/cancel", "/v1/leases/{lease}/job/complete", "/v1/leases/{lease}/value", "/v1/locks", "/v1/locks/{name}", "/v1/overview", "/v1/sequences/{name}", "/v1/service", "/v1/waits"]);
-        ParametersOf(document, "/v1/locks/{name}", "post").ShouldBe(["name", "Idempotency-Key"]);
+            ["/healthz", "/readyz", "/v1/changes", "/v1/contention", "/v1/elections/{name}", "/v1/events", "/v1/history/{name}", "/v1/jobs/{name}", "/v1/kv", "/v1/kv/{key}", "/v1/leases/{lease}", "/v1/leases/{lease}/job/begin", "/v1/leases/{lease}/job/cancel", "/v1/leases/{lease}/job/complete", "/v1/leases/{lease}/value", "/v1/locks", "/v1/locks/{name}", "/v1/overview", "/v1/request", "/v1/sequences/{name}", "/v1/service", "/v1/waits"]);
+        ParametersOf(document, "/v1/locks/{name}", "post").ShouldBe(["name", "Idempotency-Key", "RedisLocking-Name"]);
         ResponsesOf(document, "/v1/locks/{name}", "post").ShouldBe(["201", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503"]);
-        ParametersOf(document, "/v1/elections/{name}", "post").ShouldBe(["name", "Idempotency-Key"]);
-        ParametersOf(document, "/v1/elections/{name}", "get").ShouldBe(["name"]);
+        ParametersOf(document, "/v1/elections/{name}", "post").ShouldBe(["name", "Idempotency-Key", "RedisLocking-Name"]);
+        ParametersOf(document, "/v1/elections/{name}", "get").ShouldBe(["name", "RedisLocking-Name"]);
         ParametersOf(document, "/v1/leases/{lease}/value", "put").ShouldBe(["lease"]);
         ResponsesOf(document, "/v1/elections/{name}", "post").ShouldBe(["201", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503"]);
         ResponsesOf(document, "/v1/elections/{name}", "get").ShouldBe(["200", "400", "401", "403", "404", "429", "503"]);
-        ParametersOf(document, "/v1/kv/{key}", "put").ShouldBe(["key", "ttl", "If-Match", "If-None-Match", "RedisLocking-Lease"]);
+        ParametersOf(document, "/v1/kv/{key}", "put").ShouldBe(["key", "ttl", "If-Match", "If-None-Match", "RedisLocking-Lease", "RedisLocking-Name"]);
         ParametersOf(document, "/v1/changes", "get").ShouldBe(["prefix", "group", "key", "after", "last", "size", "Last-Event-ID"]);
-        ParametersOf(document, "/v1/kv/{key}", "delete").ShouldBe(["key", "If-Match"]);
-        ParametersOf(document, "/v1/kv/{key}", "get").ShouldBe(["key", "revision"]);
-        ParametersOf(document, "/v1/sequences/{name}", "post").ShouldBe(["name", "minimum", "maximum", "cycle"]);
+        ParametersOf(document, "/v1/kv/{key}", "delete").ShouldBe(["key", "If-Match", "RedisLocking-Name"]);
+        ParametersOf(document, "/v1/kv/{key}", "get").ShouldBe(["key", "revision", "RedisLocking-Name"]);
+        ParametersOf(document, "/v1/sequences/{name}", "post").ShouldBe(["name", "minimum", "maximum", "cycle", "RedisLocking-Name"]);
         ResponsesOf(document, "/v1/kv/{key}", "put").ShouldBe(["201", "204", "400", "401", "403", "410", "412", "413", "415", "428", "429", "503", "507"]);
         ResponsesOf(document, "/v1/waits", "get").ShouldBe(["200", "401", "403", "429", "503"]);
         ResponsesOf(document, "/v1/kv", "post").ShouldBe(["200", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503", "507"]);

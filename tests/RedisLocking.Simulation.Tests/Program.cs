@@ -1,6 +1,6 @@
 using RedisLocking.Simulation.Tests;
 
-// The tests; or, as they and tests/simulate.sh start it, seeds: play FIRST COUNT LINES, or trace FIRST COUNT.
+// The tests; or, as they and tests/run.sh simulate start it, seeds: play FIRST COUNT LINES, or trace FIRST COUNT.
 return args switch
 {
     ["play", var first, var count, var lines] => Seeds.Play(int.Parse(first), int.Parse(count), int.Parse(lines)),

@@ -45,7 +45,7 @@ internal static class Seeds
     {
         var run = new Run(seed, traces: true);
         Console.WriteLine($"Seed {seed} breaks a promise: {await run.PlayAsync() ?? "the seed does not repeat its failure"}");
-        Console.WriteLine($"Repeat it with: tests/simulate.sh --first {seed} --seeds 1\n{run.Scenario}");
+        Console.WriteLine($"Repeat it with: tests/run.sh simulate --first {seed} --seeds 1\n{run.Scenario}");
         Console.WriteLine(string.Join('\n', run.Timeline.Lines.TakeLast(lines)));
     }
 

@@ -2,10 +2,12 @@ using System.Diagnostics;
 
 namespace RedisLocking.Simulation.Tests;
 
-/// <summary>The engine under seeded orders and faults. <c>tests/simulate.sh</c> plays other seeds.</summary>
+/// <summary>The engine under seeded orders and faults. <c>tests/run.sh simulate</c> plays other seeds.</summary>
+[Tier.Unit]
 public sealed class SimulationTests
 {
     [Fact]
+    [Tier.System]
     public async Task Every_seed_keeps_the_promises()
     {
         var output = await OutputOfAsync("play", "1", "10000", "40");

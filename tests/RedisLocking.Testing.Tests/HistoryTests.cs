@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests;
 
+[Tier.Unit]
 public sealed class HistoryTests : IAsyncDisposable
 {
     private readonly ManualTime _time = new();

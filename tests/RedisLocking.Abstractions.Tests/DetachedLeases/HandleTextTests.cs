@@ -1,10 +1,11 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
-using RedisLocking.DetachedLeases;
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
 
 namespace RedisLocking.Abstractions.Tests.DetachedLeases;
 
+[Tier.Unit]
 public sealed class HandleTextTests
 {
     private const int ChecksumBytes = 4;

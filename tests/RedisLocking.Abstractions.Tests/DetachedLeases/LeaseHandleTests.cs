@@ -3,6 +3,7 @@ using System.Text.Json;
 
 namespace RedisLocking.Abstractions.Tests.DetachedLeases;
 
+[Tier.Unit]
 public sealed class LeaseHandleTests
 {
     [Theory]

@@ -2,6 +2,7 @@ using System.Text.Json;
 
 namespace RedisLocking.Abstractions.Tests.Fencing;
 
+[Tier.Unit]
 public sealed class FencingTokenJsonTests
 {
     [Fact]

@@ -2,6 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.Abstractions.Tests.Fencing;
 
+[Tier.Unit]
 public sealed class FencingTokenTests
 {
     private static readonly FencingToken Earlier = new(1_700_000_000_000_000);

@@ -1,8 +1,9 @@
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Abstractions.Tests.Leases;
 
+[Tier.Unit]
 public sealed class LeaseIdsTests
 {
     private static readonly DateTimeOffset Now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);

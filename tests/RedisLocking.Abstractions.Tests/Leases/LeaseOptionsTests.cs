@@ -1,5 +1,6 @@
 namespace RedisLocking.Abstractions.Tests.Leases;
 
+[Tier.Unit]
 public sealed class LeaseOptionsTests
 {
     [Fact]

@@ -2,6 +2,7 @@ using NSubstitute;
 
 namespace RedisLocking.Abstractions.Tests.Leases;
 
+[Tier.Unit]
 public sealed class LockLeaseAccessorTests
 {
     private readonly LockLeaseAccessor _accessor = new();

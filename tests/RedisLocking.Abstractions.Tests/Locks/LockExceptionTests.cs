@@ -1,5 +1,6 @@
 namespace RedisLocking.Abstractions.Tests.Locks;
 
+[Tier.Unit]
 public sealed class LockExceptionTests
 {
     private static readonly LockName Name = "order:42";

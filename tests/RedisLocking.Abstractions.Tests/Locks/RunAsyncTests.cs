@@ -6,6 +6,7 @@ namespace RedisLocking.Abstractions.Tests.Locks;
 
 /// <summary>The short forms over doubles: what they ask of a lock and a lease, and what they make of every answer.</summary>
 [SuppressMessage("Reliability", "CA2012", Justification = "A call to a double that sets up or asserts another call has no value task to await.")]
+[Tier.Unit]
 public sealed class RunAsyncTests : IDisposable
 {
     private static readonly LockName Name = "nightly-report";

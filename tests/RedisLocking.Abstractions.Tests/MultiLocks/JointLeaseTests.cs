@@ -1,9 +1,10 @@
 using NSubstitute;
 using NSubstitute.ExceptionExtensions;
-using RedisLocking.MultiLocks;
+using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Abstractions.Tests.MultiLocks;
 
+[Tier.Unit]
 public sealed class JointLeaseTests : IDisposable
 {
     private readonly CancellationTokenSource _lostA = new();

@@ -1,8 +1,9 @@
 using System.Text;
-using RedisLocking.MultiLocks;
+using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Abstractions.Tests.MultiLocks;
 
+[Tier.Unit]
 public sealed class NameOrderTests
 {
     private static readonly string[] Alphabet = ["a", "b", "é", "\uD7FF", "\uE000", "\uFFFD", "\uFFFF", "🔒", "\U00010000", "\U0010FFFF", "\0"];

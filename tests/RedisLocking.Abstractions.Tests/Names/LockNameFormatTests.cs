@@ -2,6 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.Abstractions.Tests.Names;
 
+[Tier.Unit]
 public sealed class LockNameFormatTests
 {
     private static readonly string[] Alphabet = [":", "/", "|", ",", ";", "=", "&", "#", "?", "%", "{", "}", "a", "b", "3A", " ", "\n", "🔒", "", "%3A"];

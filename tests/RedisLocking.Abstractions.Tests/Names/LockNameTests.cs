@@ -1,5 +1,6 @@
 namespace RedisLocking.Abstractions.Tests.Names;
 
+[Tier.Unit]
 public sealed class LockNameTests
 {
     [Theory]

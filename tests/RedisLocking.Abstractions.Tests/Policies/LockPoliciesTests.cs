@@ -1,5 +1,6 @@
 namespace RedisLocking.Abstractions.Tests.Policies;
 
+[Tier.Unit]
 public sealed class LockPoliciesTests
 {
     private static readonly LockPolicy Patient = new() { Wait = TimeSpan.FromSeconds(5), Ttl = TimeSpan.FromSeconds(10), RetryAfter = TimeSpan.FromSeconds(3) };

@@ -1,5 +1,6 @@
 namespace RedisLocking.Abstractions.Tests.Policies;
 
+[Tier.Unit]
 public sealed class LockPolicyTests
 {
     [Fact]

@@ -1,9 +1,10 @@
 using NSubstitute;
-using RedisLocking.Policies;
+using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Abstractions.Tests.Policies;
 
+[Tier.Unit]
 public sealed class LockSetTests : IDisposable
 {
     private static readonly LockName[] Both = ["b", "a"];

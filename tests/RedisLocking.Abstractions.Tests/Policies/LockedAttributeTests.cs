@@ -2,6 +2,7 @@ using System.Reflection;
 
 namespace RedisLocking.Abstractions.Tests.Policies;
 
+[Tier.Unit]
 public sealed class LockedAttributeTests
 {
     [Fact]

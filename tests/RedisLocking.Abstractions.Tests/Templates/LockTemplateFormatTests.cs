@@ -1,5 +1,6 @@
 namespace RedisLocking.Abstractions.Tests.Templates;
 
+[Tier.Unit]
 public sealed class LockTemplateFormatTests
 {
     /// <summary>A mark that is the letter iota when it is a capital. Another mark behind it trades places with it.</summary>

@@ -1,5 +1,6 @@
 namespace RedisLocking.Abstractions.Tests.Templates;
 
+[Tier.Unit]
 public sealed class LockTemplateParseTests
 {
     [Theory]

@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Analyzers.Tests.Docs;
 
 /// <summary>What the page calls wrong is reported under the id that it is shown for, and what it calls right is not.</summary>
+[Tier.Unit]
 public sealed partial class DocumentedMistakesTests
 {
     [Fact]

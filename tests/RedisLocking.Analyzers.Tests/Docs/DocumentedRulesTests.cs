@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Analyzers.Tests.Docs;
 
 /// <summary>The rules, the page that they link to and the files that list their releases say the same.</summary>
+[Tier.Unit]
 public sealed partial class DocumentedRulesTests
 {
     private static readonly string Page = RepositoryRoot.Read("docs/analyzers.md");

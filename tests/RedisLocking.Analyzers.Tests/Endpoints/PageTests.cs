@@ -2,6 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Endpoints;
 
+[Tier.Unit]
 public sealed class PageTests
 {
     [Theory]

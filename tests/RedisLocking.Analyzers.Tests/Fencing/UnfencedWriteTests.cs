@@ -2,6 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Fencing;
 
+[Tier.Unit]
 public sealed class UnfencedWriteTests
 {
     [Theory]

@@ -2,6 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Leases;
 
+[Tier.Unit]
 public sealed class UncheckedLeaseTests
 {
     [Theory]

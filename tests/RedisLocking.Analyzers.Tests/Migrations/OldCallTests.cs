@@ -2,6 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Migrations;
 
+[Tier.Unit]
 public sealed class OldCallTests
 {
     [Theory]

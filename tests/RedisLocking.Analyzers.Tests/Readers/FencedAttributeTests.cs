@@ -2,6 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Readers;
 
+[Tier.Unit]
 public sealed class FencedAttributeTests
 {
     private const string Fenced = "{|RL0009:Fenced<int>|}";

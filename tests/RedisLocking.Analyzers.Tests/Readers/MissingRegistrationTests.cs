@@ -4,6 +4,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Readers;
 
+[Tier.Unit]
 public sealed class MissingRegistrationTests
 {
     private const string AddMediatR = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())";

@@ -3,6 +3,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 namespace RedisLocking.Analyzers.Tests.Readers;
 
 /// <summary>RL0009 is silent about every attribute that something may read.</summary>
+[Tier.Unit]
 public sealed class ReadAttributeTests
 {
     private const string Start = "var builder = WebApplication.CreateBuilder(); builder.Services.AddEndpointLocking().AddMediatRLocking(); var app = builder.Build();";

@@ -2,6 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Readers;
 
+[Tier.Unit]
 public sealed class UnreadAttributeTests
 {
     private const string Locked = """{|RL0009:Locked("a")|}""";

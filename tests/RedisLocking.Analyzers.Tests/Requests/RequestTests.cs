@@ -2,6 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Requests;
 
+[Tier.Unit]
 public sealed class RequestTests
 {
     [Theory]

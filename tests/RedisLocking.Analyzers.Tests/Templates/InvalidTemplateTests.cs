@@ -2,6 +2,7 @@ using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Templates;
 
+[Tier.Unit]
 public sealed class InvalidTemplateTests
 {
     [Theory]

@@ -9,6 +9,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.ApiDescriptions;
 
 /// <summary>The document that Microsoft.AspNetCore.OpenApi makes.</summary>
+[Tier.Unit]
 public sealed class OpenApiTests
 {
     [Theory]

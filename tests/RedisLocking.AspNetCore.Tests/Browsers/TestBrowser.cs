@@ -10,13 +10,14 @@ public sealed class TestBrowser : IAsyncDisposable
 {
     private const int PatienceMilliseconds = 60_000;
 
-    private readonly Lazy<Task<(IPlaywright Playwright, IBrowser Browser)>> _started = new(StartAsync);
+    private readonly Lazy<Task<Chromium>> _started = new(Chromium.StartAsync);
 
     /// <summary>Opens an address and does something there.</summary>
     public async Task VisitAsync(Uri address, Func<IPage, Task> visit)
     {
         ArgumentNullException.ThrowIfNull(address);
         ArgumentNullException.ThrowIfNull(visit);
+        RunningTest.Needs(TestTier.System, "uses a browser");
         await using var context = await (await _started.Value).Browser.NewContextAsync();
         context.SetDefaultTimeout(PatienceMilliseconds);
         var page = await context.NewPageAsync();
@@ -26,16 +27,7 @@ public sealed class TestBrowser : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (!_started.IsValueCreated)
-            return;
-        var (playwright, browser) = await _started.Value;
-        await browser.DisposeAsync();
-        playwright.Dispose();
-    }
-
-    private static async Task<(IPlaywright Playwright, IBrowser Browser)> StartAsync()
-    {
-        var playwright = await Playwright.CreateAsync();
-        return (playwright, await Chromium.LaunchAsync(playwright));
+        if (_started is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
+            await (await _started.Value).DisposeAsync();
     }
 }

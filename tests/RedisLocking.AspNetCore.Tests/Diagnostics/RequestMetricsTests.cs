@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Diagnostics;
 
+[Tier.Unit]
 public sealed class RequestMetricsTests
 {
     [Fact]

@@ -8,6 +8,7 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
 #pragma warning disable CA1822 // An action is an instance method.
 
+[Tier.Unit]
 public sealed class ControllerTests
 {
     [Fact]

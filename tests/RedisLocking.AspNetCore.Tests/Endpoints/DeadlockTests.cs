@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
+[Tier.Unit]
 public sealed class DeadlockTests
 {
     [Fact]

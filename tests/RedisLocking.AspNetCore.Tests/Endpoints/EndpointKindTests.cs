@@ -10,6 +10,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
 /// <summary>Locks on endpoints that are more than a handler for one request.</summary>
+[Tier.Unit]
 public sealed class EndpointKindTests
 {
     [Fact]

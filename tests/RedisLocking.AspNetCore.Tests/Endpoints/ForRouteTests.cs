@@ -8,6 +8,7 @@ using RedisLocking.AspNetCore.Tests.Pages;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
+[Tier.Unit]
 public sealed class ForRouteTests
 {
     [Theory]
@@ -51,6 +52,19 @@ public sealed class ForRouteTests
         (await app.Http.GetStringAsync("member/register")).ShouldBe("form");
         (await app.Http.PostAsync("member/register", new FormUrlEncodedContent([new("email", "ann")]))).StatusCode.ShouldBe(HttpStatusCode.Conflict);
         (await app.Http.PostAsync("member/login", null)).StatusCode.ShouldBe(HttpStatusCode.OK);
+    }
+
+    [Fact]
+    public async Task A_route_that_only_shows_the_form_stops_the_start()
+    {
+        var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(app =>
+        {
+            var account = MapAccount(app);
+            account.MapGet("/sign-up", () => "form");
+            account.ForRoute("/account/sign-up").RequireLock("{form:email}");
+        }));
+
+        failure.Message.ShouldStartWith("ForRoute(\"/account/sign-up\") serves only GET");
     }
 
     private static RouteGroupBuilder MapAccount(WebApplication app)

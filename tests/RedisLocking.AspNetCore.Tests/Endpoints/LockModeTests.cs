@@ -5,6 +5,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
 /// <summary>Endpoints that read, that write, and of which a few may run at a time.</summary>
+[Tier.Unit]
 public sealed class LockModeTests
 {
     [Fact]

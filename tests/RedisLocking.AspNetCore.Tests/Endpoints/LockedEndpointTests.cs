@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
 /// <summary>Who says that an endpoint is locked, and who has the last word.</summary>
+[Tier.Unit]
 public sealed class LockedEndpointTests
 {
     [Fact]

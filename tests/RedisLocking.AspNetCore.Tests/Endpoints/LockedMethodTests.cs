@@ -5,6 +5,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
 /// <summary>Which methods take the lock of an endpoint or a group.</summary>
+[Tier.Unit]
 public sealed class LockedMethodTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
 /// <summary>A locked endpoint never runs without its lock because somebody forgot a line.</summary>
+[Tier.Unit]
 public sealed class MissingMiddlewareTests
 {
     public static TheoryData<string> Locked => ["minimal", "shelves/3", "hand-made"];

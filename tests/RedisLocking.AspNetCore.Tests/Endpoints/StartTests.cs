@@ -14,6 +14,7 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 #pragma warning disable CA1822 // An action is an instance method.
 
 /// <summary>Mistakes are found at the start, and said with the name of the endpoint.</summary>
+[Tier.Unit]
 public sealed class StartTests
 {
     [Theory]

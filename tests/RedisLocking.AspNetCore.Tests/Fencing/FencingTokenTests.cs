@@ -7,6 +7,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Fencing;
 
 /// <summary>The receiving side: a request whose token is smaller than one that was seen is refused.</summary>
+[Tier.Unit]
 public sealed class FencingTokenTests
 {
     [Fact]

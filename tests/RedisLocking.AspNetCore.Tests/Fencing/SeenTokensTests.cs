@@ -2,6 +2,7 @@ using RedisLocking.AspNetCore.Fencing;
 
 namespace RedisLocking.AspNetCore.Tests.Fencing;
 
+[Tier.Unit]
 public sealed class SeenTokensTests
 {
     [Fact]

@@ -12,6 +12,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Grpc;
 
 /// <summary>A gRPC client understands why it was refused, so that its retry policy works.</summary>
+[Tier.Unit]
 public sealed class GrpcTests
 {
     private static readonly Item Apples = new() { Name = "apples" };

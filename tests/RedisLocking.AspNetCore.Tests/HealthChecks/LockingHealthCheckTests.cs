@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.HealthChecks;
 
+[Tier.Unit]
 public sealed class LockingHealthCheckTests : IDisposable
 {
     private readonly DirectedLocks _locks = new();

@@ -6,6 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>An endpoint stores its answer itself, together with its data.</summary>
+[Tier.Unit]
 public sealed class AnswerWithDataTests
 {
     private readonly List<AnswerToKeep> _kept = [];

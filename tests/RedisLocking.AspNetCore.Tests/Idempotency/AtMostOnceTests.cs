@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>A handler that has begun never runs again for its key.</summary>
+[Tier.Unit]
 public sealed class AtMostOnceTests
 {
     private static readonly IdempotencyPolicy Once = new() { AtMostOnce = true };

@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>The handler has done its work, but its answer is not whole. No client gets it as a success, and the work is not done again.</summary>
+[Tier.Unit]
 public sealed class CutOffAnswerTests
 {
     private int _runs;

@@ -9,6 +9,7 @@ using RedisLocking.AspNetCore.Tests.Pages;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>A request that was refused before its handler ran has changed nothing. It runs when the client has mended it.</summary>
+[Tier.Unit]
 public sealed class EarlyRefusalTests
 {
     private const string TokenField = "__RequestVerificationToken";

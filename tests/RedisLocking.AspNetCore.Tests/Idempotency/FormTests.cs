@@ -9,6 +9,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>A form is a part of the request, so it has to be read here first.</summary>
+[Tier.Unit]
 public sealed class FormTests
 {
     [Fact]

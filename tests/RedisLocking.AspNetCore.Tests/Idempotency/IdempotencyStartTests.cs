@@ -8,6 +8,7 @@ using RedisLocking.AspNetCore.Tests.Pages;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>Wrong settings stop the start, or at the latest the first request.</summary>
+[Tier.Unit]
 public sealed class IdempotencyStartTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>Middleware after <c>UseIdempotency</c> sees a response like that of a server, although it is held back.</summary>
+[Tier.Unit]
 public sealed class InnerMiddlewareTests
 {
     private int _runs;

@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>An endpoint that is stopped may return as if it had finished. Such an answer is not final.</summary>
+[Tier.Unit]
 public sealed class InterruptedRequestTests
 {
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -7,6 +7,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
+[Tier.Unit]
 public sealed class KeyTemplateTests
 {
     private int _runs;

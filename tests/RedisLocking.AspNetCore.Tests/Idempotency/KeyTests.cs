@@ -10,6 +10,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>Which keys can be used, and to which requests they belong.</summary>
+[Tier.Unit]
 public sealed class KeyTests
 {
     private int _runs;

@@ -9,6 +9,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>While its answer is held back, an endpoint can set the status and the headers after its first write.</summary>
+[Tier.Unit]
 public sealed class LateHeadTests
 {
     private int _runs;

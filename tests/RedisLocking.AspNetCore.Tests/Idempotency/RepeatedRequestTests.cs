@@ -9,6 +9,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>Requests with one key that meet, and what happens if the first one is interrupted.</summary>
+[Tier.Unit]
 public sealed class RepeatedRequestTests
 {
     private readonly TaskCompletionSource _gate = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -8,6 +8,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>A repeated request gets the first answer, and the endpoint runs once.</summary>
+[Tier.Unit]
 public sealed class ReplayTests
 {
     private static readonly byte[] Bytes64K = [.. Enumerable.Range(0, 64 * 1024).Select(index => (byte)(index * 31))];

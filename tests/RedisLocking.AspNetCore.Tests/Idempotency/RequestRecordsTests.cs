@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>The orders in which paused requests, twins and the end of a record can meet.</summary>
+[Tier.Unit]
 public sealed class RequestRecordsTests : IDisposable
 {
     private static readonly TimeSpan KeepFor = TimeSpan.FromHours(24);

@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>A client that builds its request again may write it differently. If it got 422 for that, it would take a new key and pay twice.</summary>
+[Tier.Unit]
 public sealed class SameRequestTests
 {
     private const string Payment = """{"amount":5,"to":{"name":"Zoë","id":7}}""";

@@ -7,6 +7,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>During an upgrade, old and new processes replay each other's answers. The values are those that 919c41d wrote to Redis for this request.</summary>
+[Tier.Unit]
 public sealed class SecondReleaseTests
 {
     private const string Path = "payments/7?b=2&a=1";

@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>What clients get while Redis does not answer.</summary>
+[Tier.System]
 public sealed class StoreOutageTests
 {
     private int _runs;

@@ -6,6 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>Endpoints with one route get the same key, such as the id of an event. Each runs once, and replays its own answer.</summary>
+[Tier.Unit]
 public sealed class TwinTests : IDisposable
 {
     private readonly InMemoryLockProvider _locks = new();

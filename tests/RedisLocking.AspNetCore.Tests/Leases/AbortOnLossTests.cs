@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Leases;
 
 /// <summary>The endpoint's token depends on the lease itself, because a server may be slow to set its own.</summary>
+[Tier.Unit]
 public sealed class AbortOnLossTests
 {
     [Fact]

@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Leases;
 
 /// <summary>How a lease ends: with its request, under it, or when its client hangs up.</summary>
+[Tier.Unit]
 public sealed class LeaseEndTests
 {
     [Fact]

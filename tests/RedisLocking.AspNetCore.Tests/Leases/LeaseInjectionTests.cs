@@ -6,6 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Leases;
 
 /// <summary>The handler, and what it calls, is given the lease.</summary>
+[Tier.Unit]
 public sealed class LeaseInjectionTests
 {
     [Fact]

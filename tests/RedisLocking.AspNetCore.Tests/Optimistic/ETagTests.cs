@@ -8,6 +8,7 @@ using RedisLocking.Optimistic;
 namespace RedisLocking.AspNetCore.Tests.Optimistic;
 
 /// <summary>Versions over HTTP: ETag, If-Match and If-None-Match.</summary>
+[Tier.Unit]
 public sealed class ETagTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
 /// <summary>A page of Blazor that is rendered on the server is locked as a Razor Page is.</summary>
+[Tier.System]
 public sealed class BlazorFormTests(TestBrowser browser)
 {
     [Fact]

@@ -7,6 +7,7 @@ using RedisLocking.AspNetCore.Tests.Values;
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
 /// <summary>What a person sees whose form meets a conflict.</summary>
+[Tier.Unit]
 public sealed class ConflictInFormTests
 {
     private const string TryAgain = "Try again in a moment.";

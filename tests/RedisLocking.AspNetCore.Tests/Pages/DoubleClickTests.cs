@@ -8,6 +8,7 @@ using RedisLocking.AspNetCore.Tests.Values;
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
 /// <summary>The antiforgery token of a form is its idempotency key.</summary>
+[Tier.Unit]
 public sealed class DoubleClickTests
 {
     private static readonly IdempotencyPolicy Once = new() { Key = "{form:__RequestVerificationToken}", Wait = Timeout.InfiniteTimeSpan };
@@ -77,6 +78,7 @@ public sealed class DoubleClickTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task So_is_one_whose_rendering_is_streamed()
     {
         await using var app = await TestApp.StartBareAsync(

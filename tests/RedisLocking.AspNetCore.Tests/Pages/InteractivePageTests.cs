@@ -7,6 +7,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
+[Tier.Unit]
 public sealed class InteractivePageTests
 {
     [Theory]

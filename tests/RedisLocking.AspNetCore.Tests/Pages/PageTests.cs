@@ -6,9 +6,11 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Pages;
 
 /// <summary>A page is shown to everybody, and what its form does is locked.</summary>
+[Tier.Unit]
 public sealed class PageTests(TestBrowser browser)
 {
     [Fact]
+    [Tier.System]
     public async Task A_person_opens_a_page_and_sends_its_form_under_the_lock()
     {
         await using var app = await TestApp.StartAsync(app => app.MapRazorPages(), services: OnlyPages.Add("/Team"), onKestrel: true);

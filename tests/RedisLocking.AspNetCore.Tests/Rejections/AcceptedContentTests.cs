@@ -6,6 +6,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Rejections;
 
 /// <summary>A refusal is written in what the client reads.</summary>
+[Tier.Unit]
 public sealed class AcceptedContentTests
 {
     private const string Browser = "text/html,application/xhtml+xml,application/xml;q=0.9,image/webp,*/*;q=0.8";

@@ -8,6 +8,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Rejections;
 
 /// <summary>What a request is answered that does not get its lock.</summary>
+[Tier.Unit]
 public sealed class RejectionTests
 {
     private const string Secret = "s3cret";

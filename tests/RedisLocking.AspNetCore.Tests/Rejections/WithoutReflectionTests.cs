@@ -7,6 +7,7 @@ using RedisLocking.AspNetCore.Tests.Idempotency;
 namespace RedisLocking.AspNetCore.Tests.Rejections;
 
 /// <summary>Under native AOT, the JSON options of an application know only the types that it has declared.</summary>
+[Tier.Unit]
 public sealed class WithoutReflectionTests
 {
     [Fact]

@@ -14,6 +14,7 @@ namespace RedisLocking.AspNetCore.Tests.Responses;
 /// A client that has its whole answer never meets its own lock: whatever way the answer is written, its end is not sent
 /// before the release, and everything before it is.
 /// </summary>
+[Tier.Unit]
 public sealed class HeldEndTests
 {
     private const int Large = 300_000;
@@ -119,6 +120,7 @@ public sealed class HeldEndTests
     };
 
     [Theory]
+    [Tier.System]
     [MemberData(nameof(Writers))]
     public async Task The_end_of_the_answer_waits_for_the_release(string writer, string version)
     {
@@ -137,6 +139,7 @@ public sealed class HeldEndTests
     }
 
     [Theory]
+    [Tier.System]
     [MemberData(nameof(Writers))]
     public async Task The_headers_of_an_answer_without_a_body_wait_too(string writer, string version)
     {

@@ -9,6 +9,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Responses;
 
 /// <summary>A small answer of unknown length is kept back as a whole, and a stream for no longer than a moment. On a clock that stands still until it is moved.</summary>
+[Tier.Unit]
 public sealed class HeldFlushTests
 {
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(5);
@@ -36,6 +37,7 @@ public sealed class HeldFlushTests
     private readonly ManualTime _time = new();
 
     [Theory]
+    [Tier.System]
     [MemberData(nameof(SmallAnswers))]
     public async Task Nothing_of_a_small_answer_is_sent_before_the_release(string answer)
     {
@@ -55,6 +57,7 @@ public sealed class HeldFlushTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task An_endpoint_that_does_not_go_on_is_a_stream_after_a_moment()
     {
         var flushed = new TaskCompletionSource();

@@ -18,6 +18,7 @@ internal sealed class ApiProcess : IAsyncDisposable
     public static async Task<ApiProcess> StartAsync(RedisServer redis, params string[] more)
     {
         var start = new ProcessStartInfo("dotnet", [Assembly, redis.ConnectionString, .. more]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        RunningTest.Needs(TestTier.System, "starts a program");
         var api = new ApiProcess(Process.Start(start)!);
         api.Http.BaseAddress = new Uri(await api._process.StandardOutput.ReadLineAsync().WithPatience() ?? throw new InvalidOperationException("The API has ended."));
         return api;

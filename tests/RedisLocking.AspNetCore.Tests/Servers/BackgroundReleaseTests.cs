@@ -7,11 +7,13 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Servers;
 
 /// <summary>With <see cref="LockPolicy.ReleaseInBackground"/>, the response does not wait for the answer to the release.</summary>
+[Tier.Redis]
 public sealed class BackgroundReleaseTests
 {
     private static readonly LockPolicy InBackground = new() { ReleaseInBackground = true };
 
     [Fact]
+    [Tier.System]
     public async Task The_response_is_sent_before_Redis_has_the_release_and_the_next_request_is_not_refused()
     {
         await using var redis = await RedisServer.StartAsync();

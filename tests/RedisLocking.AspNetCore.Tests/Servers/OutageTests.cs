@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Servers;
 
 /// <summary>A Redis that stops is answered within the operation deadline.</summary>
+[Tier.System]
 public sealed class OutageTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Servers;
 
 /// <summary>A page is locked by an attribute on its model.</summary>
+[Tier.System]
 public sealed class RazorPageTests(RedisServerFixture redis)
 {
     private readonly string _path = $"page/{Guid.NewGuid():N}";

@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Servers;
 
 /// <summary>Two processes on Kestrel, one Redis.</summary>
+[Tier.System]
 public sealed class TwoServersTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private const int Requests = 500;

@@ -11,6 +11,7 @@ using RedisLocking.AspNetCore.Tests.Idempotency;
 namespace RedisLocking.AspNetCore.Tests.SetUp;
 
 /// <summary>After <c>AddEndpointLocking</c> the pipeline needs no call, and no order of calls leaves an endpoint without its lock.</summary>
+[Tier.Unit]
 public sealed class AddEndpointLockingTests
 {
     private static string Held => $"{new LockLeaseAccessor().Lease?.Name}";

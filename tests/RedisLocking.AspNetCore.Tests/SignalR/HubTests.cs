@@ -10,6 +10,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.SignalR;
 
 /// <summary>The lock of a hub belongs to a connection, whatever requests that consists of.</summary>
+[Tier.Unit]
 public sealed class HubTests
 {
     [Theory]

@@ -9,6 +9,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
 /// <summary>An idempotent endpoint that leaves the transaction to its message is reported, because its answer is not in the commit.</summary>
+[Tier.Unit]
 public sealed class AnswerBesideCommitTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
 /// <summary>The answer of a fenced idempotent endpoint is in the commit of its data.</summary>
+[Tier.Unit]
 public sealed class FencedAnswerTests
 {
     private const string Committed = "begin, guard key, write, keep, commit";

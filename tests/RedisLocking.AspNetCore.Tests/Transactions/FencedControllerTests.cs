@@ -11,11 +11,12 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
+[Tier.Unit]
 public sealed class FencedControllerTests
 {
     private const string Gold = """{"tier":"Gold"}""";
 
-    public enum Tier
+    public enum Rank
     {
         Basic,
         Gold,
@@ -81,17 +82,17 @@ public sealed class FencedControllerTests
         OneController.Add<UsersController>(services).AddJsonOptions(json => json.JsonSerializerOptions.Converters.Add(new JsonStringEnumConverter()));
     });
 
-    public sealed record Member(Tier Tier);
+    public sealed record Member(Rank Tier);
 
     [ApiController]
     [Idempotent(RequireKey = false)]
     public sealed class UsersController : ControllerBase
     {
         [HttpPost("fenced"), Fenced]
-        public IActionResult Fenced() => Ok(new Member(Tier.Gold));
+        public IActionResult Fenced() => Ok(new Member(Rank.Gold));
 
         [HttpPost("once"), Fenced, Idempotent(Policy = "once")]
-        public IActionResult Once() => Ok(new Member(Tier.Gold));
+        public IActionResult Once() => Ok(new Member(Rank.Gold));
 
         [HttpPost("throws"), Fenced, Sorry]
         public IActionResult Throws() => throw new FormatException(Request.Path);
@@ -100,12 +101,12 @@ public sealed class FencedControllerTests
         public IActionResult FailsLater() => Ok();
 
         [HttpPost("result")]
-        public async Task<IActionResult> Result() => await HttpContext.KeepAnswerAsync(Ok(new Member(Tier.Gold)), KeepAsync);
+        public async Task<IActionResult> Result() => await HttpContext.KeepAnswerAsync(Ok(new Member(Rank.Gold)), KeepAsync);
 
         [HttpPost("value")]
         public async Task<ActionResult<Member>> Value()
         {
-            ActionResult<Member> created = CreatedAtAction(nameof(Result), new Member(Tier.Gold));
+            ActionResult<Member> created = CreatedAtAction(nameof(Result), new Member(Rank.Gold));
             return await HttpContext.KeepAnswerAsync(created, KeepAsync);
         }
 
@@ -115,7 +116,7 @@ public sealed class FencedControllerTests
         private Task KeepAsync(AnswerToKeep answer) => HttpContext.RequestServices.GetRequiredService<RecordedDatabase>().StepAsync("own");
     }
 
-    private sealed class OfBothKinds() : ObjectResult(new Member(Tier.Gold)), IResult
+    private sealed class OfBothKinds() : ObjectResult(new Member(Rank.Gold)), IResult
     {
         public Task ExecuteAsync(HttpContext httpContext) => Results.Ok(Value).ExecuteAsync(httpContext);
     }

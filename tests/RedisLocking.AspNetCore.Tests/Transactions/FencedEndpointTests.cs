@@ -11,6 +11,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
 /// <summary>What a fenced endpoint commits, and what its client sees.</summary>
+[Tier.Unit]
 public sealed class FencedEndpointTests
 {
     private const string Written = "begin, guard a, write";

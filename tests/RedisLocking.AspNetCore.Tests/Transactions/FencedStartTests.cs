@@ -11,6 +11,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
 /// <summary>An endpoint that cannot have its transaction stops the start.</summary>
+[Tier.Unit]
 public sealed class FencedStartTests
 {
     private static readonly Dictionary<string, Action<WebApplication>> Mistakes = new()

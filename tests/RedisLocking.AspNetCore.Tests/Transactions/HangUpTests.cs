@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
 /// <summary>A fenced handler that has succeeded is committed, although its client has hung up.</summary>
+[Tier.Unit]
 public sealed class HangUpTests
 {
     [Theory]

@@ -10,6 +10,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Values;
 
 /// <summary>A request that cannot name its lock is refused: with the placeholder's name, and never with what was sent.</summary>
+[Tier.Unit]
 public sealed class BadInputTests
 {
     private const string Secret = "s3cret";

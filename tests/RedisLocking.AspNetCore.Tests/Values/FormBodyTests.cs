@@ -9,6 +9,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Values;
 
 /// <summary>A lock that reads the form leaves everything to the handler, however that reads it.</summary>
+[Tier.Unit]
 public sealed class FormBodyTests
 {
     private const int Large = 300_000;

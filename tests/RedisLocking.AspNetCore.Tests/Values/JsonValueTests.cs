@@ -9,6 +9,7 @@ using RedisLocking.AspNetCore.Values;
 namespace RedisLocking.AspNetCore.Tests.Values;
 
 /// <summary>The lock sees the value that the handler is given, whatever a client does to make them differ.</summary>
+[Tier.Unit]
 public sealed class JsonValueTests
 {
     public static TheoryData<string> Bodies => new()

@@ -8,6 +8,7 @@ using RedisLocking.AspNetCore.Tests.Pages;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
+[Tier.Unit]
 public sealed class MissingValueTests
 {
     private static readonly LockPolicy Proceed = new() { WhenValueIsMissing = WhenValueIsMissing.Proceed };

@@ -9,6 +9,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Values;
 
 /// <summary>Where the values of a lock's name come from.</summary>
+[Tier.Unit]
 public sealed class PlaceholderTests
 {
     [Theory]

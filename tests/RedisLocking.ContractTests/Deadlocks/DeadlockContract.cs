@@ -7,7 +7,7 @@ namespace RedisLocking.ContractTests.Deadlocks;
 public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
-    [Theory]
+    [TimedTheory]
     [InlineData(2, 1)]
     [InlineData(2, 2)]
     [InlineData(7, 2)]
@@ -24,7 +24,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
             cycle[(index + 1) % length].Holds.ShouldBe([cycle[index].Name]);
     }
 
-    [Theory]
+    [TimedTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_try_is_the_victim_although_it_is_older(bool wantsSeveral)
@@ -40,10 +40,11 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         (await VictimsAsync(younger)).ShouldBeEmpty();
     }
 
-    [Fact]
+    [TimedFact]
+    [Tier.System]
     public Task The_documented_retry_loop_finishes_ten_opposing_transfers() => TenOpposingTransfersShouldFinishAsync();
 
-    [Fact]
+    [TimedFact]
     public async Task A_younger_wait_behind_a_cycle_is_no_victim()
     {
         var (first, second, behind) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")), await HoldAsync(Locks.Mutex("c")));
@@ -53,7 +54,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         victims.ShouldHaveSingleItem().Cycle.SelectMany(wait => wait.Holds).ShouldBe(["a", "b"], ignoreOrder: true);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_chain_that_ends_at_a_working_holder_is_no_deadlock()
     {
         var (first, second, working) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")), await HoldAsync(Locks.Mutex("c")));
@@ -65,7 +66,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         (await VictimsAsync(waits)).ShouldBeEmpty();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_wait_that_has_searched_still_ends_by_its_timeout()
     {
         await using var waiting = await HoldAsync(Locks.Mutex("a"));
@@ -76,7 +77,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         (await Should.ThrowAsync<LockConflictException>(PassUntilAsync(wait))).ShouldBeOfType<LockConflictException>();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Work_under_RunAsync_takes_part_and_a_try_returns_false()
     {
         TaskCompletionSource[] holds = [new(), new()];
@@ -90,7 +91,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         (await PassUntilAsync(Task.WhenAll(RunAsync(Locks, 0), RunAsync(OtherLocks, 1)))).ShouldBe([true, false], ignoreOrder: true);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Each_part_of_a_lease_of_several_locks_is_held()
     {
         var (both, other) = (await HoldAsync(Locks.AllOf("a", "b")), await HoldAsync(OtherLocks.Mutex("c")));
@@ -98,7 +99,7 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSte
         (await VictimsAsync(FinishAsync(both, Locks.Mutex("c")), FinishAsync(other, OtherLocks.Mutex("b")))).ShouldHaveSingleItem();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Tasks_that_wait_for_the_locks_of_the_flow_that_started_them_are_no_deadlock()
     {
         var (a, b) = (await Locks.Mutex("a").AcquireAsync(LongWait), await Locks.Mutex("b").AcquireAsync(LongWait));

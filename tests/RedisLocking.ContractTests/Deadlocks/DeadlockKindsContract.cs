@@ -8,7 +8,7 @@ namespace RedisLocking.ContractTests.Deadlocks;
 public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
-    [Theory]
+    [TimedTheory]
     [InlineData(HeldAs.Mutex, HeldAs.Mutex)]
     [InlineData(HeldAs.Reader, HeldAs.Writer)]
     [InlineData(HeldAs.Writer, HeldAs.Reader)]
@@ -27,7 +27,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
             + "holds 'a' and waits for 'b'. Release this caller's locks and start again.");
     }
 
-    [Fact]
+    [TimedFact]
     public async Task An_administrator_sees_who_waits_for_whom_until_the_wait_ends()
     {
         const string odd = "a \"b\" {c} \\ ü 😀";
@@ -45,7 +45,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         await ListedAsync(0);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_reader_behind_a_queued_writer_waits_for_the_readers_that_hold_the_lock()
     {
         var (reading, other) = (await HoldAsync(Locks.ReadLock("catalog")), await HoldAsync(OtherLocks.Mutex("a")));
@@ -56,7 +56,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         (await writer.WithPatience()).ShouldBeTrue();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_semaphore_deadlocks_only_when_all_of_its_holders_wait()
     {
         var (first, second) = (await HoldAsync(Locks.Semaphore("smtp", 2)), await HoldAsync(Locks.Semaphore("smtp", 2)));
@@ -69,7 +69,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         (await VictimsAsync(earlier)).ShouldBeEmpty();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_loop_that_takes_a_permit_for_each_task_does_not_wait_for_itself()
     {
         var slots = Locks.Semaphore("smtp", 2);
@@ -83,7 +83,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         await using var granted = (await third.WithPatience()).ShouldNotBeNull();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Work_under_the_only_permit_that_waits_for_another_is_a_victim()
     {
         var slot = Locks.Semaphore("smtp", 1);
@@ -93,7 +93,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         (await Should.ThrowAsync<LockDeadlockException>(PassUntilAsync(work))).Cycle.ShouldHaveSingleItem();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task An_upgrade_waits_for_the_other_readers_and_not_for_itself()
     {
         var (upgrading, other) = (await HoldAsync(Locks.ReadLock("catalog")), await HoldAsync(OtherLocks.ReadLock("catalog")));
@@ -106,7 +106,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         await using var writer = (await upgrade.WithPatience()).ShouldNotBeNull();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task An_upgrade_that_is_the_victim_stays_a_reader()
     {
         var (upgrading, other) = (await HoldAsync(Locks.AllOf(Locks.ReadLock("catalog"), Locks.Mutex("a"))), await HoldAsync(OtherLocks.ReadLock("catalog")));
@@ -119,7 +119,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         (await VictimsAsync(first)).ShouldBeEmpty();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_flow_holds_the_writer_that_it_has_upgraded_to()
     {
         var reader = await HoldAsync(Locks.ReadLock("catalog"));
@@ -129,7 +129,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         (await VictimsAsync(FinishAsync(writing, Locks.Mutex("a")), FinishAsync(other, OtherLocks.ReadLock("catalog")))).ShouldHaveSingleItem();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_caller_that_has_some_of_several_locks_gives_them_back_as_the_victim()
     {
         var (working, other) = (await HoldAsync(OtherLocks.Mutex("b")), await HoldAsync(OtherLocks.Mutex("c")));
@@ -145,7 +145,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         (await Administration.FindAsync("b")).ShouldBeNull();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_caller_that_waits_for_the_last_of_a_hundred_locks_holds_all_others()
     {
         var (waiting, working) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("lock:99")));
@@ -157,7 +157,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         (await VictimsAsync(finished)).ShouldBeEmpty();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Locks_of_a_session_take_part_and_the_session_stays_open()
     {
         await using var session = await Locks.OpenSessionAsync();

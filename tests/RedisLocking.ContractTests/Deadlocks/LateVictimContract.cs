@@ -6,7 +6,7 @@ namespace RedisLocking.ContractTests.Deadlocks;
 public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture, new DeadlockOptions()), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
-    [Fact]
+    [TimedFact]
     public async Task A_flow_whose_lease_is_released_during_its_wait_is_no_victim()
     {
         var (passing, other) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
@@ -19,7 +19,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         (await VictimsAsync(waits)).ShouldBeEmpty();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_reader_behind_a_writer_that_gives_up_is_no_victim()
     {
         using var givesUp = new CancellationTokenSource();
@@ -35,7 +35,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         await Should.ThrowAsync<OperationCanceledException>(writer);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_caller_that_tries_and_backs_off_lets_the_other_one_finish()
     {
         var (trying, other) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
@@ -49,7 +49,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         (await VictimsAsync(younger)).ShouldBeEmpty();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task The_victim_of_a_real_deadlock_is_the_wait_that_would_time_out_first()
     {
         var (first, second) = (await HoldAsync(Locks.Mutex("a")), await HoldAsync(OtherLocks.Mutex("b")));
@@ -61,10 +61,11 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         victim.Waited.ShouldBeGreaterThan(TimeSpan.FromSeconds(3));
     }
 
-    [Fact]
+    [TimedFact]
+    [Tier.System]
     public Task The_documented_retry_loop_finishes_ten_opposing_transfers() => TenOpposingTransfersShouldFinishAsync();
 
-    [Theory]
+    [TimedTheory]
     [InlineData("a")]
     [InlineData("c")]
     [InlineData("a", "free")]
@@ -85,7 +86,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         (await VictimsAsync(waits)).ShouldBeEmpty();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_wait_that_times_out_beside_a_cycle_gets_a_plain_conflict()
     {
         await using var busy = await HoldAsync(Locks.Semaphore("permits", 2));
@@ -100,7 +101,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         (await VictimsAsync(waits)).ShouldBeEmpty();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_wait_that_times_out_before_the_victim_has_released_its_lock_is_told_the_cycle()
     {
         await using var first = await HoldAsync(Locks.Mutex("a"));
@@ -113,7 +114,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockS
         deadlocks.ShouldContain(deadlock => !deadlock.IsVictim);
     }
 
-    [Theory]
+    [TimedTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task The_retry_loop_of_the_second_release_finishes_two_transfers_each_way(bool isInOneProcess)

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ContractTests.Deadlocks;
 
 /// <summary>The exact times of the default options, which only an injected clock can show.</summary>
+[Tier.Unit]
 public sealed class VictimTimeTests
 {
     [Theory]

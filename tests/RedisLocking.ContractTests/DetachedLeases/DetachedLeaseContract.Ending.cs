@@ -7,7 +7,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
 {
     private static readonly TimeSpan ShortTtl = TimeSpan.FromSeconds(1);
 
-    [Theory]
+    [TimedTheory]
     [OfferedKinds]
     public async Task One_that_nobody_renews_ends_by_its_ttl_and_lets_in_who_waits(HeldAs kind)
     {
@@ -24,7 +24,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
         (await Locks.Rival(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
     }
 
-    [Theory]
+    [TimedTheory]
     [InlineData(HeldAs.Mutex)]
     [InlineData(HeldAs.Reader)]
     public async Task Each_renewal_gives_it_its_ttl_again(HeldAs kind)
@@ -43,7 +43,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
         (await Locks.Rival(kind, "document:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
     }
 
-    [Theory]
+    [TimedTheory]
     [OfferedKinds]
     public async Task Looking_at_it_does_not_renew_it(HeldAs kind)
     {

@@ -5,7 +5,7 @@ namespace RedisLocking.ContractTests.DetachedLeases;
 
 public abstract partial class DetachedLeaseContract<TFixture>
 {
-    [Theory]
+    [TimedTheory]
     [OfferedKinds]
     public async Task Held_it_is_renewed_and_detached_again_it_has_the_same_handle(HeldAs kind)
     {

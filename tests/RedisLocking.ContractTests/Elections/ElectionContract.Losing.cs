@@ -33,7 +33,7 @@ public abstract partial class ElectionContract<TFixture>
         (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("second");
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_leadership_that_came_to_its_longest_hold_is_over()
     {
         await using var leadership = await Locks.Election("billing", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) }).CampaignAsync("server-1").WithPatience();
@@ -63,7 +63,7 @@ public abstract partial class ElectionContract<TFixture>
         (await Locks.Election("billing").GetLeaderAsync().WithPatience()).ShouldBeNull();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_detached_leadership_that_nobody_renews_is_over_with_its_TTL()
     {
         var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithPatience();

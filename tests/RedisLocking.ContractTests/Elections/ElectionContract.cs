@@ -133,7 +133,7 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
         (await Locks.Election("billing").GetLeaderAsync().WithPatience())!.Value.ShouldBe("second");
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_candidate_whose_wait_is_over_leaves_the_queue()
     {
         await using var first = await Locks.Election("billing").CampaignAsync("first").WithPatience();

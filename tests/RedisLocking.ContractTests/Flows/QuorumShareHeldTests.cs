@@ -2,4 +2,5 @@ using RedisLocking.ContractTests.Providers;
 
 namespace RedisLocking.ContractTests.Flows;
 
+[Tier.System]
 public sealed class QuorumShareHeldTests(QuorumFixture fixture) : ShareHeldContract<QuorumFixture>(fixture);

@@ -1,5 +1,4 @@
 using RedisLocking.ContractTests.Providers;
-using RedisLocking.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.ContractTests.Idempotency;
@@ -60,7 +59,7 @@ public abstract class AnswerStoreContract<TFixture>(TFixture fixture) : Provider
         ShouldBe(await OtherAnswers.BeginAsync(Name, new(9_007_199_254_740_990), Request, Day).WithPatience(), 9_007_199_254_740_991, Request, answer: null);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task An_answer_is_kept_for_its_time()
     {
         await Answers.BeginAsync(Name, new(5), Request, TimeSpan.FromMilliseconds(200)).WithPatience();
@@ -94,11 +93,5 @@ public abstract class AnswerStoreContract<TFixture>(TFixture fixture) : Provider
         record.Answer.HasValue.ShouldBe(answer is not null);
     }
 
-    private static IAnswerStore Of(ILockProvider locks) => locks switch
-    {
-        RedisLockProvider redis => redis.Answers,
-        InMemoryLockProvider memory => memory.Answers,
-        TestLocks test => test.Answers,
-        _ => throw new NotSupportedException($"Where does a {locks.GetType().Name} keep its answers?"),
-    };
+    private static IAnswerStore Of(ILockProvider locks) => (IAnswerStore)((IServiceProvider)locks).GetService(typeof(IAnswerStore))!;
 }

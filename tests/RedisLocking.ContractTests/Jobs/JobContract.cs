@@ -68,7 +68,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
         after.LastSuccess.ShouldNotBeNull().ShouldBeInRange(before.Now, after.Now);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task The_first_registration_is_kept_and_is_no_run()
     {
         var first = await Job.RegisterAsync().WithPatience();
@@ -79,6 +79,40 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
 
         var second = await OtherJob.RegisterAsync().WithPatience();
         (second.Registered, second.LastCompleted).ShouldBe((first.Now, Monday));
+    }
+
+    [Fact]
+    public async Task The_record_keeps_the_last_scheduler_and_that_of_the_last_attempt()
+    {
+        JobScheduler shop = new("Shöp") { Environment = "Staging", Schedule = "0 2 * * * (UTC)" }, billing = new("Billing");
+        await Locks.Job("report", new() { Scheduler = shop }).RecordSchedulerAsync(Monday).AsTask().WithPatience();
+        await Locks.Job("report", new() { Scheduler = billing }).RunOnceAsync(Tuesday, Succeed).WithPatience();
+
+        var status = await OtherJob.GetStatusAsync().WithPatience();
+
+        (status.Scheduler, status.ScheduledSince, status.StartedBy).ShouldBe((shop, Monday, billing));
+    }
+
+    [Fact]
+    public async Task A_least_hold_follows_a_run_but_not_a_call_that_finds_nothing_to_do()
+    {
+        var options = new JobOptions { MaxAttempts = 1, Lease = new() { MinHold = TimeSpan.FromHours(1) } };
+        await Should.ThrowAsync<IOException>(() => Job.RunOnceAsync(Monday, Fail));
+
+        (await Locks.Job("report", options).RunOnceAsync(Monday, MustNotRun).WithPatience()).ShouldBe(JobOutcome.GivenUp);
+        (await OtherLocks.Job("report", options).RunOnceAsync(Tuesday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+
+        (await Locks.Mutex("report").TryAcquireAsync().WithPatience()).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task The_Unix_time_0_is_refused_once_the_job_has_had_a_real_occurrence()
+    {
+        (await Job.RunOnceAsync(DateTimeOffset.UnixEpoch, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+        await Job.RunOnceAsync(Monday, Succeed).WithPatience();
+
+        (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(DateTimeOffset.UnixEpoch, MustNotRun))).Message.ShouldContain(
+            "the scheduler gave none");
     }
 
     [Fact]
@@ -113,6 +147,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     {
         Should.Throw<ArgumentOutOfRangeException>(() => Locks.Job("report", new() { MaxAttempts = 0 })).Message.ShouldContain("1 or more");
         Should.Throw<ArgumentOutOfRangeException>(() => Locks.Job("report", new() { Wait = TimeSpan.FromSeconds(-1) })).Message.ShouldContain("0 or more");
+        Should.Throw<ArgumentException>(() => new JobScheduler("shop") { Schedule = "a\nb" }).Message.ShouldContain("without control characters");
         Should.Throw<ArgumentException>(() => Locks.Job("report", new() { Lease = new() { ShareHeld = true } })).Message.ShouldContain("would not exclude each other");
     }
 

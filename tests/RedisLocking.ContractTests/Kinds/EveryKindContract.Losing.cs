@@ -6,7 +6,7 @@ public abstract partial class EveryKindContract<TFixture>
 {
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(2);
 
-    [Theory]
+    [TimedTheory]
     [OfferedKinds]
     public async Task A_lease_that_was_held_for_its_MaxHold_is_lost_and_leaves_the_lock_to_a_waiter(HeldAs kind)
     {
@@ -29,7 +29,7 @@ public abstract partial class EveryKindContract<TFixture>
         (await Locks.Lock(kind, "order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
     }
 
-    [Theory]
+    [TimedTheory]
     [OfferedKinds]
     public async Task A_lease_outlives_its_ttl_as_long_as_it_is_held(HeldAs kind)
     {

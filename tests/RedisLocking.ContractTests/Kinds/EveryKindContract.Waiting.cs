@@ -19,7 +19,7 @@ public abstract partial class EveryKindContract<TFixture>
         lease.ThrowIfLost();
     }
 
-    [Theory]
+    [TimedTheory]
     [OfferedKinds]
     public async Task A_wait_that_runs_out_ends_with_null_or_a_conflict(HeldAs kind)
     {

@@ -22,7 +22,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
         await ShouldBeTakenAsync(kind, "report");
     }
 
-    [Theory]
+    [TimedTheory]
     [OfferedKinds]
     public async Task A_waiter_of_another_process_gets_it_when_the_time_has_passed(HeldAs kind)
     {
@@ -36,7 +36,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
         ShouldBeBriefAfter(next, lease.FencingToken);
     }
 
-    [Theory]
+    [TimedTheory]
     [OfferedKinds]
     public async Task It_does_not_pass_to_a_waiter_of_the_same_process_before_the_time(HeldAs kind)
     {
@@ -50,7 +50,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
         ShouldBeBriefAfter(next, lease.FencingToken);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_lease_that_was_held_for_longer_frees_its_lock_at_the_release()
     {
         var lease = await Locks.Mutex("report", Briefly).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -89,7 +89,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
         await ShouldBeTakenAsync(HeldAs.Mutex, "report");
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_lease_that_is_lost_keeps_nothing()
     {
         var maxHold = TimeSpan.FromSeconds(2);
@@ -108,7 +108,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
         }
     }
 
-    [Fact]
+    [TimedFact]
     public async Task The_time_of_several_locks_counts_from_the_grant_of_the_last()
     {
         var both = await TakeBothLateAsync(Briefly, locks => locks.AcquireAsync(LongWait));
@@ -121,7 +121,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
         ShouldBeBriefAfter(next, both.Parts[1].FencingToken);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task The_MaxHold_of_each_of_several_locks_counts_from_its_own_grant()
     {
         await using var both = await TakeBothLateAsync(Briefly with { MaxHold = 4 * Brief }, locks => locks.AcquireAsync(LongWait));
@@ -140,7 +140,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps
         await ShouldBeFreeAsync(HeldAs.Mutex, "b");
     }
 
-    [Theory]
+    [TimedTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_caller_that_does_not_get_all_of_several_locks_keeps_none(bool waits)

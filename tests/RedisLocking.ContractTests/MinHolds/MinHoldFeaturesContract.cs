@@ -58,7 +58,7 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
         await ShouldBeFreeAsync(HeldAs.Mutex, "b");
     }
 
-    [Theory]
+    [TimedTheory]
     [InlineData(HeldAs.Mutex)]
     [InlineData(HeldAs.Permit)]
     public async Task The_time_of_a_handle_counts_from_the_grant(HeldAs kind)
@@ -74,7 +74,7 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
         rest.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(55), AnHour.MinHold!.Value - (1.9 * ShortWait));
     }
 
-    [Theory]
+    [TimedTheory]
     [InlineData(HeldAs.Mutex)]
     [InlineData(HeldAs.Permit)]
     public async Task A_handle_that_is_released_after_the_time_frees_its_lock(HeldAs kind)
@@ -87,7 +87,7 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
         await using var next = await Locks.Lock(kind, "report").AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task The_time_of_a_handle_of_several_locks_counts_from_the_grant_of_the_last()
     {
         var detached = OtherLocks.Attach((await TakeBothLateAsync(Briefly, locks => locks.TryAcquireDetachedAsync(LongWait)))!);
@@ -102,7 +102,7 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
         TimeSpan.FromMicroseconds(next.FencingToken.Value - detached.FencingToken.Value).ShouldBeGreaterThan(Brief / 2);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_handle_that_is_never_released_ends_by_its_TTL()
     {
         var lease = await Locks.Mutex("report", AnHour).AcquireAsync(TimeSpan.Zero).WithPatience();

@@ -22,7 +22,7 @@ public abstract partial class AllOfContract<TFixture>
         lease.ThrowIfLost();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_wait_that_runs_out_keeps_none_and_the_conflict_names_what_was_held()
     {
         await using var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithPatience();

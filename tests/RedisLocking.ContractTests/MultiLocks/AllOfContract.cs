@@ -40,7 +40,7 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task It_is_lost_with_any_of_them_and_gives_back_the_others()
     {
         var maxHold = TimeSpan.FromSeconds(2);

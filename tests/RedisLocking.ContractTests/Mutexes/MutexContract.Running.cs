@@ -50,7 +50,7 @@ public abstract partial class MutexContract<TFixture>
         ran.ShouldBeTrue();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Work_returns_its_result_and_may_wait_for_the_lock_in_each_form()
     {
         var (mine, other) = (Locks.Mutex("nightly-report"), OtherLocks.Mutex("nightly-report"));
@@ -79,7 +79,7 @@ public abstract partial class MutexContract<TFixture>
         await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Work_is_cancelled_when_its_lease_is_lost()
     {
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,7 +97,7 @@ public abstract partial class MutexContract<TFixture>
         loss.InnerException.ShouldBeAssignableTo<OperationCanceledException>();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Work_that_outlasts_its_lease_unawares_ends_with_the_loss()
     {
         var running = Locks.Mutex("nightly-report", new LeaseOptions { MaxHold = MaxHold }).RunAsync(async (lease, _) =>

@@ -43,7 +43,7 @@ public abstract partial class MutexContract<TFixture>
         }
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_wait_that_ran_out_leaves_its_place_to_the_next_waiter()
     {
         var holder = await Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();

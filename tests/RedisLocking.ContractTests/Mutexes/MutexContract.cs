@@ -51,7 +51,7 @@ public abstract partial class MutexContract<TFixture>(TFixture fixture) : Provid
         answers.ShouldAllBe(released => released);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_release_is_no_loss_but_ends_the_right_to_write()
     {
         var lease = await Locks.Mutex("order:42", new LeaseOptions { MaxHold = MaxHold }).AcquireAsync(TimeSpan.Zero).WithPatience();

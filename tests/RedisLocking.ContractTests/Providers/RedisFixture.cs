@@ -58,7 +58,11 @@ public class RedisFixture : ProviderFixture
                 "both hear of forced releases");
         }
 
-        public override Task PassAsync(TimeSpan time) => Task.Delay(time);
+        public override Task PassAsync(TimeSpan time)
+        {
+            RunningTest.Needs(TestTier.System, "waits in real time (a contract says so with [TimedFact] or [TimedTheory])");
+            return Task.Delay(time);
+        }
 
         public override ValueTask DisposeLocksAsync() => _locks.DisposeAsync();
 

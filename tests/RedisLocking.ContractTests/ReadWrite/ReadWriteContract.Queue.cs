@@ -46,7 +46,7 @@ public abstract partial class ReadWriteContract<TFixture>
         await using var last = await behind.WithPatience();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_writer_whose_wait_runs_out_lets_in_the_readers_behind_it()
     {
         await using var reader = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();

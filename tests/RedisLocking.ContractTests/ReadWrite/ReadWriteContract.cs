@@ -51,7 +51,7 @@ public abstract partial class ReadWriteContract<TFixture>(TFixture fixture) : Pr
         writer.FencingToken.ShouldBeGreaterThan(last.FencingToken);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_readers_lost_lease_leaves_the_other_readers_theirs()
     {
         var options = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) };

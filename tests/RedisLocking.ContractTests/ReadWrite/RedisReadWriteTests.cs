@@ -2,4 +2,5 @@ using RedisLocking.ContractTests.Providers;
 
 namespace RedisLocking.ContractTests.ReadWrite;
 
+[Tier.Redis]
 public sealed class RedisReadWriteTests(RedisFixture fixture) : ReadWriteContract<RedisFixture>(fixture);

@@ -46,7 +46,7 @@ public abstract partial class UpgradeContract<TFixture>
         await using var next = await OtherLocks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_lost_lease_is_neither_upgraded_nor_downgraded()
     {
         var options = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(1) };

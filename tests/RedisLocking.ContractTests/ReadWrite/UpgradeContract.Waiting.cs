@@ -73,7 +73,7 @@ public abstract partial class UpgradeContract<TFixture>
         (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task An_upgrade_whose_wait_runs_out_leaves_the_reader_its_lease_and_lets_in_who_waited_behind_it()
     {
         var reader = await ReadAsync(Locks);

@@ -49,7 +49,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
         next.FencingToken.ShouldBeGreaterThan(writer.FencingToken);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task The_writers_lease_is_lost_like_any_other()
     {
         var maxHold = TimeSpan.FromSeconds(2);
@@ -66,7 +66,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
         (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Nothing_that_readers_count_is_lost_when_they_become_writers()
     {
         const int workers = 12, rounds = 10;

@@ -30,7 +30,7 @@ public abstract partial class SessionContract<TFixture>
         session.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Closing_gives_a_lock_to_who_waits_for_it()
     {
         var session = await OpenAsync();
@@ -43,7 +43,7 @@ public abstract partial class SessionContract<TFixture>
         (await waiting.WithPatience()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Closing_ends_who_waits_for_the_session_and_leaves_others_alone()
     {
         await using var holder = await OtherLocks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -102,7 +102,7 @@ public abstract partial class SessionContract<TFixture>
         }
     }
 
-    [Fact]
+    [TimedFact]
     public async Task The_end_of_the_provider_ends_its_sessions()
     {
         var session = await OpenAsync();

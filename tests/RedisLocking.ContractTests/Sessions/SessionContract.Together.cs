@@ -4,7 +4,7 @@ namespace RedisLocking.ContractTests.Sessions;
 
 public abstract partial class SessionContract<TFixture>
 {
-    [Fact]
+    [TimedFact]
     public async Task Several_locks_of_a_session_are_taken_together_or_not_at_all()
     {
         await using var session = await OpenAsync();
@@ -52,7 +52,7 @@ public abstract partial class SessionContract<TFixture>
         Should.Throw<ArgumentException>(() => session.AllOf(other.Mutex("a"))).Message.ShouldContain("Lock 'a'");
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_leader_leads_until_its_session_is_closed()
     {
         var session = await OpenAsync();
@@ -72,7 +72,7 @@ public abstract partial class SessionContract<TFixture>
         Should.Throw<ObjectDisposedException>(() => session.Election("billing"));
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Two_candidates_of_one_session_lead_one_after_the_other()
     {
         await using var session = await OpenAsync();
@@ -90,7 +90,7 @@ public abstract partial class SessionContract<TFixture>
         await using var third = (await session.Election("billing").TryCampaignAsync("third", TimeSpan.Zero).WithPatience()).ShouldNotBeNull();
     }
 
-    [Fact]
+    [TimedFact]
     public async Task A_candidate_campaigns_no_more_when_its_session_is_closed()
     {
         await using var leads = await OtherLocks.Election("billing").CampaignAsync("first").WithPatience();

@@ -45,7 +45,7 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
         }
     }
 
-    [Fact]
+    [TimedFact]
     public async Task Who_waits_is_served_in_order_whether_for_a_session_or_not()
     {
         await using var session = await OpenAsync();

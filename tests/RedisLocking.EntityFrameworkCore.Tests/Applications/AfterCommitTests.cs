@@ -6,6 +6,7 @@ using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
 
+[Tier.Unit]
 public sealed class AfterCommitTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
     [Theory]

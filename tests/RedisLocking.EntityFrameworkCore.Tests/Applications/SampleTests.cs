@@ -7,12 +7,14 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
 
 /// <summary>samples/ExactlyOnce.</summary>
+[Tier.Unit]
 public sealed class SampleTests(Databases databases)
 {
     [Fact]
     public void It_has_under_a_hundred_lines() => RepositoryRoot.Read("samples/ExactlyOnce/Program.cs").Split('\n').Length.ShouldBeLessThan(100);
 
     [Theory]
+    [Tier.System]
     [InlineData(Provider.Sqlite, "Sqlite")]
     [InlineData(Provider.PostgreSql, "Postgres")]
     public async Task It_registers_an_address_once_and_another_server_repeats_the_answer(Provider provider, string setting)

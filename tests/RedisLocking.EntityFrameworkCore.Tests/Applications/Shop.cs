@@ -67,7 +67,7 @@ public sealed class TransactionBehavior(ShopDb db) : IPipelineBehavior<Buy, int>
         });
 }
 
-public enum Tier
+public enum Rank
 {
     Basic,
     Gold,
@@ -77,5 +77,5 @@ public enum Tier
 public sealed class PurchasesController(ISender sender) : ControllerBase
 {
     [HttpPost("controller/{id}"), Idempotent, Fenced<ShopDb>]
-    public async Task<IActionResult> Post(int id) => Ok(new { Tier = Tier.Gold, Stock = await sender.Send(new Buy(id)) });
+    public async Task<IActionResult> Post(int id) => Ok(new { Tier = Rank.Gold, Stock = await sender.Send(new Buy(id)) });
 }

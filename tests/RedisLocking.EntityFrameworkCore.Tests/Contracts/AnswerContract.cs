@@ -76,11 +76,15 @@ public abstract class AnswerContract(Databases databases, Provider provider) : S
     private Task<AnswerRecord> BeginAsync(FakeLease lease) => Answers.BeginAsync(lease.Name, lease.FencingToken, Answer.Request, Answer.KeepFor).AsTask();
 }
 
+[Tier.System]
 public sealed class PostgreSqlAnswerTests(Databases databases) : AnswerContract(databases, Provider.PostgreSql);
 
+[Tier.System]
 public sealed class MySqlConnectorAnswerTests(Databases databases) : AnswerContract(databases, Provider.MySqlConnector);
 
 [Trait("Category", "Databases")]
+[Tier.System]
 public sealed class MySqlDataAnswerTests(Databases databases) : AnswerContract(databases, Provider.MySqlData);
 
+[Tier.Unit]
 public sealed class SqliteAnswerTests(Databases databases) : AnswerContract(databases, Provider.Sqlite);

@@ -56,11 +56,15 @@ public abstract class ApplicationContract(Databases databases, Provider provider
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlApplicationTests(Databases databases) : ApplicationContract(databases, Provider.PostgreSql);
 
+[Tier.System]
 public sealed class MySqlConnectorApplicationTests(Databases databases) : ApplicationContract(databases, Provider.MySqlConnector);
 
 [Trait("Category", "Databases")]
+[Tier.System]
 public sealed class MySqlDataApplicationTests(Databases databases) : ApplicationContract(databases, Provider.MySqlData);
 
+[Tier.Unit]
 public sealed class SqliteApplicationTests(Databases databases) : ApplicationContract(databases, Provider.Sqlite);

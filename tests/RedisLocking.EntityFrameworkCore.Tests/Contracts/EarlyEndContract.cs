@@ -143,8 +143,10 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.PostgreSql);
 
+[Tier.System]
 public sealed class MySqlConnectorEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.MySqlConnector)
 {
     // A deadlock inside a reader ends the transaction in the same way, because EF reports no failed command.
@@ -161,4 +163,5 @@ public sealed class MySqlConnectorEarlyEndTests(Databases databases) : EarlyEndC
     }
 }
 
+[Tier.Unit]
 public sealed class SqliteEarlyEndTests(Databases databases) : EarlyEndContract(databases, Provider.Sqlite);

@@ -109,4 +109,5 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     protected ShopDb Context(bool fromContainer) => fromContainer ? Db : Own(Database.NewShop());
 }
 
+[Tier.Unit]
 public sealed class SqliteGuardTests(Databases databases) : GuardContract(databases, Provider.Sqlite);

@@ -271,11 +271,15 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlHandlerTests(Databases databases) : HandlerContract(databases, Provider.PostgreSql);
 
+[Tier.System]
 public sealed class MySqlConnectorHandlerTests(Databases databases) : HandlerContract(databases, Provider.MySqlConnector);
 
 [Trait("Category", "Databases")]
+[Tier.System]
 public sealed class MySqlDataHandlerTests(Databases databases) : HandlerContract(databases, Provider.MySqlData);
 
+[Tier.Unit]
 public sealed class SqliteHandlerTests(Databases databases) : HandlerContract(databases, Provider.Sqlite);

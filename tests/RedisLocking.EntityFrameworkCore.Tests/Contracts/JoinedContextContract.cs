@@ -76,6 +76,8 @@ public abstract class JoinedContextContract(Databases databases, Provider provid
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlJoinedContextTests(Databases databases) : JoinedContextContract(databases, Provider.PostgreSql);
 
+[Tier.Unit]
 public sealed class SqliteJoinedContextTests(Databases databases) : JoinedContextContract(databases, Provider.Sqlite);

@@ -263,11 +263,15 @@ public abstract class OwnTransactionContract(Databases databases, Provider provi
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlOwnTransactionTests(Databases databases) : OwnTransactionContract(databases, Provider.PostgreSql);
 
+[Tier.System]
 public sealed class MySqlConnectorOwnTransactionTests(Databases databases) : OwnTransactionContract(databases, Provider.MySqlConnector);
 
 [Trait("Category", "Databases")]
+[Tier.System]
 public sealed class MySqlDataOwnTransactionTests(Databases databases) : OwnTransactionContract(databases, Provider.MySqlData);
 
+[Tier.Unit]
 public sealed class SqliteOwnTransactionTests(Databases databases) : OwnTransactionContract(databases, Provider.Sqlite);

@@ -120,9 +120,12 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlGuardTests(Databases databases) : ServerGuardContract(databases, Provider.PostgreSql);
 
+[Tier.System]
 public sealed class MySqlConnectorGuardTests(Databases databases) : ServerGuardContract(databases, Provider.MySqlConnector);
 
 [Trait("Category", "Databases")]
+[Tier.System]
 public sealed class MySqlDataGuardTests(Databases databases) : ServerGuardContract(databases, Provider.MySqlData);

@@ -113,11 +113,15 @@ public abstract class TableContract(Databases databases, Provider provider)
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlTableTests(Databases databases) : TableContract(databases, Provider.PostgreSql);
 
+[Tier.System]
 public sealed class MySqlConnectorTableTests(Databases databases) : TableContract(databases, Provider.MySqlConnector);
 
 [Trait("Category", "Databases")]
+[Tier.System]
 public sealed class MySqlDataTableTests(Databases databases) : TableContract(databases, Provider.MySqlData);
 
+[Tier.Unit]
 public sealed class SqliteTableTests(Databases databases) : TableContract(databases, Provider.Sqlite);

@@ -47,8 +47,11 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
     private static int Number(string variable, int usual) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : usual;
 }
 
+[Tier.Unit]
 public sealed class SqliteOracleTests(Databases databases) : OracleTests(databases, Provider.Sqlite, usualHandlers: 1_000);
 
+[Tier.System]
 public sealed class PostgreSqlOracleTests(Databases databases) : OracleTests(databases, Provider.PostgreSql, usualHandlers: 50);
 
+[Tier.System]
 public sealed class MySqlOracleTests(Databases databases) : OracleTests(databases, Provider.MySqlConnector, usualHandlers: 50);

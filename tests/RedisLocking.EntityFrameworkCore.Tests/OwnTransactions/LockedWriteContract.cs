@@ -198,11 +198,15 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlLockedWriteTests(Databases databases) : LockedWriteContract(databases, Provider.PostgreSql);
 
+[Tier.System]
 public sealed class MySqlConnectorLockedWriteTests(Databases databases) : LockedWriteContract(databases, Provider.MySqlConnector);
 
 [Trait("Category", "Databases")]
+[Tier.System]
 public sealed class MySqlDataLockedWriteTests(Databases databases) : LockedWriteContract(databases, Provider.MySqlData);
 
+[Tier.Unit]
 public sealed class SqliteLockedWriteTests(Databases databases) : LockedWriteContract(databases, Provider.Sqlite);

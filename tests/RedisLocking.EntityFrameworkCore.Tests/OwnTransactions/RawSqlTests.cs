@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
 /// <summary>Raw SQL gets a transaction if it may write, and works as before if it cannot have one.</summary>
+[Tier.Unit]
 public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
     [Theory]

@@ -112,6 +112,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : ServerLockedWriteContract(databases, Provider.PostgreSql)
 {
     [Theory]
@@ -170,6 +171,7 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
     }
 }
 
+[Tier.System]
 public sealed class MySqlConnectorServerLockedWriteTests(Databases databases) : ServerLockedWriteContract(databases, Provider.MySqlConnector)
 {
     [Fact]

@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 
+[Tier.Unit]
 public sealed class SetUpTests
 {
     private static readonly IFencedWork Fenced = new FencedAttribute<ShopDb>();

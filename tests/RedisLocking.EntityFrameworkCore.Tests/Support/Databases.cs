@@ -24,7 +24,9 @@ public sealed class Databases : IAsyncDisposable
     /// <summary>Names a database that does not exist yet.</summary>
     public async Task<TestDatabase> NewAsync(Provider provider)
     {
-        Assert.SkipWhen(provider == Provider.MySqlData && (await _mySql.Value).IsMariaDb, "MySql.Data cannot connect to MariaDB: run tests/databases.sh.");
+        RunningTest.Needs(provider == Provider.Sqlite ? TestTier.Unit : TestTier.System, "uses a database server");
+        Assert.SkipWhen(
+            provider == Provider.MySqlData && (await _mySql.Value).IsMariaDb, "MySql.Data cannot connect to MariaDB: run tests/run.sh databases.");
         var name = $"shop_{Guid.NewGuid():N}";
         return provider switch
         {

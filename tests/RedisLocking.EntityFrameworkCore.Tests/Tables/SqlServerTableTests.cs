@@ -4,6 +4,7 @@ using Microsoft.SqlServer.TransactSql.ScriptDom;
 namespace RedisLocking.EntityFrameworkCore.Tests.Tables;
 
 /// <summary>What can be checked of SQL Server without a server.</summary>
+[Tier.System]
 public sealed class SqlServerTableTests
 {
     [Fact]

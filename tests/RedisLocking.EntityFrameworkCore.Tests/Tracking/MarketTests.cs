@@ -97,8 +97,11 @@ public abstract partial class MarketTests(Databases databases, Provider provider
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlMarketTests(Databases databases) : MarketTests(databases, Provider.PostgreSql);
 
+[Tier.System]
 public sealed class MySqlConnectorMarketTests(Databases databases) : MarketTests(databases, Provider.MySqlConnector);
 
+[Tier.Unit]
 public sealed class SqliteMarketTests(Databases databases) : MarketTests(databases, Provider.Sqlite);

@@ -239,6 +239,8 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     }
 }
 
+[Tier.System]
 public sealed class PostgreSqlReloadTests(Databases databases) : ReloadTests(databases, Provider.PostgreSql);
 
+[Tier.Unit]
 public sealed class SqliteReloadTests(Databases databases) : ReloadTests(databases, Provider.Sqlite);

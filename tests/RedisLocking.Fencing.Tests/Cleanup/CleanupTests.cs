@@ -9,6 +9,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Fencing.Tests.Cleanup;
 
 /// <summary>The hosted service that removes old fences and answers.</summary>
+[Tier.Unit]
 public sealed class CleanupTests
 {
     [Fact]

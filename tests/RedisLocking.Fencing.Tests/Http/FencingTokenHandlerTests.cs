@@ -4,6 +4,7 @@ using System.Text;
 
 namespace RedisLocking.Fencing.Tests.Http;
 
+[Tier.Unit]
 public sealed class FencingTokenHandlerTests : IDisposable
 {
     private readonly LockLeaseAccessor _leases = new();

@@ -5,6 +5,7 @@ using Npgsql;
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>What is refused before a database is asked.</summary>
+[Tier.Unit]
 public sealed class ArgumentTests
 {
     [Theory]

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>A fence with statements of one's own: the row is locked first and compared then, as one would without <c>ON CONFLICT … WHERE</c>.</summary>
+[Tier.System]
 public sealed class DialectTests(PostgresServerFixture postgres)
 {
     private static readonly SqlFenceDialect TwoStatements = new()

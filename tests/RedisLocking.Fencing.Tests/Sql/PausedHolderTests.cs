@@ -7,6 +7,7 @@ namespace RedisLocking.Fencing.Tests.Sql;
 /// The case that no lock with a TTL can prevent: a process is stopped after its last look at the clock and before its write, its
 /// lock runs out, somebody else gets it and writes, and the process goes on.
 /// </summary>
+[Tier.System]
 public sealed class PausedHolderTests(PostgresServerFixture postgres)
 {
     /// <summary>What the worker is told so that it holds the lock, or leads the election.</summary>

@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>What holds only for PostgreSQL.</summary>
+[Tier.System]
 public sealed class PostgreSqlTests(PostgresServerFixture postgres)
 {
     private static readonly TestLease Older = new("order:42", 3), Newer = new("order:42", 4);

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>The counts of the benchmark <c>fencing</c>.</summary>
+[Tier.System]
 public sealed class RoundTripTests(PostgresServerFixture postgres)
 {
     [Fact]

@@ -6,6 +6,7 @@ using RedisLocking.Sql;
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>What can be checked about SQL Server without one.</summary>
+[Tier.System]
 public sealed class SqlServerTests
 {
     private static readonly SqlDatabase Database = SqlDatabase.SqlServer;

@@ -5,6 +5,7 @@ using Microsoft.Data.Sqlite;
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>What holds only for SQLite.</summary>
+[Tier.Unit]
 public sealed class SqliteTests
 {
     private static readonly TestLease Older = new("order:42", 1), Newer = new("order:42", 2);

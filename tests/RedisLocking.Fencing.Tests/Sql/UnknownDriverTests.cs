@@ -5,6 +5,7 @@ using NSubstitute;
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>With a driver that the fence does not know, only the dialect can make a transaction fail.</summary>
+[Tier.Unit]
 public sealed class UnknownDriverTests
 {
     [Theory]

@@ -91,13 +91,15 @@ public sealed partial class CronJobTests
         _time.Advance(TimeSpan.FromSeconds(30));
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");
 
+        // The timers watch for a hang, for an ignored cancellation, and for the end of the work.
         _locks.Lose("report");
-        await _time.UntilArmedAsync();
+        await _time.UntilArmedAsync(3);
         _time.Advance(TimeSpan.FromSeconds(30));
 
         await UntilDueAsync(2, server);
         _runs.ShouldBe(["00:01 #1", "00:01 #2"]);
         server.Log.Count("in attempt 1 of 3").ShouldBe(1);
+        server.Log.Count("after its cancellation").ShouldBe(1);
     }
 
     [Fact]
@@ -116,9 +118,9 @@ public sealed partial class CronJobTests
     [Fact]
     public void A_server_forgets_a_wrong_date_with_the_record()
     {
-        var planner = new CronPlanner(CronSchedule.Parse(EachMinute, "UTC"), MissedRuns.RunLatest);
+        var planner = new CronPlanner(new JobScheduler("Shop"), CronSchedule.Parse(EachMinute, "UTC"), MissedRuns.RunLatest);
         planner.Settle(Midnight.AddDays(30));
 
-        planner.Next(new JobStatus(Midnight, null, 0, null, null), TimeSpan.Zero).Occurrence.ShouldBe(Midnight + Minute);
+        planner.Next(new JobStatus(Midnight, null, 0, null, null), since: Midnight).Occurrence.ShouldBe(Midnight + Minute);
     }
 }

@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Hosting.Tests.Jobs;
 
 /// <summary>Cron jobs on several hosts, on a clock that the tests move. It begins at 00:00:30.</summary>
+[Tier.Unit]
 public sealed partial class CronJobTests : IDisposable
 {
     private const string EachMinute = "* * * * *";

@@ -5,6 +5,7 @@ using RedisLocking.Jobs;
 namespace RedisLocking.Hosting.Tests.Jobs;
 
 /// <summary>A mistake stops the start with its reason.</summary>
+[Tier.Unit]
 public sealed class CronRegistrationTests
 {
     [Theory]
@@ -29,6 +30,7 @@ public sealed class CronRegistrationTests
     public void A_wrong_option_is_refused()
     {
         Refusal(options => options.MaxAttempts = 0).ShouldContain("MaxAttempts must be 1 or more");
+        Refusal(options => options.RetryDelay = TimeSpan.FromHours(25)).ShouldContain("RetryDelay must be between 0 and 24 h");
         Refusal(options => options.RetryDelay = Timeout.InfiniteTimeSpan).ShouldContain("RetryDelay must be between 0 and 24 h");
         Refusal(options => options.MissedRuns = (MissedRuns)7).ShouldContain("MissedRuns must be");
 

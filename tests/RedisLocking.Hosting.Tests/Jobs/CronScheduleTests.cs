@@ -4,6 +4,7 @@ using RedisLocking.Jobs;
 namespace RedisLocking.Hosting.Tests.Jobs;
 
 /// <summary>In Berlin, 02:00 becomes 03:00 on 31 March 2030, and 03:00 becomes 02:00 on 27 October 2030.</summary>
+[Tier.Unit]
 public sealed class CronScheduleTests
 {
     private const string Berlin = "Europe/Berlin";
@@ -17,13 +18,13 @@ public sealed class CronScheduleTests
         var time = new TestSupport.ManualTime(Parse(start));
         await using var locks = new InMemoryLockProvider(timeProvider: time);
         var runs = new List<DateTimeOffset>();
-        var planner = new CronPlanner(CronSchedule.Parse(cron, Berlin), MissedRuns.RunLatest);
+        var planner = new CronPlanner(new JobScheduler("Shop"), CronSchedule.Parse(cron, Berlin), MissedRuns.RunLatest);
         var job = locks.Job("report");
 
         // It looks each minute, as a host does, so also in the hour that the clocks repeat.
-        for (var minutes = 0; runs.Count < expectedInUtc.Length; minutes++, time.Advance(TimeSpan.FromMinutes(1)))
+        for (; runs.Count < expectedInUtc.Length; time.Advance(TimeSpan.FromMinutes(1)))
         {
-            var (occurrence, skipped) = planner.Next(await job.GetStatusAsync(), TimeSpan.FromMinutes(minutes));
+            var (occurrence, skipped) = planner.Next(await job.GetStatusAsync(), since: Parse(start));
             skipped.ShouldBeNull();
             if (occurrence <= time.GetUtcNow())
                 await job.RunOnceAsync(occurrence, (_, _) => Task.Run(() => runs.Add(time.GetUtcNow())));

@@ -16,11 +16,18 @@ internal sealed class CronServer : IAsyncDisposable
 
     public RecordedLog Log => (RecordedLog)_host.Services.GetRequiredService<ILoggerFactory>();
 
-    public static async Task<CronServer> StartAsync(ILockProvider locks, TimeProvider time, string cron, Func<JobRun, CancellationToken, Task> work, Action<CronJobOptions>? configure = null)
+    public static async Task<CronServer> StartAsync(
+        ILockProvider locks,
+        TimeProvider time,
+        string cron,
+        Func<JobRun, CancellationToken, Task> work,
+        Action<CronJobOptions>? configure = null,
+        Action<HostApplicationBuilder>? build = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Services.AddSingleton(locks).AddSingleton(time).AddSingleton(work).AddSingleton<ILoggerFactory>(new RecordedLog(LogLevel.Information));
         builder.Services.AddCronJob<Report>("report", cron, configure);
+        build?.Invoke(builder);
         var host = builder.Build();
         await host.StartAsync();
         return new CronServer(host);
@@ -41,6 +48,8 @@ internal sealed class CronServer : IAsyncDisposable
         listener.RecordObservableInstruments();
         return values;
     }
+
+    public void BeginToStop() => _host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
 
     public Task StopAsync() => _host.StopAsync();
 

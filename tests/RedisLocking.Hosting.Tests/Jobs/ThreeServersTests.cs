@@ -5,6 +5,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Hosting.Tests.Jobs;
 
 /// <summary>Three processes whose clocks are up to 2 minutes apart run 200 occurrences, while winners are killed and stopped.</summary>
+[Tier.System]
 public sealed class ThreeServersTests
 {
     private const int Count = 200;

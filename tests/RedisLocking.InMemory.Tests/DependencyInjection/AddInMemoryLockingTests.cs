@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.DependencyInjection;
 
+[Tier.Unit]
 public sealed class AddInMemoryLockingTests
 {
     private readonly ServiceCollection _services = [];

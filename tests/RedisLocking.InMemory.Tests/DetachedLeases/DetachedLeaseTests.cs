@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.InMemory.Tests.DetachedLeases;
 
 /// <summary>What can be seen of detached leases only where the clock stands still.</summary>
+[Tier.Unit]
 public sealed class DetachedLeaseTests : IAsyncDisposable
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(2);

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.InMemory.Tests.Development;
 
 /// <summary>What a developer is told about mistakes with locks.</summary>
+[Tier.Unit]
 public sealed class DevelopmentHelpTests : IDisposable
 {
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);

@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.InMemory.Tests.Development;
 
 /// <summary>When the help is on.</summary>
+[Tier.Unit]
 public sealed class DevelopmentHostTests
 {
     [Theory]

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.InMemory.Tests.Development;
 
 /// <summary>What the rules of <see cref="DeadlockOptions"/> log and throw.</summary>
+[Tier.Unit]
 public sealed class FlowRuleTests : IDisposable
 {
     private const string Site = @"\S+ \(.*FlowRuleTests\.cs:\d+\)";
@@ -26,6 +27,17 @@ public sealed class FlowRuleTests : IDisposable
 
         await using var granted = await second.WithPatience();
         _warnings.Lines.ShouldHaveSingleItem().ShouldMatch($"requests lock 'a' again at {Site}, .* took at {Site}");
+    }
+
+    [Fact]
+    public async Task ShareHeld_under_a_lease_of_AcquireAsync_is_told_why_it_shares_nothing()
+    {
+        using var locks = Open(new());
+        await using var outer = await locks.Mutex("a").AcquireAsync(Wait);
+
+        (await locks.Mutex("a", new() { ShareHeld = true }).TryAcquireAsync()).ShouldBeNull();
+
+        _warnings.Lines.ShouldHaveSingleItem().ShouldContain("ShareHeld shares only the lease of RunAsync or [Locked]");
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.InMemory.Tests.Leases;
 
 /// <summary>A starved process fires its timers late. What a lease answers follows the clock all the same.</summary>
+[Tier.Unit]
 public sealed class LateTimerTests : IDisposable
 {
     private static readonly LeaseOptions FiveSeconds = new() { MaxHold = TimeSpan.FromSeconds(5) };

@@ -1,6 +1,7 @@
 namespace RedisLocking.InMemory.Tests.Leases;
 
 /// <summary>Holders are told of their losses whatever the callbacks of others do.</summary>
+[Tier.Unit]
 public sealed class LossTests : IDisposable
 {
     private readonly InMemoryLockProvider _locks = new();

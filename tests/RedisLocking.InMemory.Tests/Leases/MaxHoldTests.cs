@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.Leases;
 
+[Tier.Unit]
 public sealed class MaxHoldTests : IDisposable
 {
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.InMemory.Tests.MultiLocks;
 
 /// <summary>The clock of a wait for several locks: one wait, for all of them together.</summary>
+[Tier.Unit]
 public sealed class JointWaitTests : IDisposable
 {
     private readonly ManualTime _time = new();

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.InMemory.Tests.Mutexes;
 
 /// <summary>What the contract leaves to a provider: that a release hands the lock over in the same moment, to the one who waits longest.</summary>
+[Tier.Unit]
 public sealed class HandOffTests : IDisposable
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace RedisLocking.MediatR.Tests.DependencyInjection;
 
+[Tier.Unit]
 public sealed class AddLockingTests : IAsyncDisposable
 {
     private readonly TestApp _app = new();

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace RedisLocking.MediatR.Tests.DependencyInjection;
 
+[Tier.Unit]
 public sealed class AddMediatRLockingTests
 {
     public static TheoryData<string> Orders =>

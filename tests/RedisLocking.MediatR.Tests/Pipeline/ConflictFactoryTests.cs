@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
+[Tier.Unit]
 public sealed class ConflictFactoryTests : IAsyncDisposable
 {
     private readonly TestApp _app = new TestApp()

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
 /// <summary>The handler hears of the loss by its own token, whatever the behaviors before it do with theirs.</summary>
+[Tier.Unit]
 public sealed class HandlerTokenTests
 {
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);

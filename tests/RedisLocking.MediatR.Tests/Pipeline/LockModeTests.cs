@@ -3,6 +3,7 @@ using MediatR;
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
 /// <summary>Requests that read, that write, and of which a few may run at a time.</summary>
+[Tier.Unit]
 public sealed class LockModeTests : IAsyncDisposable
 {
     private readonly TestApp _app = new();

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
+[Tier.Unit]
 public sealed class LockingBehaviorTests : IAsyncDisposable
 {
     private readonly TestApp _app = new();

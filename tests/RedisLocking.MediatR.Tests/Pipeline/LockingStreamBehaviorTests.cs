@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
+[Tier.Unit]
 public sealed class LockingStreamBehaviorTests : IAsyncDisposable
 {
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);

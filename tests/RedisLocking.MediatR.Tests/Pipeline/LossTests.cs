@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
+[Tier.Unit]
 public sealed class LossTests : IAsyncDisposable
 {
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);

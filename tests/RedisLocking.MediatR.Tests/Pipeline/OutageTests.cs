@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
+[Tier.Unit]
 public sealed class OutageTests : IAsyncDisposable
 {
     private readonly TestApp _app = new();

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace RedisLocking.MediatR.Tests.Pipeline;
 
 /// <summary>A post-processor may be a unit of work that commits: the lock is held until then, or the start says that it is not.</summary>
+[Tier.Unit]
 public sealed class PostProcessorTests
 {
     private readonly List<string> _log = [];

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.MediatR.Tests.Requests;
 
 /// <summary>The recipe of one lock for a whole aggregate (docs/recipes.md): an order and its lines.</summary>
+[Tier.Unit]
 public sealed class AggregateTests : IAsyncDisposable
 {
     private readonly TestApp _app = new();

@@ -1,8 +1,9 @@
 using MediatR;
-using RedisLocking.Messages;
+using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.MediatR.Tests.Requests;
 
+[Tier.Unit]
 public sealed class LockedRequestTests
 {
     private readonly LockPolicies _policies = new LockPolicies().Add("patient", new LockPolicy { Wait = TimeSpan.FromSeconds(5) });

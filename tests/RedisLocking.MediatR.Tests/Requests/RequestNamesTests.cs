@@ -1,9 +1,10 @@
 using System.Globalization;
 using MediatR;
-using RedisLocking.Messages;
+using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.MediatR.Tests.Requests;
 
+[Tier.Unit]
 public sealed class RequestNamesTests
 {
     private static readonly Guid Id = Guid.Parse("0198f0a2-7c1e-7e55-9e07-6f6a4c6f8a10");

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Requests;
 
+[Tier.Unit]
 public sealed class RequestValueTests : IAsyncDisposable
 {
     private static readonly Func<Task> Nothing = () => Task.CompletedTask;

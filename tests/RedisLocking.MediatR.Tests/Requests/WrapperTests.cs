@@ -4,6 +4,7 @@ using RedisLocking.MediatR.Tests.Transactions;
 namespace RedisLocking.MediatR.Tests.Requests;
 
 /// <summary>A wrapper takes the locks of the request inside of it.</summary>
+[Tier.Unit]
 public sealed class WrapperTests : IAsyncDisposable
 {
     private readonly TestApp _app = FencedApp.Create();

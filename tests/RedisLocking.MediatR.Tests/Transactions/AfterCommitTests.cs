@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Transactions;
 
+[Tier.Unit]
 public sealed class AfterCommitTests : IAsyncDisposable
 {
     private readonly TestApp _app = FencedApp.Create();

@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.MediatR.Tests.Transactions;
 
+[Tier.Unit]
 public sealed class FencedRequestTests : IAsyncDisposable
 {
     private readonly TestApp _app = FencedApp.Create();

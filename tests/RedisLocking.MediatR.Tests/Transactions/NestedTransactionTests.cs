@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.MediatR.Tests.Transactions;
 
 /// <summary>A fenced handler sends locked requests.</summary>
+[Tier.Unit]
 public sealed class NestedTransactionTests : IAsyncDisposable
 {
     private readonly TestApp _app = FencedApp.Create().Stream<Rows, int>((_, _) => AsyncEnumerable.Range(1, 2));

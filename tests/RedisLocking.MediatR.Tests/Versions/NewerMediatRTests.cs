@@ -7,6 +7,7 @@ namespace RedisLocking.MediatR.Tests.Versions;
 /// Users bring their own version of MediatR, and one binary serves them all: the same RedisLocking.MediatR.dll, and the same
 /// handlers, with the version that this repository builds on and with a newer one in its place.
 /// </summary>
+[Tier.Unit]
 public sealed class NewerMediatRTests
 {
     [Theory]

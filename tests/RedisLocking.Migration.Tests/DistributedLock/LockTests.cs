@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>A lock of DistributedLock on ours: what DistributedLock documents of timeouts, cancellation, loss and disposal.</summary>
+[Tier.Unit]
 public sealed class LockTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);

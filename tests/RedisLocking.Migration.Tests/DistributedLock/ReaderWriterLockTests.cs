@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>Readers, writers and the upgradeable reader of DistributedLock on our locks.</summary>
+[Tier.Unit]
 public sealed class ReaderWriterLockTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);

@@ -3,6 +3,7 @@ using RedisLocking.Testing;
 
 namespace RedisLocking.Migration.Tests;
 
+[Tier.Unit]
 public sealed class SemaphoreTests : IDisposable
 {
     private readonly TestLocks _locks = new();

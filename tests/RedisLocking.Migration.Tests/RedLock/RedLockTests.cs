@@ -5,6 +5,7 @@ using RedLockNet;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>A lock of RedLock.net on ours: what RedLock.net documents of waits, cancellation, loss and disposal.</summary>
+[Tier.Unit]
 public sealed class RedLockTests : IDisposable
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);

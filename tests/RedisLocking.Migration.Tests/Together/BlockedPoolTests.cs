@@ -5,6 +5,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>The real old libraries, which extend their locks on the thread pool.</summary>
+[Tier.System]
 public sealed class BlockedPoolTests
 {
     private const int ExpiryMilliseconds = 12_000;

@@ -5,6 +5,7 @@ using RedisLocking.TestWorker.Migration;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>Which servers exclude each other, with the real libraries on one Redis: all but old ones and new ones.</summary>
+[Tier.Redis]
 public sealed class ExclusionTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);
@@ -56,6 +57,7 @@ public sealed class ExclusionTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task An_error_of_the_old_library_is_an_outage_and_frees_our_lock()
     {
         await using var server = await RedisServer.StartAsync();

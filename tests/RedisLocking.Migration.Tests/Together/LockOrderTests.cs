@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>Old servers, new ones, and those with both libraries take several locks at once, in turns that a wrong order turns into a deadlock.</summary>
+[Tier.Unit]
 public sealed class LockOrderTests : IDisposable
 {
     private readonly TestLocks _ours = new(timeProvider: null, new DeadlockOptions { QuickVictim = true });

@@ -7,6 +7,7 @@ using RedisLocking.TestWorker.Migration;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>Processes under load change from the old library to both, to RedisLocking, and back, one after the other.</summary>
+[Tier.System]
 public sealed class RollingChangeTests : IAsyncDisposable
 {
     private const int Servers = 6;
@@ -20,7 +21,7 @@ public sealed class RollingChangeTests : IAsyncDisposable
     }
 
     [Fact]
-    [Trait("Category", "Campaign")]
+    [Tier.Campaign]
     public async Task There_is_never_a_second_holder_nor_a_deadlock_nor_a_lock_left_behind()
     {
         await using var redis = await RedisServer.StartAsync();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>Providers of different packages, and those that they wrap, keep their leases in one list for each flow.</summary>
+[Tier.Unit]
 public sealed class SharedFlowTests : IDisposable
 {
     private static readonly TimeSpan Forever = Timeout.InfiniteTimeSpan;

@@ -7,6 +7,7 @@ namespace RedisLocking.Migration.Tests;
 /// A provider that takes each lock in both libraries. Here the old library is a second set of test locks, so that a test
 /// can hold, lose and fail the locks of each.
 /// </summary>
+[Tier.Unit]
 public sealed class TogetherTests : IDisposable
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);

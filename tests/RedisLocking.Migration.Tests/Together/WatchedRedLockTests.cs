@@ -6,6 +6,7 @@ using RedLockNet;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>RedLock.net has no event for a loss, so the lease of both libraries watches its lock.</summary>
+[Tier.Unit]
 public sealed class WatchedRedLockTests : IDisposable
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);

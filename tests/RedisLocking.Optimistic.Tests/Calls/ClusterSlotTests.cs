@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>A transaction is in one hash slot.</summary>
+[Tier.System]
 public sealed class ClusterSlotTests : IAsyncLifetime
 {
     private RedisVersionedStore _store = null!;

@@ -5,9 +5,11 @@ using StackExchange.Redis;
 namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>A client that throws what it should not, or that is closed.</summary>
+[Tier.Redis]
 public sealed class FailingClientTests
 {
     [Theory]
+    [Tier.System]
     [InlineData(typeof(TaskCanceledException))]
     [InlineData(typeof(InvalidOperationException))]
     [InlineData(typeof(ArgumentException))]

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>The first copy of a call arrives after the second was refused, when the reason for the refusal is gone.</summary>
+[Tier.System]
 public sealed class FinalRefusalTests : IAsyncLifetime
 {
     private RedisServer _server = null!;

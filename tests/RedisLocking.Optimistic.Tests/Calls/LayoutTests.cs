@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>What stands in Redis, and what is left alone there.</summary>
+[Tier.Redis]
 public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
     private readonly RedisServer _server = fixture.Server;

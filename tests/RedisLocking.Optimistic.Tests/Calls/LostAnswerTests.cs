@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>Connections that are cut between the change and its answer: what was asked for happens once, and is answered.</summary>
+[Tier.System]
 public sealed class LostAnswerTests : IAsyncLifetime
 {
     private RedisServer _server = null!;

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>The store on servers that refuse a key or a command in the middle of a script.</summary>
+[Tier.Redis]
 public sealed class RefusedKeyTests
 {
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
@@ -24,6 +25,7 @@ public sealed class RefusedKeyTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task No_call_of_a_batch_sees_an_ended_entry_because_the_first_was_refused_its_removal()
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);

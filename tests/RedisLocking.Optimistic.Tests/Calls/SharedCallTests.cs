@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>Calls that travel together: each is made or fails by itself.</summary>
+[Tier.System]
 public sealed class SharedCallTests : IAsyncLifetime
 {
     private const int InFlight = 2;

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>Answers that take most of the default deadline of 2 s, on a clock that the test moves.</summary>
+[Tier.System]
 public sealed class SlowNetworkTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Connections;
 
+[Tier.Redis]
 public sealed class ConnectAtStartTests
 {
     [Fact]

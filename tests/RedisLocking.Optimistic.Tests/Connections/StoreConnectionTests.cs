@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Connections;
 
 /// <summary>The store's own client follows a name and a password, and warns of eviction.</summary>
+[Tier.System]
 public sealed class StoreConnectionTests
 {
     private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(20);

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Guards;
 
 /// <summary>A store and a lock in two logical databases of one server: no transaction sees both.</summary>
+[Tier.Redis]
 public sealed class OtherDatabaseTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Fact]

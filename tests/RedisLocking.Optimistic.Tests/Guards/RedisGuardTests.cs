@@ -2,4 +2,5 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.Guards;
 
+[Tier.Redis]
 public sealed class RedisGuardTests(RedisStoreFixture fixture) : GuardContract<RedisStoreFixture>(fixture);

@@ -1,6 +1,7 @@
 namespace RedisLocking.Optimistic.Tests.Histories;
 
 /// <summary>The checker is worth something: stores with a mistake in them, and what it says of them.</summary>
+[Tier.Unit]
 public sealed class SeededBugTests
 {
     // A mistake shows only when transactions overlap in a certain way, which the scheduler decides. So there are many of them.

@@ -9,6 +9,7 @@ namespace RedisLocking.Optimistic.Tests.History;
 /// <c>OPTIMISTIC_SECONDS</c> says. Eight watches see each change that was kept once and in order, and are told of each that they
 /// have seen and that was lost. Any revision shows what a replay of the changes gives.
 /// </summary>
+[Tier.System]
 public sealed class EveryChangeTests(ITestOutputHelper output)
 {
     private const int Count = 8;

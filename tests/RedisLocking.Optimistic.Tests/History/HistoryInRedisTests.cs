@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.History;
 
 /// <summary>The history in Redis: writers that do not know it, and the limit by age.</summary>
+[Tier.Redis]
 public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
     private readonly RedisVersionedStore _store = new(new RedisStoreOptions { ConnectionString = fixture.Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });

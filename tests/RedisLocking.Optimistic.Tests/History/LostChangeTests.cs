@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.History;
 
 /// <summary>Watches that have seen changes which a failover then lost. The new server has made others, with smaller revisions.</summary>
+[Tier.Redis]
 public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
     private const string Backup = "for _, key in ipairs({ 'store:{a}', 'store:{b}', 'store:revision', 'store:revision:history', 'store:revision:changes', 'store:revision:of:a', 'store:revision:of:b' }) do ";

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.History;
 
 /// <summary>The limits of the history in memory, with a clock of the test.</summary>
+[Tier.Unit]
 public sealed class MemoryHistoryLimitsTests
 {
     private readonly ManualTime _time = new();

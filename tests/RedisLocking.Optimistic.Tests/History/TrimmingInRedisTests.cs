@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.History;
 
 /// <summary>What the removal of states leaves in Redis, also beside processes of the second release.</summary>
+[Tier.Redis]
 public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan Later = TimeSpan.FromMinutes(2);
@@ -119,6 +120,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
     }
 
     [Fact]
+    [Tier.System]
     public async Task No_change_is_skipped_between_two_steps_of_switching_the_history_off()
     {
         var quiet = await _store.PutAsync("quiet", 1);

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.History;
 
 /// <summary>What many watches of one process cost, counted by a proxy before Redis.</summary>
+[Tier.System]
 public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
     private const int Many = 1000;

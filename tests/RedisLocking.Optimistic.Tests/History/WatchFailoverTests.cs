@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.History;
 
 /// <summary>Watches and listings when a replica takes over.</summary>
+[Tier.System]
 public sealed class WatchFailoverTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.History;
 
 /// <summary>Watches whose connection breaks, or that hear no messages.</summary>
+[Tier.Redis]
 public sealed class WatchOutageTests : IAsyncLifetime
 {
     private RedisServer _server = null!;
@@ -28,6 +29,7 @@ public sealed class WatchOutageTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task Each_change_is_seen_once_and_in_order_while_connections_break()
     {
         var began = (await _writer.PutAsync("a", 0)).ModifyRevision;
@@ -71,6 +73,7 @@ public sealed class WatchOutageTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_watch_ends_with_its_store_while_a_read_is_unanswered()
     {
         var began = (await _writer.PutAsync("a", 0)).ModifyRevision;

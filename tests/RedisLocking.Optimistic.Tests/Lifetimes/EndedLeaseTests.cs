@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
 /// <summary>The timer that finds a lease lost also renews all others, so it must not wait for the store.</summary>
+[Tier.System]
 public sealed class EndedLeaseTests
 {
     [Fact]

@@ -54,6 +54,7 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
+    [Tier.System]
     public async Task The_next_call_finds_what_ended_while_nobody_looked()
     {
         await Store.History.EnableAsync(new HistoryLimits());
@@ -68,6 +69,7 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
     }
 
     [Fact]
+    [Tier.System]
     public async Task As_of_a_time_an_entry_is_absent_from_its_end_on_although_it_was_removed_later()
     {
         await Store.History.EnableAsync(new HistoryLimits());

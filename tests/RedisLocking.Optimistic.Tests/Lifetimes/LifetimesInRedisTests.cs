@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
 /// <summary>Entries with a lifetime in Redis: other clients, crashed holders, and many ends at once.</summary>
+[Tier.Redis]
 public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
     private static readonly Lifetime Short = Lifetime.Of(TimeSpan.FromMilliseconds(20));
@@ -41,6 +42,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     }
 
     [Fact]
+    [Tier.System]
     public async Task Many_entries_that_end_at_once_are_all_absent_and_each_end_is_seen_once()
     {
         await _store.History.EnableAsync(new HistoryLimits());
@@ -119,6 +121,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     }
 
     [Fact]
+    [Tier.System]
     public async Task What_another_client_put_in_the_place_of_an_entry_stays()
     {
         await _store.PutAsync("a", 1, Short);

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
 /// <summary>Entries with a lifetime while their hash slot moves to another node of a Cluster.</summary>
+[Tier.System]
 public sealed class MovingSlotTests
 {
     [Fact]

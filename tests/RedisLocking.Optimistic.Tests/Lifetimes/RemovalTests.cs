@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
 /// <summary>When entries that have ended are removed, what that costs, and what happens if it is not possible.</summary>
+[Tier.System]
 public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
     private static readonly Lifetime Short = Lifetime.Of(TimeSpan.FromMilliseconds(20));

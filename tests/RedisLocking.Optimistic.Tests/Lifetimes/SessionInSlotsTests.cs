@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
 
 /// <summary>Entries of several hash slots that end with one session.</summary>
+[Tier.System]
 public sealed class SessionInSlotsTests : IAsyncLifetime
 {
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);

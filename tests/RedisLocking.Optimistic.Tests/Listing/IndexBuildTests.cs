@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Listing;
 
 /// <summary>The index is complete on servers that restrict scripts, and never silently incomplete.</summary>
+[Tier.Redis]
 public sealed class IndexBuildTests
 {
     [Fact]
@@ -19,6 +20,7 @@ public sealed class IndexBuildTests
     }
 
     [Theory]
+    [Tier.System]
     [InlineData("redis-cloud-sharded")]
     [InlineData("elasticache-serverless")]
     public async Task The_index_of_a_slot_has_all_entries_of_that_slot_and_no_others(string profile)

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Listing;
 
 /// <summary>The index in Redis, and those who write without it.</summary>
+[Tier.Redis]
 public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
     private const string Index = "store:revision:index";

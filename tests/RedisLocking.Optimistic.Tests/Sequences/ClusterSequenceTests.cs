@@ -2,4 +2,5 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.Sequences;
 
+[Tier.System]
 public sealed class ClusterSequenceTests(ClusterStoreFixture fixture) : SequenceContract<ClusterStoreFixture>(fixture);

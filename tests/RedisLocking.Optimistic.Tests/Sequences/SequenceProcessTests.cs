@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Sequences;
 
 /// <summary>Numbers that processes take at the same time, some of them in blocks.</summary>
+[Tier.System]
 public sealed class SequenceProcessTests
 {
     private const int Processes = 8;

@@ -2,4 +2,5 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
 
+[Tier.Unit]
 public sealed class InMemoryIsolationTests(InMemoryStoreFixture fixture) : IsolationContract<InMemoryStoreFixture>(fixture);

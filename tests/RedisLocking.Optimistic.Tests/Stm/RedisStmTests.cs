@@ -2,4 +2,5 @@ using RedisLocking.Optimistic.Tests.Stores;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
 
+[Tier.Redis]
 public sealed class RedisStmTests(RedisStoreFixture fixture) : StmContract<RedisStoreFixture>(fixture);

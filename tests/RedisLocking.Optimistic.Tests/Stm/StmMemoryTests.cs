@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Stm;
 
 /// <summary>What a body costs that comes back to entries which this process has seen.</summary>
+[Tier.Unit]
 public sealed class StmMemoryTests
 {
     // Nobody advances the clock during a pause.

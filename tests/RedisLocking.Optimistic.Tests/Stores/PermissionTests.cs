@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests.Stores;
 
 /// <summary>Versioned values with the permissions that docs/redis.md lists for them, and with one less.</summary>
+[Tier.Redis]
 public sealed class PermissionTests : IAsyncLifetime
 {
     private RestrictedRedis _redis = null!;

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace RedisLocking.Repository.Tests.Docs;
 
 /// <summary>Every link of the documents leads to a file, and to a heading in it.</summary>
+[Tier.Unit]
 public sealed partial class LinkTests
 {
     internal static readonly IReadOnlyList<string> Documents = [.. RepositoryDocuments.Paths, "CHANGELOG.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace RedisLocking.Repository.Tests.Docs;
 
 /// <summary>Only the pages for contributors name tests, and those tests exist.</summary>
+[Tier.Unit]
 public sealed partial class NamedTestTests
 {
     private static readonly string[] ContributorPages = ["docs/architecture.md", "docs/development.md", "docs/protocol.md"];

@@ -10,6 +10,7 @@ using RedisLocking.Optimistic;
 namespace RedisLocking.Repository.Tests.Docs;
 
 /// <summary>The tables of options have every option, with its default and its range.</summary>
+[Tier.Unit]
 public sealed class OptionTests
 {
     /// <summary>The options with a table, and how a value is checked; null where that happens only when it is used.</summary>

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Repository.Tests.Docs;
 
 /// <summary>The permissions in docs/redis.md are those of the commands in the scripts. Other tests run each feature with them.</summary>
+[Tier.Unit]
 public sealed partial class PermissionTableTests
 {
     // The features in these folders scan the keys, outside of their scripts.

@@ -1,10 +1,12 @@
 namespace RedisLocking.Repository.Tests.Docs;
 
+[Tier.Unit]
 public sealed class RepositoryDocumentTests
 {
     [Theory]
     [InlineData("README.md")]
     [InlineData("CHANGELOG.md")]
+    [InlineData("CONTRIBUTING.md")]
     [InlineData("SECURITY.md")]
     [InlineData("LICENSE")]
     public void A_stranger_finds_the_document(string path) => RepositoryFiles.Read(path).ShouldNotBeNullOrWhiteSpace();

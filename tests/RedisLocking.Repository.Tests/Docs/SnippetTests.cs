@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Docs;
 
 /// <summary>Every piece of C# in the documents is a region of code that is built, or a complete program (see <see cref="ProgramTests"/>).</summary>
+[Tier.Unit]
 public sealed class SnippetTests
 {
     private const string Markdown = "Use it:\n\n<!-- snippet: use -->\n```csharp\nvar a = 1;\nif (a > 0)\n    a = 2;\n```\n";
@@ -14,9 +15,27 @@ public sealed class SnippetTests
             .Concat(RepositoryFiles.Find("tests/RedisLocking.SetUp.Tests/Pipelines", "*.cs"))
             .Concat(RepositoryFiles.Find("samples", "*.cs"))
             .Concat(RepositoryFiles.Find("tests/RedisLocking.Server.Tests/Clients", "*.cs"))
-            .SelectMany(path => SourceRegion.Find(path, RepositoryFiles.Read(path)));
+            .SelectMany(path => SourceRegion.Find(path, RepositoryFiles.Read(path))).ToList();
+        if (Environment.GetEnvironmentVariable("UPDATE_DOCS") == "1")
+        {
+            foreach (var path in RepositoryDocuments.Paths)
+                File.WriteAllText(RepositoryFiles.FullPath(path), SnippetWriter.Rewrite(RepositoryFiles.Read(path), regions));
+        }
 
-        SnippetRules.FindViolations(RepositoryDocuments.Code(), [.. regions]).ShouldBeEmpty();
+        SnippetRules.FindViolations(RepositoryDocuments.Code(), regions).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("   ")]
+    public void Rewrite_CodeThatDiffers_GetsWhatIsBuiltAndKeepsTheRest(string indentation)
+    {
+        var (regions, before) = (SourceRegion.Find("Snippet.cs", Source), "<!-- snippet: use -->\n```csharp\nold\n```\n\n```csharp\nother\n```\n");
+        var after = before.Replace("old", "var a = 1;\nif (a > 0)\n    a = 2;");
+
+        SnippetWriter.Rewrite(Indented(before), regions).ShouldBe(Indented(after));
+
+        string Indented(string text) => string.Join('\n', text.Split('\n').Select(line => line.Length == 0 ? line : indentation + line));
     }
 
     [Fact]

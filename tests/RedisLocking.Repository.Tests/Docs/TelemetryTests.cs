@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace RedisLocking.Repository.Tests.Docs;
 
 /// <summary>docs/telemetry.md has every metric, tag and warning that the sources have.</summary>
+[Tier.Unit]
 public sealed partial class TelemetryTests
 {
     private const string Page = "docs/telemetry.md";
@@ -42,9 +43,13 @@ public sealed partial class TelemetryTests
     }
 
     [Fact]
-    public void The_table_of_warnings_has_the_event_ids() =>
-        MarkdownTable.Find(Page, "event id in `RedisLocking`").Rows.SelectMany(row => row[0].Split(", "))
-            .ShouldBe(Warning().Matches(RepositoryFiles.Read("src/RedisLocking/Diagnostics/LockLog.cs") + RepositoryFiles.Read("src/RedisLocking.Core/IsolatedLogger.cs") + RepositoryFiles.Read("src/RedisLocking.Core/Flows/FlowLog.cs")).Select(match => match.Groups["id"].Value), ignoreOrder: true);
+    public void The_table_of_warnings_has_the_event_ids()
+    {
+        string[] logs = ["/Diagnostics/LockLog.cs", ".Core/Threads/IsolatedLogger.cs", ".Core/Locks/Flows/FlowLog.cs", ".Core/Locks/Jobs/JobLog.cs"];
+        var ids = logs.SelectMany(log => Warning().Matches(RepositoryFiles.Read($"src/RedisLocking{log}"))).Select(match => match.Groups["id"].Value);
+
+        MarkdownTable.Find(Page, "event id in `RedisLocking`").Rows.SelectMany(row => row[0].Split(", ")).ShouldBe(ids, ignoreOrder: true);
+    }
 
     private static string TypeOf(Match instrument)
     {
@@ -65,6 +70,6 @@ public sealed partial class TelemetryTests
     [GeneratedRegex("""const string \w+ = "(?<value>[^"]+)";""", RegexOptions.ExplicitCapture)]
     private static partial Regex Constant();
 
-    [GeneratedRegex(@"\[LoggerMessage\((?<id>\d+), LogLevel\.Warning,", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"\[LoggerMessage\(\s*(?<id>\d+),\s+LogLevel\.Warning,", RegexOptions.ExplicitCapture)]
     private static partial Regex Warning();
 }

@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The folders of src/RedisLocking.Analyzers: each looks at another thing, and knows nothing of the others. Only the search for readers builds on Endpoints.</summary>
+[Tier.Unit]
 public sealed class AnalyzersLayerTests
 {
     private const string Project = "src/RedisLocking.Analyzers/";
@@ -36,7 +37,7 @@ public sealed class AnalyzersLayerTests
             .Concat(LinkedFolders
                 .SelectMany(folder => RepositoryFiles.Find(Words + folder, "*.cs"))
                 .Select(file => (Place: $"Linked/{file[Words.Length..]}", file)))
-            .Append((Place: "Linked/Typing/Spelling.cs", file: "src/RedisLocking.Core/Typing/Spelling.cs"))
+            .Append((Place: "Linked/Text/Spelling.cs", file: "src/RedisLocking.Core/Text/Spelling.cs"))
             .Append((Place: "Linked/Policies/AttributePlaces.cs", file: $"{Words}Policies/AttributePlaces.cs"))
             .ToDictionary(file => file.Place, file => RepositoryFiles.Read(file.file));
 }

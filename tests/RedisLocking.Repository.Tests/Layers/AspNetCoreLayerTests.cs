@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The layers inside src/RedisLocking.AspNetCore.</summary>
+[Tier.Unit]
 public sealed class AspNetCoreLayerTests
 {
     private static readonly LayerTable Table = new(

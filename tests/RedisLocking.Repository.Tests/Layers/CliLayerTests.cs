@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The layers inside src/RedisLocking.Cli.</summary>
+[Tier.Unit]
 public sealed class CliLayerTests
 {
     private static readonly LayerTable Table = new(

@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The layers inside src/RedisLocking.</summary>
+[Tier.Unit]
 public sealed class EngineLayerTests
 {
     private static readonly LayerTable Table = new(

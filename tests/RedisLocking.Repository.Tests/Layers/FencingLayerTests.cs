@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The folders of src/RedisLocking.Fencing: each guards another kind of resource, and knows nothing of the others.</summary>
+[Tier.Unit]
 public sealed class FencingLayerTests
 {
     private static readonly LayerTable Table = new(["Http", "Sql"], ["Cleanup"]);

@@ -1,9 +1,10 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The folders of src/RedisLocking.Hosting.</summary>
+[Tier.Unit]
 public sealed class HostingLayerTests
 {
-    private static readonly LayerTable Table = new(["Diagnostics", "Retries"], ["Elections", "Jobs"], ["HealthChecks", "DependencyInjection"]);
+    private static readonly LayerTable Table = new(["Diagnostics", "Lifetimes", "Retries"], ["Elections", "Jobs"], ["HealthChecks", "DependencyInjection"]);
 
     private static readonly SourceFolders Hosting = SourceFolders.OfProject("RedisLocking.Hosting");
 

@@ -1,5 +1,6 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
+[Tier.Unit]
 public sealed class LayerTableTests
 {
     private static readonly LayerTable Table = new(["Low"], ["Left", "Right"], [SourceFolders.Root]);

@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The layers inside src/RedisLocking.MediatR.</summary>
+[Tier.Unit]
 public sealed class MediatRLayerTests
 {
     private static readonly LayerTable Table = new(

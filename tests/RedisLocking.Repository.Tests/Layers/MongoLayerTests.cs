@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The folders of src/RedisLocking.MongoDB.</summary>
+[Tier.Unit]
 public sealed class MongoLayerTests
 {
     private static readonly LayerTable Table = new(["Leases"], ["Documents"], ["Transactions"], ["DependencyInjection"]);

@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The layers inside src/RedisLocking.Optimistic.</summary>
+[Tier.Unit]
 public sealed class OptimisticLayerTests
 {
     private static readonly LayerTable Table = new(

@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The layers inside src/RedisLocking.Server.</summary>
+[Tier.Unit]
 public sealed class ServerLayerTests
 {
     private static readonly LayerTable Table = new(

@@ -42,10 +42,10 @@ internal sealed class SourceFolders
 
     public IReadOnlySet<string> Names { get; }
 
-    /// <summary>What did not bind; with such an error, uses are missing. A generated log method has no body here (CS8795).</summary>
+    /// <summary>What did not bind; with such an error, uses are missing. A generated log method has no body here (CS8795, CS0762).</summary>
     public IEnumerable<string> Errors =>
         _compilation.GetDiagnostics()
-            .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error && diagnostic.Id != "CS8795")
+            .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error && diagnostic.Id is not ("CS8795" or "CS0762"))
             .Select(diagnostic => diagnostic.ToString());
 
     /// <summary>Reads a project of src/ that links no files.</summary>

@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The layers inside src/RedisLocking.Testing.</summary>
+[Tier.Unit]
 public sealed class TestingLayerTests
 {
     private static readonly LayerTable Table = new(

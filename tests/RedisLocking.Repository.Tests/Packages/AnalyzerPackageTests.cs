@@ -2,6 +2,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 
 /// <summary>An application that installs only an adapter has the analyzers, which are in a package that the adapter depends on.</summary>
 [Collection(nameof(SharedClone))]
+[Tier.System]
 public sealed class AnalyzerPackageTests(PackedClone clone)
 {
     [Fact]

@@ -4,6 +4,7 @@ using RedisLocking.Repository.Tests.Projects;
 namespace RedisLocking.Repository.Tests.Packages;
 
 /// <summary>The readme that a package shows to users who do not have this repository. <see cref="ProgramTests"/> compiles its code.</summary>
+[Tier.System]
 public sealed class PackageReadmeTests
 {
     private static readonly string ProjectAddress = ProjectFile.Read("Directory.Build.props").Property("ProjectAddress")!;

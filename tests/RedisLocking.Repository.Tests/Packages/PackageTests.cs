@@ -5,6 +5,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 
 /// <summary>What is in the packages.</summary>
 [Collection(nameof(SharedClone))]
+[Tier.System]
 public sealed class PackageTests(PackedClone clone)
 {
     private static readonly ProjectFile Build = ProjectFile.Read("Directory.Build.props");

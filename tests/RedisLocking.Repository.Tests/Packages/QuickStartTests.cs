@@ -6,6 +6,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 
 /// <summary>A developer adds RedisLocking to an application with the README's commands, pastes its program, and the lock works.</summary>
 [Collection(nameof(SharedClone))]
+[Tier.System]
 public sealed class QuickStartTests(PackedClone clone)
 {
     private static readonly ProjectFile Versions = ProjectFile.Read("Directory.Packages.props");

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace RedisLocking.Repository.Tests.Projects;
 
 /// <summary>Directory.Packages.props is the one place that says which version of a package is used.</summary>
+[Tier.Unit]
 public sealed partial class PackageVersionTests
 {
     private static readonly Dictionary<string, string> Pins = ProjectFile.Read("Directory.Packages.props")

@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Projects;
 
 /// <summary>Who may know whom. Adapters never know the engine: they work the same over Redis, over memory, over a double.</summary>
+[Tier.Unit]
 public sealed class ProjectReferenceTests
 {
     private static readonly Dictionary<string, string[]> Allowed = new()

@@ -1,5 +1,6 @@
 namespace RedisLocking.Repository.Tests.Projects;
 
+[Tier.Unit]
 public sealed class SolutionTests
 {
     [Fact]

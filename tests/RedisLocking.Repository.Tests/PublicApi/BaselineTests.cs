@@ -3,6 +3,7 @@ using RedisLocking.Repository.Tests.Packages;
 namespace RedisLocking.Repository.Tests.PublicApi;
 
 /// <summary>The files in eng/PublicApi, with which the build and <c>dotnet pack</c> compare each library.</summary>
+[Tier.Unit]
 public sealed class BaselineTests
 {
     private const string Folder = "eng/PublicApi";

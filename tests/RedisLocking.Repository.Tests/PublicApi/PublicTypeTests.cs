@@ -4,6 +4,7 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace RedisLocking.Repository.Tests.PublicApi;
 
 /// <summary>A public class is sealed or static: what nobody derives from can change. An exception's base may be abstract, or the base of another exception of ours.</summary>
+[Tier.Unit]
 public sealed class PublicTypeTests
 {
     public static TheoryData<string> Assemblies => ProductAssembly.Names;

@@ -4,6 +4,7 @@ namespace RedisLocking.Repository.Tests.Samples;
 /// What a user takes over from samples/UserRegistration: how a request gets its lock, what is done under it, and what is
 /// registered for it. Not among it are what every application has of its own: its store, its points, the words of its problems.
 /// </summary>
+[Tier.Unit]
 public sealed class CopiedCodeTests
 {
     private static readonly string[] Copied =

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Repository.Tests.Scripts;
 
 /// <summary>Redis finds a missing name only when a script reaches its line, so luacheck reads all scripts.</summary>
+[Tier.Redis]
 public sealed class JoinedScriptTests
 {
     private const int CommandNotFound = 127;
@@ -24,6 +25,7 @@ public sealed class JoinedScriptTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task Luacheck_finds_nothing_in_any_script()
     {
         var (exitCode, output) = await CheckAsync(JoinedScripts.All);
@@ -32,6 +34,7 @@ public sealed class JoinedScriptTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task Luacheck_finds_undefined_names_and_accidental_globals()
     {
         var (exitCode, output) = await CheckAsync([("reads.lua", "return next_token(KEYS[1])"), ("writes.lua", "token = 1")]);

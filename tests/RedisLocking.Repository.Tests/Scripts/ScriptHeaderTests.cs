@@ -1,6 +1,7 @@
 namespace RedisLocking.Repository.Tests.Scripts;
 
 /// <summary>A script's header is its contract: what it is for, what it is given, what it answers.</summary>
+[Tier.Unit]
 public sealed class ScriptHeaderTests
 {
     private static readonly string[] Parts = ["KEYS", "ARGV", "Returns"];

@@ -17,6 +17,10 @@ public static class Jobs
         #region cron-job
         builder.Services.AddCronJob<NightlyReport>("nightly-report", "0 2 * * *", o => o.TimeZone = "Europe/Berlin");
         #endregion
+
+        #region job-prefix
+        builder.Services.Configure<JobSchedulerOptions>(o => o.NamePrefix = "billing:");   // the job "cleanup" becomes "billing:cleanup"
+        #endregion
     }
 
     public static async Task<JobOutcome> RunAsync(ILockProvider locks, IReports reports, DateTimeOffset night, CancellationToken stop)

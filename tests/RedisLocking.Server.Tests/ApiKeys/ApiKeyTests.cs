@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.ApiKeys;
 
 /// <summary>Who may do what.</summary>
+[Tier.Unit]
 public sealed class ApiKeyTests
 {
     private static readonly NewApiKey Locker = NewApiKey.Create();
@@ -114,6 +115,7 @@ public sealed class ApiKeyTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task Keys_from_a_file_are_read_again_and_a_wrong_file_changes_nothing()
     {
         var directory = Directory.CreateTempSubdirectory();

@@ -5,6 +5,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.ApiKeys;
 
 /// <summary>Who may lead, and see who leads.</summary>
+[Tier.Unit]
 public sealed class ElectionAccessTests
 {
     private static readonly (string Scope, NewApiKey Key)[] Keys = [.. new[] { "lock", "read", "store", "admin" }.Select(scope => (scope, NewApiKey.Create()))];

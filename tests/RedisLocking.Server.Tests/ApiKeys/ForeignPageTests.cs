@@ -5,6 +5,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.ApiKeys;
 
 /// <summary>A web page that is open in the browser of somebody who reaches a service without API keys.</summary>
+[Tier.Unit]
 public sealed class ForeignPageTests
 {
     [Theory]

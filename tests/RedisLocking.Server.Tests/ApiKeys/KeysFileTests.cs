@@ -6,6 +6,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.ApiKeys;
 
 /// <summary>The file of API keys, as people, editors and other programs write it.</summary>
+[Tier.Unit]
 public sealed class KeysFileTests
 {
     private static readonly string Right = $$"""{"ApiKeys":[{"Name":"one","Hash":"sha256:{{new string('0', 64)}}","Scopes":["lock"],"Prefixes":["müller:"]}]}""";

@@ -5,6 +5,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.ApiKeys;
 
 /// <summary>Who may read and change which values.</summary>
+[Tier.Unit]
 public sealed class StoreAccessTests
 {
     private static readonly (string, string) IsNew = ("If-None-Match", "*");

@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Changes;
 
 /// <summary>The changes of values, as events and as pages.</summary>
+[Tier.Redis]
 public sealed class FollowingTests(RedisServerFixture redis)
 {
     private static readonly (string, string) IsNew = ("If-None-Match", "*");
@@ -125,6 +126,7 @@ public sealed class FollowingTests(RedisServerFixture redis)
 
     // It has one node. RedisCluster in the test support has six.
     [Fact]
+    [Tier.System]
     public async Task In_a_Cluster_without_a_partition_the_answer_says_what_is_missing()
     {
         await using var cluster = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf"] });

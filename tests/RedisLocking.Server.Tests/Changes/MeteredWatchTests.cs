@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Changes;
 
+[Tier.Unit]
 public sealed class MeteredWatchTests
 {
     private const int Limit = 8 * 1024 * 1024;

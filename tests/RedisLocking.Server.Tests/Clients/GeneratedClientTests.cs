@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Clients;
 
 /// <summary>Clients that are generated from the OpenAPI document compile, and take, renew and release a lock.</summary>
+[Tier.System]
 public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture redis)
 {
     private const string Name = "order/42";

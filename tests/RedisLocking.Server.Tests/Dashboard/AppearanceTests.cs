@@ -4,6 +4,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>Phones, and the dark.</summary>
+[Tier.System]
 public sealed class AppearanceTests(DashboardBrowser browser)
 {
     [Fact]

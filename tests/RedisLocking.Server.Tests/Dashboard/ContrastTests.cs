@@ -6,6 +6,7 @@ using RedisLocking.Server.Dashboard;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>WCAG 2.2, AA: 4.5 for text, 3 for what else one has to see.</summary>
+[Tier.Unit]
 public sealed partial class ContrastTests
 {
     private const double ForText = 4.5;

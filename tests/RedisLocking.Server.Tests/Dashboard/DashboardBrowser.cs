@@ -5,28 +5,22 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>The browser that all tests of the dashboard share; each visit is a fresh profile in it.</summary>
-public sealed class DashboardBrowser : IAsyncLifetime
+/// <summary>The browser that all tests of the dashboard share; each visit is a fresh profile in it. It starts when a test needs it.</summary>
+public sealed class DashboardBrowser : IAsyncDisposable
 {
     private const int PatienceMilliseconds = 60_000;
 
-    private IPlaywright _playwright = null!;
-    private IBrowser _browser = null!;
-
-    public async ValueTask InitializeAsync()
-    {
-        _playwright = await Playwright.CreateAsync();
-        _browser = await Chromium.LaunchAsync(_playwright);
-        Assertions.SetDefaultExpectTimeout(PatienceMilliseconds);
-    }
+    private readonly Lazy<Task<Chromium>> _started = new(Chromium.StartAsync);
 
     /// <summary>Opens the dashboard and does something there; afterwards nothing may have gone wrong in the page unseen.</summary>
     internal async Task VisitAsync(DashboardService service, Func<DashboardPage, Task> visit, string address = "", BrowserNewContextOptions? options = null)
     {
+        RunningTest.Needs(TestTier.System, "uses a browser");
+        Assertions.SetDefaultExpectTimeout(PatienceMilliseconds);
         options ??= new();
         options.BaseURL = service.Address.ToString();
         options.ReducedMotion ??= ReducedMotion.Reduce;
-        await using var context = await _browser.NewContextAsync(options);
+        await using var context = await (await _started.Value).Browser.NewContextAsync(options);
         context.SetDefaultTimeout(PatienceMilliseconds);
         var page = new DashboardPage(await context.NewPageAsync());
         await page.OpenAsync(address);
@@ -36,8 +30,7 @@ public sealed class DashboardBrowser : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        if (_browser is not null)
-            await _browser.DisposeAsync();
-        _playwright?.Dispose();
+        if (_started is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
+            await (await _started.Value).DisposeAsync();
     }
 }

@@ -6,6 +6,7 @@ using RedisLocking.Server.Dashboard;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>How the page's files are served.</summary>
+[Tier.Unit]
 public sealed partial class DashboardEndpointTests : IAsyncLifetime
 {
     private DashboardService _service = null!;

@@ -8,6 +8,7 @@ namespace RedisLocking.Server.Tests.Dashboard;
 /// The pictures in docs/images. They are made anew, of a service over Redis with some locks in it, by
 /// <c>UPDATE_SCREENSHOTS=1 dotnet test tests/RedisLocking.Server.Tests</c>; look at them before they are committed.
 /// </summary>
+[Tier.Unit]
 public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServerFixture redis)
 {
     private const string Update = "UPDATE_SCREENSHOTS";

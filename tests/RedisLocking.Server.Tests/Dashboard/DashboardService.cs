@@ -45,9 +45,10 @@ internal sealed class DashboardService : IAsyncDisposable
         new(await TestService.StartAsync("Production", [$"Redis:ConnectionString={redis.ConnectionString}", $"Redis:KeyPrefix={prefix}", .. Keys]), AdminKey);
 
     /// <summary>Takes a lock; the path of its lease.</summary>
-    public async Task<string> TakeAsync(string name, string? owner = null, string ttl = "5m", string? wait = null, string? mode = null, int? permits = null)
+    public async Task<string> TakeAsync(
+        string name, string? owner = null, string ttl = "5m", string? wait = null, string? mode = null, int? permits = null, string? minHold = null)
     {
-        var answer = await Http.PostAsync(Path(name), new { ttl, owner, wait, mode, permits });
+        var answer = await Http.PostAsync(Path(name), new { ttl, owner, wait, mode, permits, minHold });
         answer.Status.ShouldBe(HttpStatusCode.Created, answer.Text);
         return answer.Lease;
     }

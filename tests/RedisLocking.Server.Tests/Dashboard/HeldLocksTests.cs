@@ -4,6 +4,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>The list of held locks.</summary>
+[Tier.System]
 public sealed class HeldLocksTests(DashboardBrowser browser)
 {
     [Fact]
@@ -22,6 +23,22 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             await service.ReleaseAsync(lease);
             await Expect(page.Row("order:2")).ToHaveCountAsync(0);
             await Expect(page.Row("order:1")).ToBeVisibleAsync();
+        });
+    }
+
+    [Fact]
+    public async Task A_released_lock_in_its_minimum_hold_is_marked()
+    {
+        await using var service = await DashboardService.StartOpenAsync();
+        var lease = await service.TakeAsync("report", owner: "released-by-name", minHold: "10m");
+        await browser.VisitAsync(service, async page =>
+        {
+            await Expect(page.Row("report")).ToContainTextAsync("released-by-name");
+            await Expect(page.Row("report").Locator(".badge")).ToHaveCountAsync(0);
+
+            await service.ReleaseAsync(lease);
+
+            await Expect(page.Row("report").Locator(".badge")).ToHaveTextAsync("released, in its minimum hold");
         });
     }
 

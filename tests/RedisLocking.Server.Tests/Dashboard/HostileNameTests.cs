@@ -4,6 +4,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>Names and labels come from anybody.</summary>
+[Tier.System]
 public sealed class HostileNameTests(DashboardBrowser browser)
 {
     private const string Markup = "<img src=x onerror=alert(1)>";

@@ -4,6 +4,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>Everything without a mouse.</summary>
+[Tier.System]
 public sealed class KeyboardTests(DashboardBrowser browser)
 {
     private static readonly string[] SortableColumns = ["Lock", "Holder", "Held for", "Waiting"];

@@ -5,6 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>The page of one lock, and taking the lock away there.</summary>
+[Tier.System]
 public sealed class LockPageTests(DashboardBrowser browser)
 {
     private const string Name = "order:42";

@@ -4,6 +4,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>Old data is never shown as new.</summary>
+[Tier.System]
 public sealed class OutageTests(DashboardBrowser browser)
 {
     [Fact]

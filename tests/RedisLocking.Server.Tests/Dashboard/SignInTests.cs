@@ -4,6 +4,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>A service that wants keys.</summary>
+[Tier.System]
 public sealed class SignInTests(DashboardBrowser browser)
 {
     [Fact]

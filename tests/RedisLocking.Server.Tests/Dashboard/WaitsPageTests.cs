@@ -5,6 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>The page of who waits for whom.</summary>
+[Tier.System]
 public sealed class WaitsPageTests(DashboardBrowser browser)
 {
     [Fact]

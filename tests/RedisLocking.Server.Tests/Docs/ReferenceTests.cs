@@ -13,6 +13,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Docs;
 
 /// <summary>docs/service.md and docs/service-api.md say what the service does.</summary>
+[Tier.Unit]
 public sealed partial class ReferenceTests
 {
     private static readonly string Operating = RepositoryRoot.Read("docs/service.md");

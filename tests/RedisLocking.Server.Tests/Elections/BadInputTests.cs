@@ -6,6 +6,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.Elections;
 
 /// <summary>What the service does not take for a campaign or a value.</summary>
+[Tier.Unit]
 public sealed class BadInputTests
 {
     private static readonly string LongestValue = new('"', IElection.MaxValueBytes);

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Elections;
 
 /// <summary>Leading by way of the service.</summary>
+[Tier.Redis]
 public sealed class CampaignTests(RedisServerFixture redis)
 {
     public static TheoryData<string> Stores => ["memory", "redis"];

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Elections;
 
 /// <summary>Who leads, as it is told.</summary>
+[Tier.Redis]
 public sealed class ObservingTests(RedisServerFixture redis)
 {
     public static TheoryData<string> Stores => ["memory", "redis"];

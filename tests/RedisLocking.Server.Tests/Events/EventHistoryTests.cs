@@ -3,6 +3,7 @@ using RedisLocking.Server.Events;
 namespace RedisLocking.Server.Tests.Events;
 
 /// <summary>What is remembered of what happened.</summary>
+[Tier.Unit]
 public sealed class EventHistoryTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Server.Tests.Events;
 
 /// <summary>What operators hear.</summary>
+[Tier.Redis]
 public sealed class EventTests(RedisServerFixture redis)
 {
     public static TheoryData<string> Stores => ["memory", "redis"];
@@ -38,6 +39,7 @@ public sealed class EventTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task What_nobody_did_through_the_service_is_told_too()
     {
         var prefix = Guid.NewGuid().ToString("N");
@@ -83,6 +85,7 @@ public sealed class EventTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task Replicas_in_another_logical_database_are_not_heard()
     {
         var prefix = $"{Guid.NewGuid():N}";
@@ -120,6 +123,7 @@ public sealed class EventTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_replica_that_has_started_without_Redis_hears_the_others_later()
     {
         await using var server = await RedisServer.StartAsync();

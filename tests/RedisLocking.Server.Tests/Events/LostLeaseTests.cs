@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Events;
 
 /// <summary>What one replica concludes from messages and polls, in the orders in which they can arrive.</summary>
+[Tier.Unit]
 public sealed class LostLeaseTests : IAsyncLifetime
 {
     private const string Mutex = "redislocking.lock.kind=mutex";

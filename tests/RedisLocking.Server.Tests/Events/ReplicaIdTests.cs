@@ -2,6 +2,7 @@ using RedisLocking.Server.Events;
 
 namespace RedisLocking.Server.Tests.Events;
 
+[Tier.Unit]
 public sealed class ReplicaIdTests
 {
     [Theory]

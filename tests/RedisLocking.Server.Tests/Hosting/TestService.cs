@@ -27,9 +27,13 @@ internal sealed class TestService : IAsyncDisposable
     /// <summary>With locks in memory. Each setting is <c>Service:MaxWait=00:00:05</c>.</summary>
     public static Task<TestService> StartAsync(params string[] settings) => StartAsync("Development", settings);
 
-    /// <summary>With locks in Redis, under a prefix of its own unless the settings say one.</summary>
+    /// <summary>With locks in Redis, with a prefix of its own and long deadlines unless the settings say otherwise.</summary>
     public static Task<TestService> StartAsync(RedisServer redis, params string[] settings) => StartAsync(
-        "Development", [$"Redis:ConnectionString={redis.ConnectionString}", $"Redis:KeyPrefix={Guid.NewGuid():N}", $"Store:KeyPrefix={Guid.NewGuid():N}", .. settings]);
+        "Development",
+        [
+            $"Redis:ConnectionString={redis.ConnectionString}", $"Redis:KeyPrefix={Guid.NewGuid():N}", $"Store:KeyPrefix={Guid.NewGuid():N}",
+            .. LongDeadlines, .. settings,
+        ]);
 
     /// <summary>Where locks and values are kept, for tests that are the same for both.</summary>
     public static Task<TestService> StartAsync(string store, RedisServerFixture redis, params string[] settings) =>

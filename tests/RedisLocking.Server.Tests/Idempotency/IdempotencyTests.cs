@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Idempotency;
 
 /// <summary>A request that is sent again, because nobody knows whether it arrived.</summary>
+[Tier.Redis]
 public sealed class IdempotencyTests(RedisServerFixture redis)
 {
     public static TheoryData<string> Stores => ["memory", "redis"];
@@ -89,6 +90,7 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
 
     /// <remarks>The service gives up, Redis goes on and notes the request, and only then may the client send it again.</remarks>
     [Fact]
+    [Tier.System]
     public async Task A_request_that_was_noted_too_late_can_be_sent_again()
     {
         await using var own = await RedisServer.StartAsync();

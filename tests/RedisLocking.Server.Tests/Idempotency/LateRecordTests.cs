@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Idempotency;
 
 /// <summary>The connection is cut under a call for the record of a request, and its first copy arrives late.</summary>
+[Tier.System]
 public sealed class LateRecordTests : IAsyncLifetime
 {
     private const string Key = "order-42";

@@ -9,6 +9,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Jobs;
 
 /// <summary>Jobs that run once for each occurrence.</summary>
+[Tier.Redis]
 public sealed class JobTests(RedisServerFixture redis)
 {
     private const string Monday = "2024-01-01T03:00:00Z", Tuesday = "2024-01-02T03:00:00Z";
@@ -36,6 +37,7 @@ public sealed class JobTests(RedisServerFixture redis)
         var late = await service.Http.PostAsync("/v1/locks/night/report");
         foreach (var same in new[] { Tuesday, "2024-01-02T04:00:00+01:00", "2024-01-02 03:00:00.000z", "2024-01-01T22:00-05:00", "2024-01-02T05:00:00+0200" })
             (await SendAsync(service, late, "begin", new { occurrence = same })).Text.ShouldBe("""{"outcome":"already-completed"}""", same);
+        (await SendAsync(service, late, "begin", new { occurrence = "2024-01-02T03:00:00.000000000Z" }))["outcome"].ShouldBe("already-completed");
         (await SendAsync(service, late, "begin", new { occurrence = Monday }))["outcome"].ShouldBe("superseded");
     }
 
@@ -63,6 +65,24 @@ public sealed class JobTests(RedisServerFixture redis)
         (await SendAsync(service, await service.Http.PostAsync("/v1/locks/report"), "begin", twice))["outcome"].ShouldBe("given-up");
     }
 
+    [Theory]
+    [InlineData("memory")]
+    [InlineData("redis")]
+    public async Task The_holder_that_completes_an_earlier_occurrence_is_told_of_its_mistake_and_keeps_its_lease(string store)
+    {
+        await using var service = await TestService.StartAsync(store, redis);
+        var held = await service.Http.PostAsync("/v1/locks/report");
+        await SendAsync(service, held, "begin?application=shop&schedule=nightly", new { occurrence = Tuesday });
+
+        var earlier = await SendAsync(service, held, "complete", new { occurrence = Monday });
+
+        earlier.Status.ShouldBe(HttpStatusCode.BadRequest);
+        earlier["detail"].ShouldContain("The lease still holds the lock");
+        (await SendAsync(service, held, "complete", new { occurrence = Tuesday })).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await service.Http.GetAsync("/v1/jobs/report")).Json.GetProperty("startedBy").GetRawText()
+            .ShouldBe("""{"application":"shop","environment":null,"schedule":"nightly"}""");
+    }
+
     [Fact]
     public async Task A_wrong_request_is_told_what_is_allowed_and_begins_nothing()
     {
@@ -79,6 +99,8 @@ public sealed class JobTests(RedisServerFixture redis)
             (mutex, "begin", new { occurrence = "9999-01-01T03:00:00Z" }, "at most 10 minutes ahead"),
             (mutex, "complete", new { occurrence = "9999-01-01T03:00:00Z" }, "at most 10 minutes ahead"),
             (mutex, "begin", new { occurrence = Monday, maxAttempts = 0 }, "maxAttempts must be 1 or more"),
+            (mutex, "begin?application=a%0Ab", new { occurrence = Monday }, "without control characters"),
+            (mutex, "begin?schedule=nightly", new { occurrence = Monday }, "schedule needs application"),
             (mutex, "cancel", new { attempt = 0 }, "attempt must be 1 or more"),
             (permit, "begin", new { occurrence = Monday }, "one mutex"),
             (leader, "begin", new { occurrence = Monday }, "one mutex"),

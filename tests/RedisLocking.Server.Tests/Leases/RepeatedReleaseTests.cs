@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Leases;
 
 /// <summary>A release whose answer was lost, so that it is sent again.</summary>
+[Tier.Redis]
 public sealed class RepeatedReleaseTests(RedisServerFixture redis)
 {
     public static TheoryData<string> Stores => ["memory", "redis"];

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RedisLocking.Server.Tests.Limits;
 
 /// <summary>Too much is refused, and nothing runs out.</summary>
+[Tier.Unit]
 public sealed class LimitTests
 {
     [Fact]

@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RedisLocking.Server.Tests.Limits;
 
 /// <summary>What is large, or stays open, is limited.</summary>
+[Tier.Unit]
 public sealed class MemoryTests
 {
     [Fact]

@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Limits;
 
 /// <summary>What a Redis that stalls has to answer when it goes on.</summary>
+[Tier.System]
 public sealed class StalledRedisTests
 {
     private const int Budget = 8;

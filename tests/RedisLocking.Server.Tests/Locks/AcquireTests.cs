@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Locks;
 
 /// <summary>Taking locks over HTTP, in memory and on Redis.</summary>
+[Tier.Redis]
 public sealed class AcquireTests(RedisServerFixture redis)
 {
     public static TheoryData<string> Stores => ["memory", "redis"];

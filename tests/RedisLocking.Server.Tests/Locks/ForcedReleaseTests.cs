@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Locks;
 
 /// <summary>A lock that is taken away by a request that comes twice, as proxies may send it.</summary>
+[Tier.Redis]
 public sealed class ForcedReleaseTests(RedisServerFixture redis)
 {
     public static TheoryData<string, bool> Requests => new() { { "memory", true }, { "memory", false }, { "redis", true }, { "redis", false } };

@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Locks;
 
 /// <summary>A released lock stays taken until a least time has passed since its grant.</summary>
+[Tier.Redis]
 public sealed class MinHoldTests(RedisServerFixture redis)
 {
     [Theory]
@@ -29,6 +30,7 @@ public sealed class MinHoldTests(RedisServerFixture redis)
     }
 
     [Theory]
+    [Tier.System]
     [InlineData("memory")]
     [InlineData("redis")]
     public async Task A_waiter_gets_the_lock_when_the_time_has_passed(string store)
@@ -75,5 +77,11 @@ public sealed class MinHoldTests(RedisServerFixture redis)
         public Task FinishAsync(RequestNote note, byte[] outcome, TimeSpan lasts) => Task.FromException(new TimeoutException());
 
         public Task ForgetAsync(RequestNote note) => Task.CompletedTask;
+
+        public Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) => Task.FromResult(false);
     }
 }

@@ -4,6 +4,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.Locks;
 
 /// <summary>What is served, and probably not meant.</summary>
+[Tier.Unit]
 public sealed class NoticeTests
 {
     private const string Header = "RedisLocking-Notice";

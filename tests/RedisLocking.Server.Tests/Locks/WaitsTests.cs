@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Locks;
 
 /// <summary><c>GET /v1/waits</c>.</summary>
+[Tier.Redis]
 public sealed class WaitsTests(RedisServerFixture redis)
 {
     private static readonly string[] Keys =
@@ -73,6 +74,7 @@ public sealed class WaitsTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task An_outage_is_not_an_empty_list()
     {
         await using var server = await RedisServer.StartAsync();

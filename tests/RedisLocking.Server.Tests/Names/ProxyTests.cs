@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Names;
 
 /// <summary>Requests as proxies send them on.</summary>
+[Tier.Unit]
 public sealed class ProxyTests
 {
     [Theory]
@@ -40,6 +41,39 @@ public sealed class ProxyTests
         }
 
         (await service.Http.PostAsync("/tools/locks/v1/locks/a%2Fb"))["name"].ShouldBe("a/b");
+    }
+
+    [Theory]
+    [InlineData("https:/example.com/a", "https://example.com/a")]
+    [InlineData("b", "a/../b")]
+    [InlineData("a/b/", "/a/./b/.")]
+    [InlineData("", "/")]
+    public async Task The_header_restores_a_name_whose_slashes_and_dots_a_proxy_has_changed(string path, string name)
+    {
+        await using var service = await TestService.StartAsync();
+        var header = ("RedisLocking-Name", Uri.EscapeDataString(name));
+
+        (await service.Http.PostAsync($"/v1/locks/{path}", body: null, header))["name"].ShouldBe(name);
+        (await service.Http.PutAsync($"/v1/kv/{path}", 1, header, ("If-None-Match", "*"))).Status.ShouldBe(HttpStatusCode.Created);
+
+        (await service.Http.PostAsync($"/v1/locks/{header.Item2}")).Status.ShouldBe(HttpStatusCode.Conflict);
+        (await service.Http.GetAsync($"/v1/kv/{header.Item2}")).Text.ShouldBe("1");
+    }
+
+    [Theory]
+    [InlineData("a", "b")]
+    [InlineData("a", "a%3Fb")]
+    [InlineData("a", "..%2Flocks%2Fa")]
+    [InlineData("a", "%zz")]
+    public async Task A_header_with_another_name_than_the_path_takes_no_lock(string path, string header)
+    {
+        await using var service = await TestService.StartAsync();
+
+        var refused = await service.Http.PostAsync($"/v1/locks/{path}", body: null, ("RedisLocking-Name", header));
+
+        refused.Status.ShouldBe(HttpStatusCode.BadRequest);
+        refused["detail"].ShouldContain("RedisLocking-Name");
+        (await service.Http.GetAsync("/v1/locks")).Json.GetProperty("locks").GetArrayLength().ShouldBe(0);
     }
 
     [Theory]

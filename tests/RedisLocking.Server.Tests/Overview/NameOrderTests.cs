@@ -3,6 +3,7 @@ using RedisLocking.Server.Overview;
 namespace RedisLocking.Server.Tests.Overview;
 
 /// <summary>In which order people expect names.</summary>
+[Tier.Unit]
 public sealed class NameOrderTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Overview;
 
 /// <summary><c>GET /v1/overview</c>.</summary>
+[Tier.Redis]
 public sealed class OverviewTests(RedisServerFixture redis)
 {
     [Theory]

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Overview;
 
 /// <summary>Work that is done once for everybody, and then rests.</summary>
+[Tier.Unit]
 public sealed class SharedWorkTests
 {
     private static readonly TimeSpan LeastRest = TimeSpan.FromSeconds(1);

@@ -6,6 +6,7 @@ using static RedisLocking.Server.Tests.Reserve.Filling;
 namespace RedisLocking.Server.Tests.Reserve;
 
 /// <summary>Values cannot take locks down.</summary>
+[Tier.Redis]
 public sealed class FullRedisTests
 {
     private static readonly object Occurrence = new { occurrence = "2024-01-01T03:00:00Z" };
@@ -83,6 +84,7 @@ public sealed class FullRedisTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task In_a_Cluster_one_full_primary_is_enough()
     {
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromSeconds(30));
@@ -123,6 +125,7 @@ public sealed class FullRedisTests
     }
 
     [Theory]
+    [Tier.System]
     [InlineData("", HttpStatusCode.OK)]
     [InlineData("1gb", HttpStatusCode.BadRequest)]
     public async Task With_a_limit_a_transaction_reads_at_most_8_MB(string limit, HttpStatusCode expected)

@@ -6,6 +6,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.Reserve;
 
 /// <summary>The setting <c>Store:MemoryLimit</c>.</summary>
+[Tier.Unit]
 public sealed class MemoryLimitTests
 {
     private static readonly ServerMemory Server = new("redis:6379", Used: 0, Max: 200_000_000);

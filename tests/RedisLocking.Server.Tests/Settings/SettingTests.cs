@@ -6,6 +6,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.Settings;
 
 /// <summary>Settings as people type them: they are understood, or refused by their name.</summary>
+[Tier.Unit]
 public sealed class SettingTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Shutdown;
 
 /// <summary>A service that stops.</summary>
+[Tier.Redis]
 public sealed class DrainingTests(RedisServerFixture redis)
 {
     [Fact]

@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Status;
 
 /// <summary>What an image asks itself.</summary>
+[Tier.Unit]
 public sealed class HealthCommandTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Status;
 
 /// <summary>The service is ready exactly when renewals work, and tells Prometheus how Redis is.</summary>
+[Tier.System]
 public sealed class ReadinessTests
 {
     [Theory]

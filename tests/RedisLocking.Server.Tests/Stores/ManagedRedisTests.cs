@@ -8,9 +8,11 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Stores;
 
 /// <summary>A rented Redis: a failover behind one name, a password that changes, and a policy that evicts.</summary>
+[Tier.Redis]
 public sealed class ManagedRedisTests
 {
     [Fact]
+    [Tier.System]
     public async Task After_a_failover_behind_one_name_it_is_ready_and_its_leases_and_events_go_on()
     {
         await using var redis = await RedisBehindOneName.StartAsync();
@@ -27,6 +29,7 @@ public sealed class ManagedRedisTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_password_file_that_changes_loses_no_lease()
     {
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the default user" });

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Stores;
 
 /// <summary>A Redis that is not there.</summary>
+[Tier.System]
 public sealed class OutageTests
 {
     [Fact]

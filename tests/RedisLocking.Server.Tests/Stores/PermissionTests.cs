@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Stores;
 
 /// <summary>The service with the permissions that docs/redis.md lists for it.</summary>
+[Tier.Redis]
 public sealed class PermissionTests
 {
     private static readonly string[] Rows = ["administration", "elections", "versioned values", "lifetimes of versioned values", "listing versioned values", "history of versioned values", "lock service"];
@@ -23,6 +24,7 @@ public sealed class PermissionTests
         var granted = await service.Http.PostAsync("/v1/locks/order:1", new { owner = "job-7" }, ("Idempotency-Key", "once"));
         granted.Status.ShouldBe(HttpStatusCode.Created, string.Join('\n', await redis.RefusedAsync("locks:", "store:")));
         (await service.Http.DeleteAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await service.Http.DeleteAsync("/v1/request", ("Idempotency-Key", "never-sent"))).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.PutAsync("/v1/kv/settings", new { limit = 3 }, ("If-None-Match", "*"))).Status.ShouldBe(HttpStatusCode.Created);
         (await service.Http.GetAsync("/v1/kv/settings")).Text.ShouldBe("""{"limit":3}""");
         (await service.Http.PostAsync("/v1/elections/billing", new { value = "http://10.0.0.7" })).Status.ShouldBe(HttpStatusCode.Created);

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Stores;
 
 /// <summary>How values are kept, as the section <c>Store</c> says.</summary>
+[Tier.Redis]
 public sealed class StoreSettingTests(RedisServerFixture redis)
 {
     [Theory]

@@ -6,6 +6,7 @@ using static RedisLocking.Server.Tests.Telemetry.MeteredService;
 namespace RedisLocking.Server.Tests.Telemetry;
 
 /// <summary>The metrics of the clients' leases, on two replicas.</summary>
+[Tier.System]
 public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private const string Lost = "redislocking_leases_lost_total";

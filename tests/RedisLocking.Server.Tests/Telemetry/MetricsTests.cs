@@ -9,6 +9,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Telemetry;
 
 /// <summary>What Prometheus reads.</summary>
+[Tier.Redis]
 public sealed partial class MetricsTests(RedisServerFixture redis)
 {
     [Fact]

@@ -7,6 +7,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.Telemetry;
 
 /// <summary>What a collector receives of real requests.</summary>
+[Tier.Unit]
 public sealed class OtlpExportTests
 {
     private const string HttpProtobuf = "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf";

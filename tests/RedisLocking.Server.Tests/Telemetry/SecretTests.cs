@@ -10,6 +10,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Telemetry;
 
 /// <summary>Handles and keys stay where they belong.</summary>
+[Tier.Unit]
 public sealed class SecretTests
 {
     [Fact]

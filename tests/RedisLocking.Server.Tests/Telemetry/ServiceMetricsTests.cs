@@ -8,6 +8,7 @@ using static RedisLocking.Server.Tests.Telemetry.MeteredService;
 namespace RedisLocking.Server.Tests.Telemetry;
 
 /// <summary>What the alerts need to know about a replica.</summary>
+[Tier.Redis]
 public sealed class ServiceMetricsTests(RedisServerFixture redis)
 {
     private const string Unavailable = "redislocking_service_unavailable_total";
@@ -39,6 +40,7 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task Each_request_that_Redis_fails_is_counted_also_one_that_never_asks_for_its_lock()
     {
         await using var server = await RedisServer.StartAsync();

@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Transactions;
 
 /// <summary>Several values in one step over HTTP, in memory and on Redis.</summary>
+[Tier.Redis]
 public sealed class TransactionTests(RedisServerFixture redis)
 {
     public static TheoryData<string> Stores => ["memory", "redis"];
@@ -124,6 +125,7 @@ public sealed class TransactionTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task Two_hash_slots_of_a_Cluster_are_refused_with_the_two_keys()
     {
         await using var cluster = await RedisCluster.StartAsync();

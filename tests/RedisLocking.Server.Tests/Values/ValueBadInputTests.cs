@@ -5,6 +5,7 @@ using RedisLocking.Server.Tests.Hosting;
 namespace RedisLocking.Server.Tests.Values;
 
 /// <summary>What is refused of values, and in which words.</summary>
+[Tier.Unit]
 public sealed class ValueBadInputTests
 {
     [Fact]

@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Values;
 
 /// <summary>Values over HTTP, in memory and on Redis.</summary>
+[Tier.Redis]
 public sealed class ValueTests(RedisServerFixture redis)
 {
     private static readonly (string, string) IsNew = ("If-None-Match", "*");

@@ -1,6 +1,7 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>The tool that writes an OpenAPI document during the build starts the application, which may not know its Redis yet.</summary>
+[Tier.System]
 public sealed class BuildTimeTests
 {
     private const string Endpoints = """app.MapPost("/", () => { }); app.MapPost("/users", [Idempotent, Locked("a")] () => { });""";

@@ -1,6 +1,7 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>An endpoint runs under its attribute, or is refused with the line to add.</summary>
+[Tier.System]
 public sealed class EndpointTests
 {
     private const string Remedy = "Call builder.Services.AddEndpointLocking().";

@@ -1,6 +1,7 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>An application that reads <c>[Locked]</c> itself has no transactions by that, so its declaration does not cover <c>[Fenced]</c>.</summary>
+[Tier.System]
 public sealed class FencedTests
 {
     private const string Declaration = "[assembly: ReadsLockAttributes(AttributePlaces.Endpoints | AttributePlaces.MediatRRequests)]";

@@ -1,6 +1,7 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>A request of MediatR runs under its attribute, or is refused with the line to add.</summary>
+[Tier.System]
 public sealed class MediatRTests
 {
     private const string Remedy = "Call builder.Services.AddMediatRLocking().";

@@ -1,6 +1,7 @@
 namespace RedisLocking.SetUp.Tests.Applications;
 
 /// <summary>Attributes in frameworks that have no adapter.</summary>
+[Tier.System]
 public sealed class OtherFrameworkTests
 {
     private const string FastEndpointsRemedy = "app.UseFastEndpoints(c => c.Endpoints.Configurator = ep => ep.Options(b => b.WithLockAttributesOf(ep.EndpointType)))";

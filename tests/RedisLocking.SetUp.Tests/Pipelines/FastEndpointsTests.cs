@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
+[Tier.System]
 public sealed class FastEndpointsTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
 /// <summary>Endpoints, MediatR and <see cref="IMessageLocks"/> share one transaction.</summary>
+[Tier.System]
 public sealed class FencedMessageTests
 {
     [Fact]

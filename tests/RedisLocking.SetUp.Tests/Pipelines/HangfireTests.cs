@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
 /// <summary>The recipe of docs/jobs.md on two servers, each with a storage of its own.</summary>
+[Tier.System]
 public sealed class HangfireTests
 {
     [Fact]
@@ -48,7 +49,8 @@ public sealed class HangfireTests
     {
         public async Task RunAsync(PerformContext context, CancellationToken stop)
         {
-            var due = DateTimeOffset.FromUnixTimeSeconds(context.GetJobParameter<long>("Time"));
+            var time = context.GetJobParameter<long?>("Time") ?? throw new InvalidOperationException("Start the job with TriggerJob, not with Enqueue.");
+            var due = DateTimeOffset.FromUnixTimeSeconds(time);
             var outcome = await locks.Job("nightly-report").RunOnceAsync(due, (run, ct) => reports.WriteAsync(due, run.FencingToken, ct), stop);
             if (outcome == JobOutcome.GivenUp)
                 throw new InvalidOperationException("All attempts have failed.");   // or Hangfire's retry would count as a success

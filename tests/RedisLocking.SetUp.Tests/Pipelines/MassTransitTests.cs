@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
+[Tier.System]
 public sealed class MassTransitTests
 {
     [Fact]

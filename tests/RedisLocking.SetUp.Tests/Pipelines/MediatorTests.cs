@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
+[Tier.System]
 public sealed class MediatorTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
+[Tier.System]
 public sealed class MessageLocksTests : IAsyncDisposable
 {
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);

@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Specialized;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Internal;
+using Microsoft.Extensions.Logging.Abstractions;
 using Quartz;
 using Quartz.Impl;
 using Quartz.Spi;
@@ -9,6 +12,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
 /// <summary>The recipe of docs/jobs.md on two schedulers that know nothing of each other.</summary>
+[Tier.Unit]
 public sealed class QuartzTests
 {
     [Fact]
@@ -16,7 +20,8 @@ public sealed class QuartzTests
     {
         await using var locks = new InMemoryLockProvider();
         var reports = new WrittenReports();
-        Jobs early = new(new NightlyReport(locks, reports)), late = new(new NightlyReport(locks, reports));
+        var application = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
+        Jobs early = new(new NightlyReport(locks, reports, application)), late = new(new NightlyReport(locks, reports, application));
         IScheduler first = await ScheduleAsync(early), second = await ScheduleAsync(late);
         try
         {
@@ -34,6 +39,22 @@ public sealed class QuartzTests
         reports.Occurrences.ShouldBeSubsetOf(early.Ended.Union(late.Ended));
     }
 
+    [Fact]
+    public async Task A_scheduler_that_waits_for_the_run_of_another_server_stops_with_its_application()
+    {
+        await using var locks = new InMemoryLockProvider();
+        await using var running = await locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero);
+        var (reports, application) = (new WrittenReports(), new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance));
+        var scheduler = await ScheduleAsync(new Jobs(new NightlyReport(locks, reports, application)));
+        await scheduler.Start();
+        await Eventually.BecomesTrueAsync(async () => await locks.Administration.FindAsync("nightly-report") is { Waiters: 1 }, "the scheduler waits");
+
+        application.StopApplication();
+
+        await scheduler.Shutdown(waitForJobsToComplete: true).WithPatience();
+        reports.Occurrences.ShouldBeEmpty();
+    }
+
     private static async Task<IScheduler> ScheduleAsync(Jobs jobs)
     {
         // Each late trigger counts as a misfire.
@@ -47,14 +68,23 @@ public sealed class QuartzTests
 
     #region quartz-job
     [DisallowConcurrentExecution]   // keeps missed occurrences in their order
-    public sealed class NightlyReport(ILockProvider locks, WrittenReports reports) : IJob
+    public sealed class NightlyReport(ILockProvider locks, WrittenReports reports, IHostApplicationLifetime application) : IJob
     {
         public async Task Execute(IJobExecutionContext context)
         {
-            var outcome = await locks.Job("nightly-report").RunOnceAsync(
-                context.ScheduledFireTimeUtc!.Value, (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), context.CancellationToken);
-            if (outcome == JobOutcome.GivenUp)
-                throw new JobExecutionException("All attempts have failed.");
+            // Quartz does not cancel its token at a shutdown, and would wait for the run of another server.
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, application.ApplicationStopping);
+            try
+            {
+                var outcome = await locks.Job("nightly-report").RunOnceAsync(
+                    context.ScheduledFireTimeUtc!.Value, (run, ct) => reports.WriteAsync(run.Occurrence, run.FencingToken, ct), stop.Token);
+                if (outcome == JobOutcome.GivenUp)
+                    throw new JobExecutionException("All attempts have failed.");
+            }
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
+            {
+                // A server that waits takes over.
+            }
         }
     }
     #endregion

@@ -5,6 +5,7 @@ using RedisLocking.Testing;
 namespace RedisLocking.SetUp.Tests.Registrations;
 
 /// <summary>Answers that are committed to the application's store must also be read from it. No test here connects to Redis.</summary>
+[Tier.Unit]
 public sealed class AnswerStoreTests
 {
     private const string Redis = "127.0.0.1:1";

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.SetUp.Tests.Registrations;
 
 /// <summary>A database limits an idle transaction by the TTL of its lease.</summary>
+[Tier.Redis]
 public sealed class LeaseTtlTests
 {
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(20);

@@ -6,6 +6,7 @@ using NSubstitute;
 namespace RedisLocking.SetUp.Tests.Registrations;
 
 /// <summary>A test of an application sets up one method of a lock, and need not know which one <c>[Locked]</c> calls.</summary>
+[Tier.System]
 public sealed class MockTests
 {
     private readonly ILockLease _lease = Mock.Of<ILockLease>(lease => lease.Name == new LockName("a") && lease.Parts == Array.Empty<ILockLease>());

@@ -10,6 +10,7 @@ using StackExchange.Redis;
 namespace RedisLocking.SetUp.Tests.Registrations;
 
 /// <summary>The application's factory of a Redis client throws or blocks while Redis is missing. That does not stop the start.</summary>
+[Tier.Redis]
 public sealed class OwnClientTests : IAsyncLifetime
 {
     private readonly Work _work = new();
@@ -62,6 +63,7 @@ public sealed class OwnClientTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task Nothing_waits_for_a_factory_that_blocks()
     {
         var connected = new TaskCompletionSource<IConnectionMultiplexer>();

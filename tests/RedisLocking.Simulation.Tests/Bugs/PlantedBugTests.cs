@@ -2,7 +2,8 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Simulation.Tests.Bugs;
 
-/// <summary><c>tests/simulate.sh bugs</c> builds the engine once for each patch, so the suite only checks that the patches still fit.</summary>
+/// <summary><c>tests/run.sh simulate bugs</c> builds the engine once for each patch, so the suite only checks that the patches still fit.</summary>
+[Tier.Unit]
 public sealed class PlantedBugTests
 {
     private const string Folder = "tests/RedisLocking.Simulation.Tests/Bugs";

@@ -1,4 +1,4 @@
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
 using RedisLocking.Scripting;
 using RedisLocking.Simulation.Tests.World;
 using RedisLocking.Waiting;

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Reflection;
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
 using RedisLocking.Scripting;
 using RedisLocking.Simulation.Tests.World;
 

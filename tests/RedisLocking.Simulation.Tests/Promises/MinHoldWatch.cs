@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks;
 using RedisLocking.Leases;
 using RedisLocking.Simulation.Tests.World;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using RedisLocking.Contention;
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
 using RedisLocking.Scripting;
 using StackExchange.Redis;
 

@@ -8,6 +8,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Simulation.Tests.Store;
 
 /// <summary>The simulated Redis and a real one run the same random calls of the scripts. Their answers, messages and keys must agree after each.</summary>
+[Tier.System]
 public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
     [Theory]

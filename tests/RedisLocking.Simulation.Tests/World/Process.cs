@@ -1,5 +1,6 @@
 using RedisLocking.Connections;
 using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
 using RedisLocking.Leases;
 
 namespace RedisLocking.Simulation.Tests.World;

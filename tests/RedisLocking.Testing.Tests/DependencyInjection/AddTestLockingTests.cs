@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.DependencyInjection;
 
+[Tier.Unit]
 public sealed class AddTestLockingTests
 {
     private readonly ServiceCollection _services = [];

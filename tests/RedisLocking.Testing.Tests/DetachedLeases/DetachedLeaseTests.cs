@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Testing.Tests.DetachedLeases;
 
 /// <summary>What a test sees of detached leases, and what it makes go wrong with them.</summary>
+[Tier.Unit]
 public sealed class DetachedLeaseTests : IAsyncDisposable
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(2);

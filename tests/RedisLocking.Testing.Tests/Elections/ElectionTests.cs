@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Testing.Tests.Elections;
 
 /// <summary>What the test can do to a lock it can do to an election.</summary>
+[Tier.Unit]
 public sealed class ElectionTests : IDisposable
 {
     private static readonly TimeSpan NoWait = TimeSpan.Zero;

@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Faults;
 
+[Tier.Unit]
 public sealed class DeadlockTests : IDisposable
 {
     private static readonly TimeSpan Forever = Timeout.InfiniteTimeSpan;

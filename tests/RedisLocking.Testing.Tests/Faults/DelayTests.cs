@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Faults;
 
+[Tier.Unit]
 public sealed class DelayTests : IAsyncDisposable
 {
     private static readonly TimeSpan Slow = TimeSpan.FromSeconds(3);

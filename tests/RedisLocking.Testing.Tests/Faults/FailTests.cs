@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Faults;
 
+[Tier.Unit]
 public sealed class FailTests : IAsyncDisposable
 {
     private readonly TestLocks _locks = new(new ManualTime());

@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Faults;
 
+[Tier.Unit]
 public sealed class HoldTests : IAsyncDisposable
 {
     private readonly ManualTime _time = new();

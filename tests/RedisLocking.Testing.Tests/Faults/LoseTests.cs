@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Faults;
 
+[Tier.Unit]
 public sealed class LoseTests : IAsyncDisposable
 {
     private readonly TestLocks _locks = new(new ManualTime());

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Testing.Tests.Faults;
 
 /// <summary>Only a release by the code under test keeps a lock for its MinHold.</summary>
+[Tier.Unit]
 public sealed class MinHoldTests : IAsyncDisposable
 {
     private readonly TestLocks _locks = new(new ManualTime());

@@ -7,6 +7,7 @@ using UserRegistration.Users;
 namespace RedisLocking.Testing.Tests.Hosting;
 
 /// <summary>What an application's own tests see: the sample's endpoint, MediatR request and store, over a test's locks.</summary>
+[Tier.Unit]
 public sealed class RegistrationTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace RedisLocking.Testing.Tests.Sessions;
 
 /// <summary>What the test can do to a session's locks is what it can do to any.</summary>
+[Tier.Unit]
 public sealed class SessionTests : IDisposable
 {
     private readonly TestLocks _locks = new();

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace RedisLocking.Testing.Tests.Snippets;
 
 /// <summary>The documents' tests of a user, which run here.</summary>
+[Tier.Unit]
 public sealed class PaymentTests : IDisposable
 {
     private readonly TestLocks _locks = new();

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RedisLocking.Testing.Tests.Snippets;
 
 /// <summary>The documents' tests of a whole application.</summary>
+[Tier.Unit]
 #region testing-host
 public sealed class RegistrationTests : IDisposable
 {

@@ -4,6 +4,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Administration;
 
 /// <summary>A listing finds each lock that is held all the time, wherever it is and whatever happens to its server.</summary>
+[Tier.System]
 public sealed class CompleteListTests
 {
     private static readonly LeaseOptions Lasting = new() { Ttl = TimeSpan.FromMinutes(10) };

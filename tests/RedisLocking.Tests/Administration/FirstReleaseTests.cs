@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Administration;
 
 /// <summary>Forced releases among processes of this version and of the first release, whose messages do not say in which logical database a lock was.</summary>
+[Tier.Redis]
 public sealed class FirstReleaseTests : IAsyncLifetime
 {
     private const string Name = "document:42";
@@ -37,6 +38,7 @@ public sealed class FirstReleaseTests : IAsyncLifetime
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task What_it_takes_away_in_another_database_leaves_the_lease_alone()
     {
         await using var peer = await OpenAsync(database: 1);

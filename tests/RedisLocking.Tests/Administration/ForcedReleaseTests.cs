@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Administration;
 
 /// <summary>Locks that are taken away: who is told, who is let in, and what is left alone.</summary>
+[Tier.Redis, NotOnGarnet]
 public sealed class ForcedReleaseTests : IAsyncLifetime
 {
     private const string Name = "document:42";

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Administration;
 
 /// <summary>What a listing of the locks in Redis shows.</summary>
+[Tier.Redis]
 public sealed class ListTests : IAsyncLifetime
 {
     private RedisServer _server = null!;
@@ -69,6 +70,7 @@ public sealed class ListTests : IAsyncLifetime
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task The_search_of_a_page_is_bounded_where_few_names_match()
     {
         await HoldAsync("many", 50_000);

@@ -2,6 +2,7 @@ using RedisLocking.Administration;
 
 namespace RedisLocking.Tests.Administration;
 
+[Tier.Unit]
 public sealed class ScanCursorTests
 {
     private static readonly ServerRun Run = new(ServerRun.Server, "1");

@@ -6,6 +6,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Configuration;
 
+[Tier.Redis]
 public sealed class ConnectAtStartTests(RedisServerFixture redis) : IAsyncDisposable
 {
     private readonly TcpProxy _network = TcpProxy.Start(redis.Server.Port);
@@ -38,6 +39,7 @@ public sealed class ConnectAtStartTests(RedisServerFixture redis) : IAsyncDispos
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_quorum_connects_to_each_server()
     {
         await using var second = TcpProxy.Start(redis.Server.Port);
@@ -97,6 +99,7 @@ public sealed class ConnectAtStartTests(RedisServerFixture redis) : IAsyncDispos
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_factory_that_blocks_does_not_stop_the_start()
     {
         var started = new TaskCompletionSource<IConnectionMultiplexer>();
@@ -107,6 +110,7 @@ public sealed class ConnectAtStartTests(RedisServerFixture redis) : IAsyncDispos
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_silent_Redis_does_not_stop_the_start_while_the_injected_clock_stands_still()
     {
         _network.HoldReplies();
@@ -119,6 +123,7 @@ public sealed class ConnectAtStartTests(RedisServerFixture redis) : IAsyncDispos
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_Redis_that_was_missing_at_the_start_is_not_waited_out_and_is_used_when_it_comes()
     {
         await _network.RefuseConnectionsAsync();

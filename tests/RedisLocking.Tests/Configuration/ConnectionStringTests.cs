@@ -3,6 +3,7 @@ using RedisLocking.Connections;
 
 namespace RedisLocking.Tests.Configuration;
 
+[Tier.Unit]
 public sealed class ConnectionStringTests
 {
     [Theory]

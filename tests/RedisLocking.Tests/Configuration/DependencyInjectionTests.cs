@@ -7,6 +7,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Configuration;
 
+[Tier.Redis]
 public sealed class DependencyInjectionTests(RedisServerFixture redis)
 {
     private readonly string _prefix = Providers.NewPrefix();

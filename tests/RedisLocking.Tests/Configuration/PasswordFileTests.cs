@@ -7,6 +7,7 @@ using RedisLocking.Configuration;
 namespace RedisLocking.Tests.Configuration;
 
 /// <summary>A password file works however it was saved, and one without a password stops the start.</summary>
+[Tier.Unit]
 public sealed class PasswordFileTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-password-").FullName;

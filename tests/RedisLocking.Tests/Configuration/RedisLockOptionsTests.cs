@@ -3,6 +3,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Configuration;
 
+[Tier.Unit]
 public sealed class RedisLockOptionsTests
 {
     public static TheoryData<string, Action<RedisLockOptions>> Unusable => new()
@@ -43,6 +44,7 @@ public sealed class RedisLockOptionsTests
     }
 
     [Fact]
+    [Tier.System]
     public void Provider_ReplicaAcksWithAQuorum_NamesBoth()
     {
         var options = new RedisLockOptions { Quorum = ["a", "b", "c"], ReplicaAcks = 1 };

@@ -7,6 +7,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>A server whose certificate is from a private CA, and which asks its clients for one.</summary>
+[Tier.System]
 public sealed class ClientCertificateTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-ca-").FullName;

@@ -7,6 +7,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>A connection is closed while one of its calls has no answer yet.</summary>
+[Tier.System]
 public sealed class ClientClosingTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();

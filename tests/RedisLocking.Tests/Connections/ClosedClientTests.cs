@@ -4,6 +4,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>An application may close its connection before the provider that listens on it: nothing is said of what the client then makes of its channels.</summary>
+[Tier.System]
 public sealed class ClosedClientTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using StackExchange.Redis.Configuration;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>What the application's callback may do, and what happens if it fails.</summary>
+[Tier.System]
 public sealed class ConfigureClientTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan ShortDeadline = TimeSpan.FromMilliseconds(300);

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>What an operator reads of connections.</summary>
+[Tier.System]
 public sealed class ConnectionLogTests
 {
     [Fact]

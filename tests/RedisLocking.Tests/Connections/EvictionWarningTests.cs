@@ -1,11 +1,12 @@
 using Microsoft.Extensions.Logging;
-using RedisLocking.Providers;
+using RedisLocking.Core.Locks;
 using RedisLocking.TestSupport;
 using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>A server that can evict a held lock is named in the log and to health checks.</summary>
+[Tier.Redis]
 public sealed class EvictionWarningTests : IDisposable
 {
     private const string Cure = "Set maxmemory-policy to noeviction.";
@@ -48,6 +49,7 @@ public sealed class EvictionWarningTests : IDisposable
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_server_that_comes_back_is_asked_again_and_logged_once_for_each_policy()
     {
         await using var server = await RedisServer.StartAsync();
@@ -106,6 +108,7 @@ public sealed class EvictionWarningTests : IDisposable
     }
 
     [Fact]
+    [Tier.System]
     public async Task Each_primary_of_a_Cluster_counts_and_no_replica()
     {
         await using var cluster = await RedisCluster.StartAsync();
@@ -123,6 +126,7 @@ public sealed class EvictionWarningTests : IDisposable
     }
 
     [Fact]
+    [Tier.System]
     public async Task Each_server_of_a_quorum_counts()
     {
         await using var first = await RedisServer.StartAsync();
@@ -139,9 +143,9 @@ public sealed class EvictionWarningTests : IDisposable
     private static Task<RedisServer> StartAsync(string policy, string limit) =>
         RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", limit, "--maxmemory-policy", policy] });
 
-    private static Task<string?> WarningOfAsync(IWarnsOfUnsafeStore locks) => locks.GetWarningAsync(CancellationToken.None);
+    private static Task<string?> WarningOfAsync(ILockProvider locks) => ProviderFeatures.Of(locks).GetWarningAsync(CancellationToken.None);
 
-    private static async Task<string> UntilWarnedAsync(IWarnsOfUnsafeStore locks)
+    private static async Task<string> UntilWarnedAsync(ILockProvider locks)
     {
         string? warning = null;
         await Eventually.BecomesTrueAsync(async () => (warning = await WarningOfAsync(locks)) is not null, "there is a warning");

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>Redis may have only an IPv6 address, as in some Kubernetes clusters.</summary>
+[Tier.Redis]
 public sealed class IPv6Tests
 {
     [Fact]

@@ -5,6 +5,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>A failover behind one DNS name: only new connections reach the new primary.</summary>
+[Tier.System]
 public sealed class OneNameFailoverTests : IAsyncLifetime
 {
     private RedisBehindOneName _redis = null!;

@@ -7,6 +7,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>The password changes while the provider runs, and the server closes the connections of the old one.</summary>
+[Tier.System]
 public sealed class RotatingPasswordTests : IAsyncLifetime
 {
     private static readonly RedisServerOptions Closed = new() { Password = "of the default user" };

@@ -5,6 +5,7 @@ using RedisLocking.Timing;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>A missing answer makes a client suspected, and can replace the spare one while renewals need it.</summary>
+[Tier.Unit]
 public sealed class ServerQuestionTests
 {
     private readonly ManualTime _time = new();

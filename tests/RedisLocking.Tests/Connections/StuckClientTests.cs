@@ -8,6 +8,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>A client that does not come back although its server can be reached.</summary>
+[Tier.System]
 public sealed class StuckClientTests
 {
     [Fact]

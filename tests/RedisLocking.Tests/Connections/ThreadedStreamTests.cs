@@ -6,6 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>What a client of our own reads and writes through.</summary>
+[Tier.Unit]
 public sealed class ThreadedStreamTests : IAsyncLifetime
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

@@ -11,6 +11,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>A script has run, and the client cancels its call or throws what it never should.</summary>
+[Tier.Redis]
 public sealed class UnknownOutcomeTests : UnansweredTests
 {
     private int _failuresLeft;
@@ -69,6 +70,7 @@ public sealed class UnknownOutcomeTests : UnansweredTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task The_spare_client_is_replaced_with_the_first()
     {
         await using var network = TcpProxy.Start(Server.Port);

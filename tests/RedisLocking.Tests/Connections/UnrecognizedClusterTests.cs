@@ -5,6 +5,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Connections;
 
 /// <summary>A Cluster that answers like Valkey 9: without <c>redis_mode</c> in <c>INFO</c>, and with several databases. The least client takes it for a single server.</summary>
+[Tier.System]
 public sealed class UnrecognizedClusterTests : IAsyncLifetime
 {
     private readonly TcpProxy _proxy = ReplyEdits.StartProxy(serverPort: 0, ("redis_mode:", "other_mode:"), ("databases\r\n$1\r\n1", "databases\r\n$1\r\n9"));

@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Deadlocks;
 
 /// <summary>What the search does in Redis, and what it does when Redis fails.</summary>
+[Tier.Redis]
 public sealed class DeadlockSearchTests
 {
     private const string Reports = "locks:waits";
@@ -15,6 +16,7 @@ public sealed class DeadlockSearchTests
     private static readonly TimeSpan SearchAfter = TimeSpan.FromMilliseconds(50);
 
     [Fact]
+    [Tier.System]
     public async Task A_deadlock_is_counted_and_logged_once_and_leaves_no_report()
     {
         await using var server = await RedisServer.StartAsync();
@@ -50,6 +52,7 @@ public sealed class DeadlockSearchTests
     }
 
     [Theory]
+    [Tier.System]
     [InlineData("holds nothing")]
     [InlineData("is for the first of several")]
     [InlineData("is short")]
@@ -101,6 +104,7 @@ public sealed class DeadlockSearchTests
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task The_permissions_of_mutexes_are_enough()
     {
         await using var redis = await RestrictedRedis.StartAsync();
@@ -110,6 +114,7 @@ public sealed class DeadlockSearchTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_cycle_over_two_nodes_of_a_Cluster_is_found()
     {
         await using var cluster = await RedisCluster.StartAsync();
@@ -119,6 +124,7 @@ public sealed class DeadlockSearchTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_quorum_searches_on_the_next_server_if_one_refuses()
     {
         await using RedisServer a = await RedisServer.StartAsync(), b = await RedisServer.StartAsync(), c = await RedisServer.StartAsync();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Deadlocks;
 
 /// <summary>The default options in Redis. A report that the test writes stands for the other process of the cycle.</summary>
+[Tier.System]
 public sealed class LateVictimTests
 {
     private const string LateRule = """ "quick":false,"try":false,"due":null, """;

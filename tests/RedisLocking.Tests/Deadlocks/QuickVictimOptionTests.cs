@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.Tests.Deadlocks;
 
+[Tier.Unit]
 public sealed class QuickVictimOptionTests
 {
     [Fact]

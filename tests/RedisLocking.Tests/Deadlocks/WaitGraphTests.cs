@@ -1,7 +1,8 @@
-using RedisLocking.Deadlocks;
+using RedisLocking.Core.Locks.Deadlocks;
 
 namespace RedisLocking.Tests.Deadlocks;
 
+[Tier.Unit]
 public sealed class WaitGraphTests
 {
     private static readonly TimeSpan Now = TimeSpan.FromSeconds(100);

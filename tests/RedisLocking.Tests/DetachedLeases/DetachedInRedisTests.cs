@@ -7,6 +7,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.DetachedLeases;
 
 /// <summary>Detached leases as Redis has them, beside waiters and transactions.</summary>
+[Tier.Redis]
 public sealed class DetachedInRedisTests : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

@@ -1,10 +1,11 @@
 using Microsoft.Extensions.Logging;
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.DetachedLeases;
 
 /// <summary>Whoever reads the logs has no lease.</summary>
+[Tier.Redis]
 public sealed class SecretTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.DetachedLeases;
 
 /// <summary>A lease is given to a handle, and the answer is lost, or somebody ends it meanwhile.</summary>
+[Tier.System]
 public sealed class UnansweredDetachTests : UnansweredTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.DetachedLeases;
 
 /// <summary>A free lock is taken for a handle in one call, and the answer is lost.</summary>
+[Tier.System]
 public sealed class UnansweredHandleGrantTests : UnansweredTests
 {
     [Fact]

@@ -1,8 +1,9 @@
-using RedisLocking.Providers;
+using RedisLocking.Core.Locks;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Diagnostics;
 
+[Tier.System]
 public sealed class LockMetricsTests : IAsyncLifetime
 {
     private const string Mutex = "redislocking.lock.kind=mutex";

@@ -1,9 +1,10 @@
+using RedisLocking.Core.Threads;
 using RedisLocking.Diagnostics;
 using RedisLocking.TestSupport;
-using RedisLocking.Timing;
 
 namespace RedisLocking.Tests.Diagnostics;
 
+[Tier.Unit]
 public sealed class TelemetryQueueTests : IDisposable
 {
     private readonly ApplicationTelemetry _application = new();

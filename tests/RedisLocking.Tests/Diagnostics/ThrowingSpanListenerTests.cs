@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Diagnostics;
 
 [Collection(nameof(Listeners))]
+[Tier.Redis]
 public sealed class ThrowingSpanListenerTests(RedisServerFixture redis)
 {
     [Theory]

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Diagnostics;
 
+[Tier.Redis]
 public sealed class ZeroCountsTests(RedisServerFixture redis)
 {
     private static readonly string[] Kinds = ["mutex", "read", "write", "semaphore", "election", "session"];

@@ -5,6 +5,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Elections;
 
 /// <summary>What a leader leaves in Redis, and what does not make one.</summary>
+[Tier.Redis]
 public sealed class LeaderInRedisTests(RedisServerFixture redis)
 {
     private readonly string _prefix = Providers.NewPrefix();
@@ -51,6 +52,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
 
     // A guarded transaction watches the key, and would not be executed.
     [Fact]
+    [Tier.System]
     public async Task Looking_whether_a_leader_still_has_its_key_does_not_touch_the_key()
     {
         await using var locks = Open();
@@ -64,6 +66,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task Renewals_and_guards_keep_the_value_for_as_long_as_the_lock()
     {
         await using var locks = Open();

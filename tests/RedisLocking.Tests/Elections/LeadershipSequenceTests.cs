@@ -1,7 +1,8 @@
-using RedisLocking.Elections;
+using RedisLocking.Core.Locks.Elections;
 
 namespace RedisLocking.Tests.Elections;
 
+[Tier.Unit]
 public sealed class LeadershipSequenceTests
 {
     private readonly LeadershipSequence _sequence = new();

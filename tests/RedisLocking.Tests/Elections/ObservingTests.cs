@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Elections;
 
 /// <summary>Observers depend on no message, and on no connection: what they missed, the next look finds.</summary>
+[Tier.Redis]
 public sealed class ObservingTests
 {
     private const string Lock = "locks:{billing}";
@@ -39,6 +40,7 @@ public sealed class ObservingTests
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task A_subscription_that_is_refused_costs_an_interval()
     {
         await using var server = await RedisServer.StartAsync();
@@ -52,6 +54,7 @@ public sealed class ObservingTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task Observing_goes_on_over_an_outage_and_tells_what_has_changed_meanwhile()
     {
         await using var server = await RedisServer.StartAsync();
@@ -74,6 +77,7 @@ public sealed class ObservingTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task An_observer_waits_for_a_server_that_is_not_there_yet()
     {
         await using var server = await RedisServer.StartAsync();
@@ -90,6 +94,7 @@ public sealed class ObservingTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task After_a_flush_nobody_leads_and_the_next_leaders_token_is_greater()
     {
         await using var server = await RedisServer.StartAsync();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Elections;
 
 /// <summary>The observers of one election share their calls. The clock stands still, so no interval makes up for a look that was missed.</summary>
+[Tier.Redis]
 public sealed class SharedObservingTests : IAsyncLifetime
 {
     private const string Lock = "locks:{billing}", Channel = "locks:wake:leader:" + Lock;
@@ -34,6 +35,7 @@ public sealed class SharedObservingTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_thousand_observers_cost_what_one_does()
     {
         var first = await ObserveAsync("a");
@@ -59,6 +61,7 @@ public sealed class SharedObservingTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task An_observer_that_joins_during_a_look_does_not_get_its_older_state()
     {
         await using var early = await ObserveAsync("a");
@@ -74,6 +77,7 @@ public sealed class SharedObservingTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task An_error_ends_all_observers_except_one_that_joined_after_its_look()
     {
         await using var waiting = await ObserveAsync("a");
@@ -94,6 +98,7 @@ public sealed class SharedObservingTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task An_observer_that_joins_after_the_last_has_left_during_a_look_is_served()
     {
         var leaving = await ObserveAsync("a");
@@ -142,6 +147,7 @@ public sealed class SharedObservingTests : IAsyncLifetime
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task A_slow_observer_gets_no_state_from_before_an_outage_until_Redis_confirms_it()
     {
         await using var slow = await ObserveAsync("a");
@@ -160,6 +166,7 @@ public sealed class SharedObservingTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task The_end_of_the_provider_reaches_all_observers_during_a_look()
     {
         await using var waiting = await ObserveAsync("a");

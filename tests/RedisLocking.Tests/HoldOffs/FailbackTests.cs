@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.HoldOffs;
 
 /// <summary>Server A follows B, loses what B never got, and is promoted again under the same run id.</summary>
+[Tier.System]
 public sealed class FailbackTests : IAsyncLifetime
 {
     private static readonly RedisServerOptions QuickSync = new() { ExtraArguments = ["--repl-diskless-sync-delay", "0"] };

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.HoldOffs;
 
 /// <summary>A replica that Sentinels promote: what it has is kept, and what it may not have is waited for.</summary>
+[Tier.System]
 public sealed class PromotedServerTests
 {
     [Fact]

@@ -1,14 +1,18 @@
 using System.Globalization;
+using RedisLocking.Tests.Connections;
 using RedisLocking.TestSupport;
+using StackExchange.Redis;
 
 namespace RedisLocking.Tests.HoldOffs;
 
 /// <summary>A server that was started, emptied or promoted grants nothing while somebody may still believe in a lock there.</summary>
+[Tier.Redis]
 public sealed class RestartHoldOffTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     [Fact]
+    [Tier.System]
     public async Task A_server_that_nobody_has_used_yet_is_held_off_once()
     {
         await using var server = await RedisServer.StartAsync();
@@ -63,6 +67,7 @@ public sealed class RestartHoldOffTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_server_that_restarts_without_its_data_grants_nothing_until_the_time_has_passed()
     {
         await using var server = await RedisServer.StartAsync();
@@ -97,6 +102,7 @@ public sealed class RestartHoldOffTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task After_a_restart_with_data_what_is_held_is_renewed_checked_and_released_and_nothing_is_granted()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] });
@@ -120,6 +126,7 @@ public sealed class RestartHoldOffTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task After_a_restart_with_data_a_release_hands_the_lock_to_nobody_until_the_time_has_passed()
     {
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] });
@@ -185,6 +192,30 @@ public sealed class RestartHoldOffTests
             }
         },
         "the server grants");
+
+    [Theory]
+    [InlineData(ConnectionFailureType.InternalFailure, true)]
+    [InlineData(ConnectionFailureType.SocketClosed, false)]
+    [NotOnGarnet]
+    public async Task Initializing_repeats_a_call_only_if_the_client_failed_to_write_it(ConnectionFailureType failure, bool isRepeated)
+    {
+        await using var server = await RedisServer.StartAsync();
+        await using var client = await ConnectionMultiplexer.ConnectAsync($"{server.Endpoint},connectTimeout=60000,asyncTimeout=60000");
+        var failuresLeft = 0;
+        var failing = UnreliableClient.Around(client, async call =>
+        {
+            var answer = await call;
+            return Interlocked.Decrement(ref failuresLeft) < 0 ? answer : throw new RedisConnectionException(failure, "Failed");
+        });
+        await using var locks = new RedisLockProvider(failing, new RedisLockOptions { RestartHoldOff = Long, OperationDeadline = TimeSpan.FromSeconds(20) });
+        await locks.InitializeAsync().WithPatience();
+
+        failuresLeft = 1;
+        var thrown = await Record.ExceptionAsync(() => locks.InitializeAsync().WithPatience());
+
+        thrown?.ShouldBeOfType<LockUnavailableException>();
+        (thrown is null).ShouldBe(isRepeated);
+    }
 
     /// <summary>As if the server had been held off for as long as it must: the end that it has noted is now.</summary>
     private static async Task MakeTimePassAsync(RedisServer server)

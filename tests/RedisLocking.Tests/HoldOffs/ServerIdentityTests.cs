@@ -9,6 +9,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.HoldOffs;
 
 /// <summary>A hold-off on a server whose scripts may not call INFO.</summary>
+[Tier.System]
 public sealed class ServerIdentityTests : IAsyncLifetime
 {
     private static readonly TimeSpan Length = TimeSpan.FromMinutes(10);

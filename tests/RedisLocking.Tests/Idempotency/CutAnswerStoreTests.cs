@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Idempotency;
 
 /// <summary>The connection is cut under a call of the answer store.</summary>
+[Tier.System]
 public sealed class CutAnswerStoreTests : IAsyncLifetime
 {
     private const string Key = "locks:{a}:answer";

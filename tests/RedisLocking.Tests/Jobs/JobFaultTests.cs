@@ -1,9 +1,11 @@
+using RedisLocking.Core.Locks.Jobs;
 using RedisLocking.Jobs;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Jobs;
 
 /// <summary>The calls of a job are lost, repeated or late, and its lock is gone without the holder knowing it.</summary>
+[Tier.Redis]
 public sealed class JobFaultTests : IAsyncLifetime
 {
     private const string Lock = "locks:{report}", Record = "locks:{report}:job";
@@ -40,12 +42,13 @@ public sealed class JobFaultTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_beginning_and_a_completion_that_lose_their_answers_count_once()
     {
         var lease = await AcquireAsync();
 
         var cut = _network.CutAfterNextRequestContaining(Record);
-        (await Records.BeginAsync(lease, Monday, 1, default).WithPatience()).ShouldBe(JobStart.Of(1));
+        (await Records.BeginAsync(lease, Monday, 1, scheduler: null, default).WithPatience()).ShouldBe(JobStart.Of(1));
         await cut.WithPatience();
         cut = _network.CutAfterNextRequestContaining(Record);
         (await Records.CompleteAsync(lease, Monday, default).WithPatience()).ShouldBeTrue();
@@ -61,14 +64,14 @@ public sealed class JobFaultTests : IAsyncLifetime
     {
         var mutex = _locks.Mutex("report");
         var first = await OutsideOfTheFlow.RunAsync(() => mutex.AcquireAsync(TimeSpan.Zero).AsTask());
-        await Records.BeginAsync(JobLease.Of(first), Monday, 3, default);
+        await Records.BeginAsync(JobLease.Of(first), Monday, 3, scheduler: null, default);
         var waiting = mutex.AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
         await first.ReleaseAsync();
         var (late, second) = (JobLease.Of(first), JobLease.Of(await waiting.WithPatience()));
         second.LeaseId.ShouldBe(late.LeaseId + ".1");
-        (await Records.BeginAsync(second, Monday, 3, default)).ShouldBe(JobStart.Of(2));
+        (await Records.BeginAsync(second, Monday, 3, scheduler: null, default)).ShouldBe(JobStart.Of(2));
 
-        await Should.ThrowAsync<LockLostException>(() => Records.BeginAsync(late, Monday, 3, default).AsTask());
+        await Should.ThrowAsync<LockLostException>(() => Records.BeginAsync(late, Monday, 3, scheduler: null, default).AsTask());
         (await Records.CompleteAsync(late, Monday, default)).ShouldBeFalse();
         await Records.CancelAsync(late, 2, default);
 
@@ -82,7 +85,7 @@ public sealed class JobFaultTests : IAsyncLifetime
     {
         await Should.ThrowAsync<IOException>(() => _locks.Job("report").RunOnceAsync(Monday, (_, _) => throw new IOException()));
         var lease = await AcquireAsync();
-        await Records.BeginAsync(lease, Monday, 3, default);
+        await Records.BeginAsync(lease, Monday, 3, scheduler: null, default);
 
         await Records.CancelAsync(lease, 2, default);
         await Records.CancelAsync(lease, 2, default);
@@ -100,6 +103,7 @@ public sealed class JobFaultTests : IAsyncLifetime
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task A_call_outlasts_a_failed_read_and_a_failed_beginning_and_counts_one_attempt()
     {
         await _server.CliAsync("ACL", "SETUSER", "default", "-hmget");
@@ -114,6 +118,7 @@ public sealed class JobFaultTests : IAsyncLifetime
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task A_Redis_that_became_full_during_the_run_records_its_completion() =>
         (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => _server.CliAsync("CONFIG", "SET", "maxmemory", "1")).WithPatience()).ShouldBe(JobOutcome.Completed);
 

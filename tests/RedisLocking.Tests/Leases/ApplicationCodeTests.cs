@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>Loggers, listeners and callbacks of the application that block or throw.</summary>
+[Tier.System]
 public sealed class ApplicationCodeTests : IAsyncDisposable
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(10);

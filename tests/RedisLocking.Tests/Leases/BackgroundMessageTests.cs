@@ -1,9 +1,10 @@
-using RedisLocking.Messages;
+using RedisLocking.Core.Attributes.Messages;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>Messages, and so the requests of MediatR, with <see cref="LockPolicy.ReleaseInBackground"/>.</summary>
+[Tier.Redis]
 public sealed class BackgroundMessageTests(RedisServerFixture redis)
 {
     private readonly string _prefix = Providers.NewPrefix();
@@ -11,6 +12,7 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     private string Key => $"{_prefix}:{{order:42}}";
 
     [Fact]
+    [Tier.System]
     public async Task A_message_ends_before_Redis_has_its_release()
     {
         await using var network = TcpProxy.Start(redis.Server.Port);

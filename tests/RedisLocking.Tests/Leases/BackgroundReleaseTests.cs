@@ -11,6 +11,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>With <see cref="RedisLockOptions.ReleaseInBackground"/>, disposal does not wait for Redis, and nothing else changes for the process.</summary>
+[Tier.System]
 public sealed class BackgroundReleaseTests : IAsyncLifetime
 {
     private const string Name = "order:42";

@@ -5,6 +5,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>A process whose thread pool has no free thread renews what it holds, or knows in time that it has lost it.</summary>
+[Tier.System]
 public sealed class BlockedThreadPoolTests
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);

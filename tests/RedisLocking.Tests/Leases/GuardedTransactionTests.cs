@@ -6,6 +6,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>Redis transactions that depend on a lease: done while the lock is that lease's, and not at all afterwards.</summary>
+[Tier.System]
 public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

@@ -10,6 +10,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>A call reaches Redis when the lock has another holder than the one that it was meant for.</summary>
+[Tier.Redis]
 public sealed class LatePacketTests : UnansweredTests
 {
     private const string Key = "locks:{job}";
@@ -40,6 +41,7 @@ public sealed class LatePacketTests : UnansweredTests
     }
 
     [Theory]
+    [Tier.System]
     [InlineData("mutex")]
     [InlineData("writer")]
     public async Task A_forced_release_that_arrives_late_takes_the_lock_from_no_later_holder(string kind)
@@ -56,6 +58,7 @@ public sealed class LatePacketTests : UnansweredTests
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task A_late_message_for_a_reader_takes_nothing_from_its_upgrade()
     {
         var reader = await Peer.Locks.ReadLock("job").AcquireAsync(TimeSpan.Zero).WithPatience();

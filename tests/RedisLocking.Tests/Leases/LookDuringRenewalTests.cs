@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using RedisLocking.DetachedLeases;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Scripting;
@@ -13,6 +14,7 @@ namespace RedisLocking.Tests.Leases;
 /// After a failover, a session's locks are looked for at the new primary. A renewal that was sent to the former one may still be under way
 /// then, and its failure must not put the look off until the next renewal.
 /// </summary>
+[Tier.Unit]
 public sealed class LookDuringRenewalTests : IDisposable
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);

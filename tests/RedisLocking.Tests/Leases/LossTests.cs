@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>A holder whose Redis is gone knows it before anybody else can have the lock.</summary>
+[Tier.System]
 public sealed class LossTests
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(1.5);

@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Leases;
 
+[Tier.System]
 public sealed class MaxHoldTests(RedisServerFixture redis)
 {
     private readonly string _prefix = Providers.NewPrefix();

@@ -1,4 +1,4 @@
-using RedisLocking.Leases;
+using RedisLocking.Core.Locks;
 using RedisLocking.Mutexes;
 using RedisLocking.Permits;
 using RedisLocking.Tests.DetachedLeases;
@@ -8,6 +8,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>The rest of a MinHold lives in Redis, where no lost, late or repeated call changes it.</summary>
+[Tier.Redis]
 public sealed class MinHoldTests : UnansweredTests
 {
     private const string Key = "locks:{job}";
@@ -41,6 +42,7 @@ public sealed class MinHoldTests : UnansweredTests
     }
 
     [Theory]
+    [Tier.System]
     [InlineData("mutex", false)]
     [InlineData("permit", false)]
     [InlineData("mutex", true)]
@@ -86,6 +88,7 @@ public sealed class MinHoldTests : UnansweredTests
     [Theory]
     [InlineData("mutex")]
     [InlineData("permit")]
+    [NotOnGarnet]
     public async Task A_server_at_its_memory_limit_keeps_the_rest(string kind)
     {
         var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithPatience();
@@ -98,6 +101,7 @@ public sealed class MinHoldTests : UnansweredTests
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task Several_locks_that_get_no_handle_keep_nothing()
     {
         // Only the detach of the permit needs ZSCORE, so Redis refuses it after both locks were granted.

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>Leases with different TTLs share the call that renews them.</summary>
+[Tier.System]
 public sealed class MixedTtlTests
 {
     [Theory]

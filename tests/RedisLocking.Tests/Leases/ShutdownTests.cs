@@ -4,6 +4,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>No new grants, waiters leave, Lost is signalled; a lease is released when its owner ends, else by its TTL.</summary>
+[Tier.System]
 public sealed class ShutdownTests(RedisServerFixture redis)
 {
     private readonly string _prefix = Providers.NewPrefix();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Leases;
 
 /// <summary>While a machine is suspended, its timestamps and timers stand still. Only its wall clock shows the missing time.</summary>
+[Tier.Redis]
 public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1), Moment = TimeSpan.FromMilliseconds(250);
@@ -39,6 +40,7 @@ public sealed class SuspendedMachineTests(RedisServerFixture redis) : IAsyncLife
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_waiter_does_not_take_its_own_sleep_for_an_outage_of_Redis()
     {
         _peer.Network.HoldReplies();

@@ -6,6 +6,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Tests.MultiLocks;
 
 /// <summary>Two locks that are taken in opposite orders.</summary>
+[Tier.System]
 public sealed class AllOfInProcessesTests(ITestOutputHelper output)
 {
     private const int Processes = 4;

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.MultiLocks;
 
 /// <summary>The one call for several locks, and what meets it on the way.</summary>
+[Tier.System]
 public sealed class JointCallTests : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

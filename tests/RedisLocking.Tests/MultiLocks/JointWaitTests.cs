@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.MultiLocks;
 
 /// <summary>One who waits for several locks goes from queue to queue, and its time and its cancellation go with it.</summary>
+[Tier.Redis]
 public sealed class JointWaitTests : IAsyncLifetime
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(10);
@@ -93,6 +94,7 @@ public sealed class JointWaitTests : IAsyncLifetime
 
     // Waits end by the clock and by cancellation at any moment: also while they go from one queue to the next.
     [Fact]
+    [Tier.System]
     public async Task Whenever_a_wait_ends_it_ends_everywhere()
     {
         var ended = new[] { 0, 0, 0 };

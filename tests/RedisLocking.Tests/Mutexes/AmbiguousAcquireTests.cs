@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Mutexes;
 
 /// <summary>An acquire whose answer is lost ends owned or swept, never stuck for a TTL.</summary>
+[Tier.System]
 public sealed class AmbiguousAcquireTests : IAsyncLifetime
 {
     private RedisServer _server = null!;

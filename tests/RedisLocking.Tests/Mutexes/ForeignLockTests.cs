@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Mutexes;
 
 /// <summary>Compare before every delete and every expire: what is not ours is never touched.</summary>
+[Tier.Redis]
 public sealed class ForeignLockTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
@@ -14,6 +15,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     private string Key => $"{_prefix}:{{order:42}}";
 
     [Fact]
+    [Tier.System]
     public async Task A_renewal_never_creates_a_missing_key_again_and_the_holder_is_told_within_a_third_of_the_TTL()
     {
         await using var locks = Open();
@@ -29,6 +31,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_renewal_and_a_release_leave_a_lock_that_somebody_else_took()
     {
         await using var locks = Open();
@@ -95,6 +98,7 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_lock_outlives_its_TTL_while_it_is_held_and_ends_with_its_release()
     {
         await using var locks = Open();

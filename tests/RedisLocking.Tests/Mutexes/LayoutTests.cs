@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Mutexes;
 
 /// <summary>What an operator sees with <c>redis-cli</c>.</summary>
+[Tier.Redis]
 public sealed class LayoutTests(RedisServerFixture redis)
 {
     private readonly string _prefix = Providers.NewPrefix();

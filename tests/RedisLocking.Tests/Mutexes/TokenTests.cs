@@ -3,9 +3,11 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Mutexes;
 
 /// <summary>Tokens rise, whatever happens to the counter.</summary>
+[Tier.Redis, NotOnGarnet]
 public sealed class TokenTests
 {
     [Fact]
+    [Tier.System]
     public async Task Tokens_rise_over_10000_grants_with_a_flush_every_few()
     {
         await using var server = await RedisServer.StartAsync();
@@ -27,6 +29,7 @@ public sealed class TokenTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task Tokens_rise_over_a_restart_without_persistence_and_a_deleted_counter()
     {
         await using var server = await RedisServer.StartAsync();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Mutexes;
 
 /// <summary>A Redis that cannot or will not: always <see cref="LockUnavailableException"/>, in time, saying why, and nothing is left behind.</summary>
+[Tier.System]
 public sealed class UnusableRedisTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMilliseconds(800);

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>As <c>AmbiguousAcquireTests</c>, of a reader, a writer and a permit: what has no answer ends owned or swept.</summary>
+[Tier.System]
 public sealed class AmbiguousPermitTests : IAsyncLifetime
 {
     private const string Key = "locks:{catalog}";

@@ -5,6 +5,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>Redis transactions that depend on the lease of a writer.</summary>
+[Tier.System]
 public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private readonly string _prefix = Providers.NewPrefix();

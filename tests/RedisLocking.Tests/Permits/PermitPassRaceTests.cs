@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>What can cross a pass inside the process.</summary>
+[Tier.System]
 public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeers(redis)
 {
     [Theory]

@@ -4,11 +4,13 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>Within the budget, a permit or a writer's lock goes to the next local waiter that asked for the same.</summary>
+[Tier.Redis]
 public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeers(redis)
 {
     [Theory]
     [InlineData("semaphore", 5)]
     [InlineData("write", 1)]
+    [NotOnGarnet]
     public async Task Ten_thousand_waiters_have_a_place_for_each_permit_and_are_served_in_order_with_few_commands(string kind, int permits)
     {
         var holders = await Task.WhenAll(Enumerable.Range(0, permits).Select(_ => WaitAsync(Here, kind, permits)));

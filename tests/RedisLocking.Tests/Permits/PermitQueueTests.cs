@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>Waiters that have no place of their own in Redis.</summary>
+[Tier.Redis]
 public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(100);
@@ -29,6 +30,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task Any_number_of_readers_get_a_free_lock_without_waiting_for_each_other()
     {
         Here.Network.HoldReplies();
@@ -102,6 +104,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task Waits_that_end_before_the_first_answer_get_as_many_leases_as_there_are_permits()
     {
         Here.Network.HoldReplies();
@@ -119,6 +122,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeers(redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task While_Redis_is_away_no_waiter_gets_a_conflict()
     {
         Here.Network.HoldRequests();

@@ -3,6 +3,7 @@ using RedisLocking.Contention;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>A hold with the token 20 has reserved the tokens from 100 on, when ten waiters had arrived.</summary>
+[Tier.Unit]
 public sealed class PermitTokensTests
 {
     private PermitTokens _tokens;

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>Readers and writers in Redis.</summary>
+[Tier.Redis]
 public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private static readonly string ReaderA = PermitStore.Id("aaa", "1r");

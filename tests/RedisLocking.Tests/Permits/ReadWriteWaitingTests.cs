@@ -5,6 +5,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>Readers and writers in one queue, of whom some die, stop, give up, or do not hear.</summary>
+[Tier.System]
 public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Key = "locks:{catalog}";

@@ -5,6 +5,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>Readers and writers of eight processes.</summary>
+[Tier.System]
 public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
 {
     private const string Key = "locks:{catalog}";

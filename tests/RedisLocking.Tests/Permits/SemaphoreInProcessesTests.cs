@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>A semaphore of eight processes, of which one after the other is killed.</summary>
+[Tier.System]
 public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
 {
     private const int Processes = 8;

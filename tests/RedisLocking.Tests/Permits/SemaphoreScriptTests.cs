@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>Semaphores in Redis.</summary>
+[Tier.Redis]
 public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private readonly PermitStore _store = new(redis.Server);
@@ -110,6 +111,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
+    [Tier.System]
     public async Task Size_OfANewerProvider_CountsForAllAndEvictsNobody()
     {
         await using var newer = await NewerAsync();
@@ -127,6 +129,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
+    [Tier.System]
     public async Task Size_OfANewerProviderThatIsGreater_LetsInWhoWaits()
     {
         await using var newer = await NewerAsync();
@@ -141,6 +144,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
+    [Tier.System]
     public async Task Size_OfAnOlderProvider_CountsForNobody()
     {
         await using var newer = await NewerAsync();
@@ -175,7 +179,8 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     private async Task<PermitStore> NewerAsync()
     {
         // Which of two providers is the newer one is told by the clock, in ms.
-        await Task.Delay(20, TestContext.Current.CancellationToken);
+        var later = TimeProvider.System.GetUtcNow().AddMilliseconds(20);
+        await Eventually.BecomesTrueAsync(() => TimeProvider.System.GetUtcNow() > later, "the clock has moved on");
         return new PermitStore(Server, _store.Prefix);
     }
 }

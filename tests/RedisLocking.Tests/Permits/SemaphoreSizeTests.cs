@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Permits;
 
+[Tier.System]
 public sealed class SemaphoreSizeTests(RedisServerFixture redis)
 {
     [Fact]

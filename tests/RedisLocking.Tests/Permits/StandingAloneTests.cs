@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>A reader or writer who came to a lock that nobody held is a string in Redis, until something else is asked of the lock.</summary>
+[Tier.Redis]
 public sealed class StandingAloneTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private static readonly string ReaderA = PermitStore.Id("aaa", "1r");

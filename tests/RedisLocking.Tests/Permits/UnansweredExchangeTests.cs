@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>An upgrade, a downgrade, or a release after one, whose answer is lost.</summary>
+[Tier.System]
 public sealed class UnansweredExchangeTests : UnansweredTests
 {
     private const string Key = "locks:{catalog}";

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Permits;
 
 /// <summary>An upgrade meets its reader's end, or its own, on the way: somebody holds the lock at every moment, and nothing leaks.</summary>
+[Tier.System]
 public sealed class UpgradeRaceTests : IAsyncLifetime
 {
     private const string Key = "locks:{catalog}";

@@ -10,6 +10,7 @@ using RedisLocking.Timing;
 namespace RedisLocking.Tests.Quorum;
 
 /// <summary>Votes that are given back must not be those of a lease with a holder.</summary>
+[Tier.System]
 public sealed class LateVoteTests
 {
     private const string Key = "locks:{job}";

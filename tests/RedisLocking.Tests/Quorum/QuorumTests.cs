@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Quorum;
 
 /// <summary>Mutexes that a majority of five servers gives.</summary>
+[Tier.System]
 public sealed class QuorumTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);

@@ -4,6 +4,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Replicas;
 
 /// <summary>What happens between a grant and its acknowledgement. Only the connection on which replicas are waited for goes through the proxy.</summary>
+[Tier.System]
 public sealed class AcknowledgingTests : IAsyncLifetime
 {
     private const string Key = "locks:{order:42}";

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Replicas;
 
 /// <summary><c>ReplicaAcks</c> and <c>RestartHoldOff</c> in a Cluster, where each lock has its own primary.</summary>
+[Tier.System]
 public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.CalmCluster fixture) : IClassFixture<ClusterFailoverOptionsTests.CalmCluster>
 {
     // Their slots are 3300, 7365 and 15495: one on each primary.

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Replicas;
 
 /// <summary>Grants that wait until replicas have them.</summary>
+[Tier.System]
 public sealed class ReplicaAcksTests : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

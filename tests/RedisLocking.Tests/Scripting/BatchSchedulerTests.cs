@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Scripting;
 
 /// <summary>When calls leave while others are on their way. The clock stands still, and answers are held back, so that nothing but what a test does makes them leave.</summary>
+[Tier.System]
 public sealed class BatchSchedulerTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();

@@ -4,6 +4,7 @@ using RedisLocking.Tests.Waiting;
 namespace RedisLocking.Tests.Scripting;
 
 /// <summary>Calls that arrive while others are on their way travel together, and none of them pays for another.</summary>
+[Tier.System]
 public sealed class BatchingQueueTests : IAsyncLifetime
 {
     private const int Count = 160;

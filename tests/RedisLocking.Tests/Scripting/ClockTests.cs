@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Scripting;
 
 /// <summary>A server whose scripts may not call TIME.</summary>
+[Tier.Redis, NotOnGarnet]
 public sealed class ClockTests : IAsyncLifetime
 {
     private VendorRedis _redis = null!;
@@ -53,6 +54,7 @@ public sealed class ClockTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task The_permit_of_a_dead_holder_ends_and_the_other_one_stays()
     {
         await using var living = await _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithPatience();

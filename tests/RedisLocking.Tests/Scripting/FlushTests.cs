@@ -4,6 +4,7 @@ using RedisLocking.Tests.Waiting;
 namespace RedisLocking.Tests.Scripting;
 
 /// <summary>On a network, a call does not wait for the answer to another one.</summary>
+[Tier.System]
 public sealed class FlushTests
 {
     [Fact]

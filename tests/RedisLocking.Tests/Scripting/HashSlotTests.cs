@@ -3,6 +3,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Tests.Scripting;
 
+[Tier.Unit]
 public sealed class HashSlotTests
 {
     // The first is the check value of the CRC in the Redis Cluster specification, the others are what CLUSTER KEYSLOT says.

@@ -3,6 +3,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Tests.Scripting;
 
+[Tier.Unit]
 public sealed class KeySpaceTests
 {
     private readonly KeySpace _keys = new("locks");

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Scripting;
 
 /// <summary>A release by the server's own command has the same results as the script. The clock stands, so every hold is short.</summary>
+[Tier.Redis]
 public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposable
 {
     private const string CallOfCommand = "*4\r\n$5\r\nDELEX";
@@ -86,6 +87,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     }
 
     [Fact]
+    [Tier.System]
     public async Task After_a_failover_the_command_of_the_new_server_is_used()
     {
         _delete.Command = null;
@@ -99,6 +101,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_proxy_that_closes_the_connection_is_not_asked_again()
     {
         var cut = Network.CutAfterNextRequestContaining(CallOfCommand);
@@ -113,6 +116,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_proxy_that_closes_the_connection_after_its_server_was_upgraded_is_not_asked_again()
     {
         _delete.Command = null;
@@ -213,6 +217,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_lost_answer_is_unknown_and_not_a_lost_lease()
     {
         var locks = await OpenWithCommandAsync();

@@ -6,6 +6,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Tests.Scripting;
 
+[Tier.Unit]
 public sealed class RoundsTests
 {
     private readonly TaskCompletionSource _answered = new();

@@ -2,6 +2,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Tests.Scripting;
 
+[Tier.Unit]
 public sealed class ScriptFileTests
 {
     private static readonly Dictionary<string, string> Files = new()

@@ -8,6 +8,7 @@ using RedisLocking.Timing;
 namespace RedisLocking.Tests.Scripting;
 
 /// <summary>Redis counts the lines of the joined script. Errors name the file and its line instead.</summary>
+[Tier.Redis]
 public sealed class ScriptLineTests
 {
     private static readonly RedisScript Force = MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Force;
@@ -47,6 +48,7 @@ public sealed class ScriptLineTests
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task A_Lua_error_of_a_server_names_the_file_and_line()
     {
         await using var server = await RedisServer.StartAsync();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RedisLocking.Connections;
 using RedisLocking.Mutexes;
 using RedisLocking.Quorum;
 using RedisLocking.Scripting;
@@ -7,6 +8,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Scripting;
 
 /// <summary>Errors in the words of each supported server and client.</summary>
+[Tier.Unit]
 public sealed class ServerErrorsTests
 {
     [Theory]
@@ -78,6 +80,19 @@ public sealed class ServerErrorsTests
     [InlineData("ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: This Redis command is not allowed from scripts")] // below 7
     public void A_command_that_the_server_refuses_in_scripts_is_named(string answer) =>
         ServerErrors.ToFailure(Answered(Located(answer, QuorumScripts.Admit, "redis.call('TIME'"))).Message.ShouldStartWith("this server allows no TIME in scripts; Redis answered");
+
+    [Theory]
+    [InlineData("OOM command not allowed when used memory > 'maxmemory'.", "Redis has reached its maxmemory: raise it")]
+    [InlineData("ERR Error running script (call to f_db8d): @user_script: 3: -OOM command not allowed", "Redis has reached its maxmemory: raise it")]
+    [InlineData("ERR no such key 'ROOM:1'", "Redis answered")]
+    public void A_full_server_is_told_as_that(string answer, string told) => ServerErrors.ToFailure(Answered(answer)).Message.ShouldStartWith(told);
+
+    [Theory]
+    [InlineData("NOPERM this user has no permissions to run the 'echo' command", RefusedLogin.RefusedHandshake)]
+    [InlineData("ERR max number of clients reached", "ERR max number of clients reached")]
+    public void A_refused_connection_is_told_without_the_counters_of_the_client(string answer, string told) =>
+        ServerErrors.Explain(Failed(ConnectionFailureType.UnableToConnect, $"No connection is active; {answer}, mc: 1/1/0, IOCP: (Busy=0,Free=1000)"))
+            .ShouldBe($"there is no connection to Redis ({told})");
 
     // Of Redis 5 to 6.2.
     [Fact]

@@ -7,6 +7,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Scripting;
 
 /// <summary>The layout of the keys follows what the server allows, not what the client believes.</summary>
+[Tier.Redis]
 public sealed class SlotProbeTests
 {
     private const string Counter = "locks:token";
@@ -30,6 +31,7 @@ public sealed class SlotProbeTests
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task A_user_who_may_not_name_the_keys_of_the_question_still_gets_locks()
     {
         await using var redis = await RestrictedRedis.StartAsync();
@@ -42,6 +44,7 @@ public sealed class SlotProbeTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_lost_answer_to_the_question_fails_no_caller()
     {
         await using var server = await RedisServer.StartAsync();
@@ -55,6 +58,7 @@ public sealed class SlotProbeTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_running_process_follows_a_server_that_gains_and_loses_its_slots()
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.OneSlotForEachCall);
@@ -118,6 +122,7 @@ public sealed class SlotProbeTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_quorum_says_that_it_needs_servers_without_slots()
     {
         await using var redis = await VendorRedis.StartAsync(VendorRule.OneSlotForEachCall);

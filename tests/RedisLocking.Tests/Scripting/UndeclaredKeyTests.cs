@@ -7,6 +7,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Scripting;
 
 /// <summary>Locks on a server that refuses keys which a script has not declared, unless the script has the flag.</summary>
+[Tier.Redis, NotOnGarnet]
 public sealed class UndeclaredKeyTests
 {
     private const string Flag = "--!df flags=allow-undeclared-keys\n";

@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Sessions;
 
+[Tier.System]
 public sealed class ClosingSessionTests
 {
     [Fact]

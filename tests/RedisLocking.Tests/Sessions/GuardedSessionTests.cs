@@ -5,6 +5,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Sessions;
 
 /// <summary>Redis transactions that depend on a session's lease.</summary>
+[Tier.System]
 public sealed class GuardedSessionTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

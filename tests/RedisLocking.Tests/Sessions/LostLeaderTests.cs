@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Sessions;
 
 /// <summary>A session ends under its process, which leads an election and holds several locks together.</summary>
+[Tier.Redis]
 public sealed class LostLeaderTests : IAsyncLifetime
 {
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(1.5);
@@ -26,6 +27,7 @@ public sealed class LostLeaderTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_leader_learns_of_the_loss_and_the_next_one_leads_when_the_session_is_closed()
     {
         var session = await _here.Locks.OpenSessionAsync(TimeSpan.FromMinutes(3)).AsTask().WithPatience();
@@ -46,6 +48,7 @@ public sealed class LostLeaderTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task The_next_one_leads_when_a_session_is_closed_while_its_provider_closes()
     {
         var session = await _here.Locks.OpenSessionAsync(TimeSpan.FromMinutes(3)).AsTask().WithPatience();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Sessions;
 
 /// <summary>A session ends under its process: all of its leases end with it, and nothing that its process still sends touches who comes next.</summary>
+[Tier.System]
 public sealed class LostSessionTests : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

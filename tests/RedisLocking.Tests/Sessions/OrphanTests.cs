@@ -7,6 +7,7 @@ namespace RedisLocking.Tests.Sessions;
 /// The lock of a session that is over, whatever is done with it: it is as free as if its key had expired. Its process does not know yet,
 /// for the session was deleted under it and its TTL is long.
 /// </summary>
+[Tier.Redis]
 public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
@@ -123,6 +124,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task Its_holder_asks_for_another_lock_and_is_told_that_the_session_is_lost()
     {
         var lost = _session.Lost;

@@ -6,6 +6,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Tests.Sessions;
 
 /// <summary>A process with a session that is killed or stopped.</summary>
+[Tier.System]
 public sealed class SessionProcessTests(ITestOutputHelper output)
 {
     private const int Locks = 40;

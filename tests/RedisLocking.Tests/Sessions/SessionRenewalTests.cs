@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Sessions;
 
 /// <summary>What a session costs Redis while it is only held.</summary>
+[Tier.System]
 public sealed class SessionRenewalTests(ITestOutputHelper output)
 {
     [Fact]

@@ -12,6 +12,7 @@ using RedisLocking.Timing;
 namespace RedisLocking.Tests.Sessions;
 
 /// <summary>The mutex's scripts where a lock's value names a session, with sessions and processes that exist only as keys and ids.</summary>
+[Tier.Redis]
 public sealed class SessionScriptTests : IAsyncLifetime
 {
     private const string Mine = "v1/here/1/aaa/1@0123456789abcdef01234567";

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Sessions;
 
 /// <summary>Sessions on a server with hash slots, where each lease has a TTL of its own. The contract has what is the same as elsewhere.</summary>
+[Tier.System]
 public sealed class SessionWithSlotsTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

@@ -3,6 +3,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Tests.Timing;
 
+[Tier.Unit]
 public sealed class MonotonicClockTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(10), Day = TimeSpan.FromDays(1);
@@ -33,6 +34,7 @@ public sealed class MonotonicClockTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_test_that_moves_only_its_date_loses_no_lease()
     {
         var time = new Calendar(TimeProvider.System);

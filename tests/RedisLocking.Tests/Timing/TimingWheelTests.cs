@@ -3,6 +3,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Tests.Timing;
 
+[Tier.Unit]
 public sealed class TimingWheelTests : IDisposable
 {
     private readonly ManualTime _time = new();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>An ask that runs, or is answered, when nobody here waits any more: it leaves no place and no lock behind.</summary>
+[Tier.System]
 public sealed class AbandonedAskTests : IAsyncLifetime
 {
     private const string Key = "locks:{order:42}";

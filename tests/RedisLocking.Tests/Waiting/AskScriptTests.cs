@@ -11,6 +11,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary><c>ask.lua</c>, <c>leave.lua</c> and the hand-off at their contract, with processes that exist only as ids.</summary>
+[Tier.Redis]
 public sealed class AskScriptTests : IAsyncLifetime
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(60);
@@ -48,6 +49,9 @@ public sealed class AskScriptTests : IAsyncLifetime
     [Fact]
     public async Task Ask_FreeLockWithoutAQueue_IsGrantedForTheTtlWithItsTokens()
     {
+        // A new counter begins ahead of the clock, and reserves only as many tokens as microseconds pass in the script.
+        await Server.CliAsync("SET", $"{_prefix}:token", "1");
+
         var reply = await AskAsync(Id("aaa", 1), joins: true, tokens: 5);
 
         reply.Result.ShouldBe(AskResult.Granted);
@@ -228,6 +232,7 @@ public sealed class AskScriptTests : IAsyncLifetime
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task Leave_AHolder_PassesTheLockOnAndLeavingAgainChangesNothing()
     {
         await HoldAsync();
@@ -289,6 +294,7 @@ public sealed class AskScriptTests : IAsyncLifetime
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task Stay_PlacesAtTheHead_CostThreeCommandsEach()
     {
         await using var server = await RedisServer.StartAsync();

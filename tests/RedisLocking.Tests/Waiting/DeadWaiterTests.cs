@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A waiter that is gone holds up nobody.</summary>
+[Tier.System]
 public sealed class DeadWaiterTests(ITestOutputHelper output)
 {
     private const string Key = "locks:{order:42}";

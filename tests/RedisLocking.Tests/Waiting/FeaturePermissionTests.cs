@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>Each feature works for a user who has exactly the permissions that docs/redis.md lists for it.</summary>
+[Tier.System]
 public sealed class FeaturePermissionTests : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>What comes over the wake channel is not trusted: a grant that nobody waits for is given back, and what is no grant is ignored.</summary>
+[Tier.Redis]
 public sealed class ForeignMessageTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A waiter gives up in the moment in which it is granted: the grant is passed on, and nothing leaks.</summary>
+[Tier.System]
 public sealed class GivingUpTests : IAsyncLifetime
 {
     private const string Key = "locks:{order:42}";

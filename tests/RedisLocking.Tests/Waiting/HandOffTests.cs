@@ -4,6 +4,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A release gives the lock straight to the next waiter, by message, in the order in which the processes came.</summary>
+[Tier.Redis]
 public sealed class HandOffTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
@@ -74,6 +75,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_waiter_asks_four_times_in_a_claim_and_sends_nothing_else()
     {
         await using var a = await OpenAsync();
@@ -158,6 +160,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task A_queue_that_is_given_up_is_left_without_a_trace()
     {
         await using var a = await OpenAsync();

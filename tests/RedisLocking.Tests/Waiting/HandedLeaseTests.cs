@@ -5,11 +5,13 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A lease that was handed over is as strong as one that was free.</summary>
+[Tier.Redis]
 public sealed class HandedLeaseTests : UnansweredTests
 {
     private const string Key = "locks:{job}";
 
     [Theory]
+    [Tier.System]
     [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
     public async Task A_pause_right_after_a_hand_off_costs_no_lease(string kind)
     {

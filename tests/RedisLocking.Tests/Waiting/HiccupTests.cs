@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>Redis is away for longer than one operation may take, and callers are willing to wait.</summary>
+[Tier.System]
 public sealed class HiccupTests : UnansweredTests
 {
     private const string Key = "locks:{job}";

@@ -6,6 +6,7 @@ namespace RedisLocking.Tests.Waiting;
 /// The ask that joins the queue is kept by the network, as a packet that is retransmitted may be, and arrives when its id
 /// was given up long ago: it must not keep a lock that nobody knows to have.
 /// </summary>
+[Tier.System]
 public sealed class LateJoinTests : IAsyncLifetime
 {
     private const string Key = "locks:{order:42}";

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A grant holds for a claim: who hears of it later has nothing any more, and must know it.</summary>
+[Tier.System]
 public sealed class LateMessageTests
 {
     private const string Key = "locks:{order:42}";

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>Passing a lock on inside a process keeps no other process waiting.</summary>
+[Tier.System]
 public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHelper output)
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

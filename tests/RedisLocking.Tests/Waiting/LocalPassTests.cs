@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>Inside one process a released lock goes to the next waiter without a round trip, when that one asked for the same.</summary>
+[Tier.Redis]
 public sealed class LocalPassTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
@@ -86,6 +87,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_lease_that_was_passed_on_is_renewed_for_its_new_holder()
     {
         await using var here = await OpenAsync(options => options.Ttl = TimeSpan.FromSeconds(2));
@@ -126,6 +128,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_waiter_with_a_longest_hold_is_not_passed_to_and_is_held_to_its_own()
     {
         await using var here = await OpenAsync();
@@ -141,6 +144,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_longest_hold_begins_anew_with_each_holder_it_is_passed_to()
     {
         var maxHold = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) };

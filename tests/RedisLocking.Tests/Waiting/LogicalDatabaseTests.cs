@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>Two logical databases of one server, with the same key prefix and the same names. Their keys are apart, but Redis hands every message to the clients of both.</summary>
+[Tier.Redis]
 public sealed class LogicalDatabaseTests : IAsyncLifetime
 {
     private const string Name = "order:42";
@@ -87,6 +88,7 @@ public sealed class LogicalDatabaseTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_session_ends_in_its_own_database_alone()
     {
         var staged = await _staging.Locks.OpenSessionAsync(Ttl).AsTask().WithPatience();

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>Nothing depends on a message: what is not heard is found by asking.</summary>
+[Tier.System]
 public sealed class LostMessageTests(ITestOutputHelper output)
 {
     private const string Key = "locks:{order:42}";

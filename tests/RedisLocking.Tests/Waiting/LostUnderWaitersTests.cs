@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A lease that is lost while others wait for it in the same process: its holder is told, and the next one contends.</summary>
+[Tier.Redis]
 public sealed class LostUnderWaitersTests(RedisServerFixture redis)
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
@@ -32,6 +33,7 @@ public sealed class LostUnderWaitersTests(RedisServerFixture redis)
     }
 
     [Fact]
+    [Tier.System]
     public async Task A_lock_that_somebody_else_took_is_waited_for_by_the_next_local_waiter()
     {
         await using var here = await OpenAsync();

@@ -4,6 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A permission that is missing when a lock is held already is reported as that, and never as a lock that is lost or held by somebody else.</summary>
+[Tier.System]
 public sealed class MissingPermissionTests : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);

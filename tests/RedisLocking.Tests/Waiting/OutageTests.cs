@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>What becomes of waiters when their provider closes, or their Redis goes.</summary>
+[Tier.System]
 public sealed class OutageTests
 {
     private const string Key = "locks:{order:42}";

@@ -6,6 +6,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>What the user of a Redis with ACLs must be allowed: the line of docs/redis.md, no more and no less.</summary>
+[Tier.Redis, NotOnGarnet]
 public sealed class PermissionTests : IAsyncLifetime
 {
     private const string Key = "locks:{order:42}";
@@ -23,6 +24,7 @@ public sealed class PermissionTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _redis.DisposeAsync();
 
     [Fact]
+    [Tier.System]
     public async Task The_documented_line_is_enough_for_everything_that_locks_do_and_no_more_than_that()
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.Line);
@@ -60,6 +62,7 @@ public sealed class PermissionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task Without_the_right_to_a_channel_not_every_ask_is_followed_by_another_try_to_listen()
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Where(rule => !rule.StartsWith('&')));
@@ -147,10 +150,7 @@ public sealed class PermissionTests : IAsyncLifetime
         var lease = await local.WithPatience();
 
         for (var renewal = 0; renewal < 2; renewal++)
-        {
-            await Administrator.SendAsync("EXPIRE", Key, "2");
-            await Eventually.BecomesTrueAsync(async () => (await Administrator.SendAsync("TTL", Key)).Number > 2, "the lease was renewed");
-        }
+            await UntilRenewedAsync();
 
         await Administrator.SendAsync("UNLINK", Key);
         await lease.UntilLostAsync(TimeSpan.FromSeconds(30));
@@ -211,6 +211,19 @@ public sealed class PermissionTests : IAsyncLifetime
         await Administrator.SendAsync("ACL", "SETUSER", "default", "&locks:wake:*");
         await Eventually.BecomesTrueAsync(async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 0, "somebody listens again");
         await Administrator.SendAsync("ACL", "LOG", "RESET");
+    }
+
+    private Task UntilRenewedAsync()
+    {
+        var left = long.MaxValue;
+        return Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                var before = left;
+                left = (await Administrator.SendAsync("PTTL", Key)).Number;
+                return left > before;
+            },
+            "the lease was renewed");
     }
 
     private async Task NothingOfOursWasRefusedAsync() => (await _redis.RefusedAsync("locks:")).ShouldBeEmpty();

@@ -4,6 +4,7 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A waiter that has waited for a while sends a call every few seconds, and still notices what it must.</summary>
+[Tier.System]
 public sealed class QuietWaiterTests : IAsyncLifetime
 {
     private const string Key = "locks:{order:42}";

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>One coordinator per lock and process: a duplicate that arrives at the same server is refused without a command to Redis.</summary>
+[Tier.Redis]
 public sealed class RefusalTests : IAsyncLifetime
 {
     private const string Key = "locks:{order:42}";
@@ -100,6 +101,7 @@ public sealed class RefusalTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier.System]
     public async Task One_who_waits_behind_a_refused_attempt_joins_the_queue_with_it()
     {
         var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();

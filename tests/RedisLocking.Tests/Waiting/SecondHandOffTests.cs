@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A promoted replica may lack a grant, and still have the holder's place in the queue.</summary>
+[Tier.Redis]
 public sealed class SecondHandOffTests
 {
     private const string Key = "locks:{order:42}";

@@ -4,6 +4,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>Processes that are stopped or killed while they hold or wait: what is left of them keeps nobody waiting for long.</summary>
+[Tier.System]
 public sealed class StoppedProcessTests(ITestOutputHelper output)
 {
     private const string Key = "locks:{order:42}";

@@ -2,6 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
+[Tier.System]
 public sealed class UnansweredWaitTests
 {
     [Fact]

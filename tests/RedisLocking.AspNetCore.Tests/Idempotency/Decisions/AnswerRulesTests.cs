@@ -5,6 +5,7 @@ using RedisLocking.AspNetCore.Idempotency;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>The rules over every state that any order of events can reach, also if middleware calls the endpoint several times.</summary>
+[Tier.Unit]
 public sealed class AnswerRulesTests
 {
     private static readonly bool[] Both = [false, true];

@@ -3,6 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
 /// <summary>What is stored, sent and reported in every <see cref="Situation"/>. <c>UPDATE_ANSWER_TABLE=1</c> writes the table again.</summary>
+[Tier.Unit]
 public sealed class AnswerTableTests
 {
     private const string TablePath = "tests/RedisLocking.AspNetCore.Tests/Idempotency/Decisions/AnswerTable.txt";

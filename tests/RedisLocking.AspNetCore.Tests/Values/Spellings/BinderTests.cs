@@ -11,6 +11,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 namespace RedisLocking.AspNetCore.Tests.Values;
 
 /// <summary>The lock follows the handler's binder to other places and converters, or the start says that it cannot.</summary>
+[Tier.Unit]
 public sealed class BinderTests
 {
     [Theory]

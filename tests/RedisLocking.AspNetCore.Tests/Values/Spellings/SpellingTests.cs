@@ -13,6 +13,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.AspNetCore.Tests.Values;
 
 /// <summary>The names themselves, which other processes and messages must agree on.</summary>
+[Tier.Unit]
 public sealed class SpellingTests
 {
     private const string Id = "5f0c1a52-3f0e-4f6b-9d8e-0a4b3a3a7c11";

@@ -26,7 +26,7 @@ internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory fa
 
     public override async Task<string> CreateAsync(string name)
     {
-        Assert.SkipWhen(mySql.Server.IsMariaDb && factory is MySql.Data.MySqlClient.MySqlClientFactory, "MySql.Data needs MySQL: run tests/databases.sh.");
+        Assert.SkipWhen(mySql.Server.IsMariaDb && factory is MySql.Data.MySqlClient.MySqlClientFactory, "MySql.Data needs MySQL: run tests/run.sh databases.");
         await ExecuteAsync(mySql.Server.ConnectionString, $"CREATE DATABASE {name}");
         return $"{mySql.Server.ConnectionString};Database={name};Command Timeout=120;ConnectionTimeout=120;{settings}";
     }

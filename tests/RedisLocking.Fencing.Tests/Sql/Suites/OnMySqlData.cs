@@ -6,32 +6,42 @@ namespace RedisLocking.Fencing.Tests.Sql;
 public static class OnMySqlData
 {
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class GuardTests(MySqlServerFixture mySql) : GuardContract(MySqlDriver.Data(mySql));
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class DoomTests(MySqlServerFixture mySql) : DoomContract(MySqlDriver.Data(mySql));
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class TableTests(MySqlServerFixture mySql) : TableContract(MySqlDriver.Data(mySql));
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class AnswerTests(MySqlServerFixture mySql) : AnswerContract(MySqlDriver.Data(mySql));
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class ConcurrencyTests(MySqlServerFixture mySql) : ConcurrencyContract(MySqlDriver.Data(mySql));
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class HistoryTests(MySqlServerFixture mySql) : HistoryContract(MySqlDriver.Data(mySql));
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class ScopeTests(MySqlServerFixture mySql) : ScopeContract(MySqlDriver.Data(mySql));
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class IdleLimitTests(MySqlServerFixture mySql) : IdleLimitContract(MySqlDriver.Data(mySql));
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class SnapshotTests(MySqlServerFixture mySql) : SnapshotContract(MySqlDriver.Data(mySql));
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class MySqlTests(MySqlServerFixture mySql) : MySqlContract(MySqlDriver.Data(mySql));
 }

@@ -5,21 +5,30 @@ namespace RedisLocking.Fencing.Tests.Sql;
 /// <summary>The contracts on PostgreSQL.</summary>
 public static class OnPostgreSql
 {
+    [Tier.System]
     public sealed class GuardTests(PostgresServerFixture postgres) : GuardContract(new NpgsqlDriver(postgres));
 
+    [Tier.System]
     public sealed class DoomTests(PostgresServerFixture postgres) : DoomContract(new NpgsqlDriver(postgres));
 
+    [Tier.System]
     public sealed class TableTests(PostgresServerFixture postgres) : TableContract(new NpgsqlDriver(postgres));
 
+    [Tier.System]
     public sealed class AnswerTests(PostgresServerFixture postgres) : AnswerContract(new NpgsqlDriver(postgres));
 
+    [Tier.System]
     public sealed class ConcurrencyTests(PostgresServerFixture postgres) : ConcurrencyContract(new NpgsqlDriver(postgres));
 
+    [Tier.System]
     public sealed class HistoryTests(PostgresServerFixture postgres) : HistoryContract(new NpgsqlDriver(postgres));
 
+    [Tier.System]
     public sealed class ScopeTests(PostgresServerFixture postgres) : ScopeContract(new NpgsqlDriver(postgres));
 
+    [Tier.System]
     public sealed class IdleLimitTests(PostgresServerFixture postgres) : IdleLimitContract(new NpgsqlDriver(postgres));
 
+    [Tier.System]
     public sealed class SnapshotTests(PostgresServerFixture postgres) : SnapshotContract(new NpgsqlDriver(postgres));
 }

@@ -4,23 +4,30 @@ namespace RedisLocking.Fencing.Tests.Sql;
 public static class OnSqlServer
 {
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class GuardTests() : GuardContract(new SqlClientDriver());
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class DoomTests() : DoomContract(new SqlClientDriver());
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class TableTests() : TableContract(new SqlClientDriver());
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class AnswerTests() : AnswerContract(new SqlClientDriver());
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class ConcurrencyTests() : ConcurrencyContract(new SqlClientDriver());
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class HistoryTests() : HistoryContract(new SqlClientDriver());
 
     [Trait("Category", "Databases")]
+    [Tier.System]
     public sealed class ScopeTests() : ScopeContract(new SqlClientDriver());
 }

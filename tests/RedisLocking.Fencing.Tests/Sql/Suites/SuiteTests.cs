@@ -1,6 +1,7 @@
 namespace RedisLocking.Fencing.Tests.Sql;
 
 /// <summary>A new contract runs on every driver, unless it is named here.</summary>
+[Tier.Unit]
 public sealed class SuiteTests
 {
     [Theory]

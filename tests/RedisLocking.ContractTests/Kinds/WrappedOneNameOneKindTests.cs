@@ -1,0 +1,6 @@
+using RedisLocking.ContractTests.Providers;
+
+namespace RedisLocking.ContractTests.Kinds;
+
+[Tier.Unit]
+public sealed class WrappedOneNameOneKindTests(WrappedFixture fixture) : OneNameOneKindContract<WrappedFixture>(fixture);

@@ -1,0 +1,30 @@
+using RedisLocking.SetUp.Tests.Pipelines;
+
+namespace RedisLocking.ContractTests.Providers;
+
+/// <summary>The provider in memory, behind the wrapper of the manual.</summary>
+public sealed class WrappedFixture : ProviderFixture
+{
+    public override Type ProviderType => typeof(InMemoryLockProvider);
+
+    public override TestedProvider Create(DeadlockOptions deadlocks) => new Tested(new InMemoryFixture().Create(deadlocks));
+
+    private sealed class Tested(TestedProvider inner) : TestedProvider
+    {
+        public override ILockProvider Locks { get; } = new WatchedLocks(inner.Locks, static _ => { });
+
+        public override ILockProvider OtherLocks => Locks;
+
+        public override ILockAdministration Administration => (ILockAdministration)((IServiceProvider)Locks).GetService(typeof(ILockAdministration))!;
+
+        public override ILockAdministration OtherAdministration => Administration;
+
+        public override TimeSpan Ttl => inner.Ttl;
+
+        public override Task PassAsync(TimeSpan time) => inner.PassAsync(time);
+
+        public override ValueTask DisposeLocksAsync() => inner.DisposeLocksAsync();
+
+        public override ValueTask DisposeAsync() => inner.DisposeAsync();
+    }
+}

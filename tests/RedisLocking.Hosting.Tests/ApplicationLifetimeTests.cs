@@ -1,0 +1,155 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Jobs;
+using RedisLocking.Testing;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Hosting.Tests;
+
+/// <summary>A job with an open occurrence, or an elected service, is registered before a service that is slow to start and to stop.</summary>
+[Tier.Unit]
+public sealed class ApplicationLifetimeTests : IDisposable
+{
+    private readonly ManualTime _time = new();
+    private readonly RecordedLog _log = new(LogLevel.Warning);
+    private readonly SlowService _slow = new();
+    private readonly Work _work = new();
+    private readonly TestLocks _locks;
+
+    public ApplicationLifetimeTests() => _locks = new TestLocks(_time);
+
+    public void Dispose()
+    {
+        _locks.Dispose();
+        _log.Dispose();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Work_begins_after_the_start_and_ends_before_other_services_have_stopped(bool isJob)
+    {
+        using var host = await BuildAsync(isJob, waits: true);
+        var starting = host.StartAsync();
+        await _slow.Starting.Task.WithPatience();
+        _time.Advance(TimeSpan.FromSeconds(30));
+        _log.Lines.ShouldHaveSingleItem().ShouldContain("set WaitsForApplicationStart to false");
+
+        _slow.MayStart.SetResult();
+        await starting.WithPatience();
+        (await _work.Began.Task.WithPatience()).ShouldBeTrue("the application had started");
+        var stopping = host.StopAsync();
+
+        await Eventually.BecomesTrueAsync(() => _locks.Held.Count == 0, "the lease is released");
+        (await _locks.Job("work").GetStatusAsync()).Attempts.ShouldBe(isJob ? 1 : 0);
+        _slow.MayStop.SetResult();
+        await stopping.WithPatience();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Work_that_the_start_waits_for_can_begin_before_it(bool isJob)
+    {
+        using var host = await BuildAsync(isJob, waits: false);
+        var starting = host.StartAsync();
+
+        (await _work.Began.Task.WithPatience()).ShouldBeFalse("the application had not started");
+
+        _slow.MayStart.SetResult();
+        _slow.MayStop.SetResult();
+        await starting.WithPatience();
+        await host.StopAsync().WithPatience();
+    }
+
+    [Fact]
+    public async Task A_candidate_whose_provider_is_disposed_after_a_failed_start_ends_without_an_error()
+    {
+        using var host = await BuildAsync(isJob: false, waits: false);
+        _slow.MayStart.SetException(new IOException("The migration has failed."));
+        await Should.ThrowAsync<IOException>(() => host.StartAsync());
+        await _work.Began.Task.WithPatience();
+
+        await _locks.DisposeAsync();
+
+        await host.Services.GetServices<IHostedService>().OfType<BackgroundService>().Single().ExecuteTask!.WithPatience();
+        _log.Count(nameof(ObjectDisposedException)).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task An_elected_service_that_ignores_its_cancellation_is_warned_of()
+    {
+        _work.Ignores = new TaskCompletionSource();
+        _slow.MayStart.SetResult();
+        _slow.MayStop.SetResult();
+        using var host = await BuildAsync(isJob: false, waits: true);
+        await host.StartAsync();
+        await _work.Began.Task.WithPatience();
+
+        var stopping = host.StopAsync();
+        await _time.UntilArmedAsync();
+        _time.Advance(TimeSpan.FromSeconds(5));
+
+        _log.Lines.ShouldHaveSingleItem().ShouldContain("Work, which runs on the leader of 'work', still runs 00:00:05 after its cancellation");
+        _work.Ignores.SetResult();
+        await stopping.WithPatience();
+    }
+
+    private async Task<IHost> BuildAsync(bool isJob, bool waits)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        builder.Services.AddSingleton<ILockProvider>(_locks).AddSingleton<TimeProvider>(_time).AddSingleton<ILoggerFactory>(_log).AddSingleton(_work);
+        if (isJob)
+        {
+            await Should.ThrowAsync<IOException>(() => _locks.Job("work").RunOnceAsync(_time.GetUtcNow(), (_, _) => throw new IOException()));
+            builder.Services.AddCronJob<Work>("work", "@daily", options => options.WaitsForApplicationStart = waits);
+        }
+        else
+        {
+            builder.Services.AddLeaderElectedService<Work>("work", options => options.WaitsForApplicationStart = waits);
+        }
+
+        builder.Services.AddHostedService(_ => _slow);
+        var host = builder.Build();
+        _work.Started = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted;
+        return host;
+    }
+
+    private sealed class Work : ICronJob, ILeaderElectedService
+    {
+        /// <summary>Gets whether the application had started.</summary>
+        public TaskCompletionSource<bool> Began { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public CancellationToken Started { get; set; }
+
+        public TaskCompletionSource? Ignores { get; set; }
+
+        public Task RunAsync(JobRun run, CancellationToken cancellationToken) => WorkAsync(cancellationToken);
+
+        public Task ExecuteAsync(ILeadership leadership, CancellationToken cancellationToken) => WorkAsync(cancellationToken);
+
+        private Task WorkAsync(CancellationToken cancellationToken)
+        {
+            Began.SetResult(Started.IsCancellationRequested);
+            return Ignores?.Task ?? Task.Delay(Timeout.Infinite, cancellationToken);
+        }
+    }
+
+    private sealed class SlowService : IHostedService
+    {
+        public TaskCompletionSource Starting { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource MayStart { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource MayStop { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            Starting.SetResult();
+            return MayStart.Task;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => MayStop.Task;
+    }
+}

@@ -1,0 +1,43 @@
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Hosting.Tests.Deployments;
+
+/// <summary>Three hosts are deployed again and again: with changed schedules, canaries, kills, outages and rollbacks, also to version 0.3.0.</summary>
+[Tier.Unit]
+public sealed class DeploymentTests
+{
+    private const int Deployments = 40;
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task Each_due_occurrence_is_complete_once_and_no_other_one_runs(int seed)
+    {
+        var random = new Random(seed);
+        await using var fleet = new Fleet(seed % 2 == 0 ? MissedRuns.RunAll : MissedRuns.RunLatest, new Random(seed));
+        var (current, former) = (Release.Choose(random), Release.Choose(random));
+
+        for (var deployment = 0; deployment < Deployments; deployment++)
+        {
+            (current, former) = random.Next(4) switch
+            {
+                0 => (former, current),
+                1 => (current, former),
+                _ => (Release.Choose(random), current),
+            };
+            if (random.Next(3) == 0)
+                await fleet.RecreateAsync(current, minutesDown: random.Next(12));
+            else
+                await fleet.RollAsync(current, minutesBetweenHosts: random.Next(3));
+            if (random.Next(3) == 0)
+                await fleet.TryOutAsync(Release.Choose(random), minutes: random.Next(4));
+            await fleet.PassAsync(random.Next(12));
+        }
+
+        await fleet.RecreateAsync(current with { IsOld = false }, minutesDown: 0);
+
+        fleet.Ledger.FindFaults().ShouldBeEmpty();
+        fleet.Interruptions.ShouldBeGreaterThan(0);
+    }
+}

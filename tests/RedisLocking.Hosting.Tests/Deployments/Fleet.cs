@@ -1,0 +1,151 @@
+using RedisLocking.Hosting.Tests.Jobs;
+using RedisLocking.Jobs;
+using RedisLocking.Testing;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Hosting.Tests.Deployments;
+
+/// <summary>Up to three hosts on one clock. Occurrences are due at whole minutes, and hosts start and stop at half minutes.</summary>
+internal sealed class Fleet : IAsyncDisposable
+{
+    private const string Name = "report";
+
+    private static readonly TimeSpan HalfMinute = TimeSpan.FromSeconds(30);
+
+    private readonly ManualTime _time = new(new DateTimeOffset(2030, 1, 1, 0, 0, 30, TimeSpan.Zero));
+    private readonly Host?[] _hosts = new Host?[3];
+    private readonly TestLocks _locks;
+    private readonly MissedRuns _rule;
+    private readonly Random _random;
+    private int _fate;
+
+    public Fleet(MissedRuns rule, Random random) => (_locks, _rule, _random, Ledger) = (new TestLocks(_time), rule, random, new Ledger(rule));
+
+    private enum Fate
+    {
+        Complete,
+        Kill,
+        Stop,
+    }
+
+    public Ledger Ledger { get; }
+
+    /// <summary>The number of runs whose host was killed or stopped.</summary>
+    public int Interruptions { get; private set; }
+
+    private Release[] Up => [.. _hosts.OfType<Host>().Select(host => host.Release)];
+
+    public async Task RollAsync(Release release, int minutesBetweenHosts)
+    {
+        for (var slot = 0; slot < _hosts.Length; slot++)
+        {
+            await StopAsync(slot);
+            await StartAsync(slot, release);
+            await PassAsync(minutesBetweenHosts);
+        }
+    }
+
+    /// <summary>One host gets another release, and is then taken away, while the others stay as they are.</summary>
+    public async Task TryOutAsync(Release release, int minutes)
+    {
+        await StopAsync(0);
+        await StartAsync(0, release);
+        await PassAsync(minutes);
+        await StopAsync(0);
+    }
+
+    public async Task RecreateAsync(Release release, int minutesDown)
+    {
+        await StopAllAsync();
+        await PassAsync(minutesDown);
+        await RollAsync(release, minutesBetweenHosts: 0);
+    }
+
+    public async Task PassAsync(int minutes)
+    {
+        for (var minute = 0; minute < minutes; minute++)
+        {
+            // The first run of this minute meets this fate, on whichever host wins it.
+            _fate = (int)(_random.Next(8) switch { 0 => Fate.Kill, 1 => Fate.Stop, _ => Fate.Complete });
+            Ledger.OnMinute(_time.GetUtcNow() + HalfMinute, Up);
+            _time.Advance(HalfMinute);
+            await SettleAsync();
+            _fate = (int)Fate.Complete;
+            _time.Advance(HalfMinute);
+            await SettleAsync();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAllAsync();
+        _locks.Dispose();
+    }
+
+    private async Task StartAsync(int slot, Release release)
+    {
+        Ledger.OnStart(_time.GetUtcNow(), release, Up);
+        var host = _hosts[slot] = new Host(release, new SleepWatch(_time));
+        if (release.IsOld)
+            host.Old = new OldScheduler(_locks, Name, CronSchedule.Parse(release.Cron, "UTC"), _rule, _time);
+        else
+            host.Server = await CronServer.StartAsync(_locks, host.Time, release.Cron, Work, options => options.MissedRuns = _rule);
+        await SettleAsync();
+
+        Task Work(JobRun run, CancellationToken cancellationToken) => WorkAsync(host, run, cancellationToken);
+    }
+
+    private async Task StopAllAsync()
+    {
+        for (var slot = 0; slot < _hosts.Length; slot++)
+            await StopAsync(slot);
+    }
+
+    private async Task StopAsync(int slot)
+    {
+        if (_hosts[slot]?.Server is { } server)
+            await server.DisposeAsync();
+        _hosts[slot] = null;
+    }
+
+    /// <summary>Returns when each host sleeps or has left.</summary>
+    private async Task SettleAsync()
+    {
+        foreach (var host in _hosts.OfType<Host>().Where(host => host.Release.IsOld))
+            await host.Old!.RunDueAsync(run => Ledger.Ran(run.Occurrence, host.Release, isComplete: true)).WithPatience();
+
+        for (var slot = 0; slot < _hosts.Length; slot++)
+        {
+            if (_hosts[slot] is not { Server: not null } host)
+                continue;
+            await Task.WhenAny(host.Time.Asleep, host.Leaves.Task).WithPatience();
+            if (host.Leaves.Task.IsCompleted)
+                await StopAsync(slot);
+        }
+    }
+
+    private async Task WorkAsync(Host host, JobRun run, CancellationToken cancellationToken)
+    {
+        var fate = (Fate)Interlocked.Exchange(ref _fate, (int)Fate.Complete);
+        Ledger.Ran(run.Occurrence, host.Release, isComplete: fate == Fate.Complete);
+        if (fate == Fate.Complete)
+            return;
+
+        Interruptions++;
+        host.Leaves.SetResult();
+        if (fate == Fate.Kill)
+            _locks.Lose(Name);
+        else
+            host.Server!.BeginToStop();
+        await Task.Delay(Timeout.Infinite, cancellationToken);
+    }
+
+    private sealed record Host(Release Release, SleepWatch Time)
+    {
+        public CronServer? Server { get; set; }
+
+        public OldScheduler? Old { get; set; }
+
+        public TaskCompletionSource Leaves { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}

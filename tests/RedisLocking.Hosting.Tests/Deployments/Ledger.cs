@@ -1,0 +1,68 @@
+using System.Collections.Concurrent;
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Hosting.Tests.Deployments;
+
+/// <summary>The oracle: from the hosts that are up in each minute, it knows which occurrences must run and which may.</summary>
+internal sealed class Ledger(MissedRuns rule)
+{
+    /// <summary>A host reads and corrects the record once a minute, so a schedule that has left can stand there for this long.</summary>
+    private static readonly TimeSpan Trace = TimeSpan.FromMinutes(2);
+
+    private readonly ConcurrentQueue<(DateTimeOffset Occurrence, Release By, bool IsComplete)> _runs = new();
+    private readonly Dictionary<Release, DateTimeOffset> _lastUp = [];
+    private readonly HashSet<DateTimeOffset> _due = [];
+    private readonly HashSet<DateTimeOffset> _allowed = [];
+    private readonly List<DateTimeOffset> _outage = [];
+
+    public void Ran(DateTimeOffset occurrence, Release by, bool isComplete) => _runs.Enqueue((occurrence, by, isComplete));
+
+    /// <summary>Call it at each whole minute, before the hosts act.</summary>
+    public void OnMinute(DateTimeOffset now, IReadOnlyList<Release> up)
+    {
+        foreach (var release in up)
+            _lastUp[release] = now;
+        if (up.Count == 0)
+            _outage.Add(now);
+        if (up.Any(release => release.Has(now)))
+            _due.Add(now);
+
+        // An old host leaves no schedule in the record, so a new one must go by the last schedule that it finds there.
+        var recorded = Latest(static release => !release.IsOld);
+        if (_due.Contains(now) || recorded.Length == 0 || recorded.Any(release => release.Has(now)))
+            _allowed.Add(now);
+    }
+
+    /// <summary>Call it before a host starts.</summary>
+    public void OnStart(DateTimeOffset now, Release release, IReadOnlyList<Release> up)
+    {
+        if (!release.IsOld && Latest(static _ => true) is [var only] && only == release)
+            _due.UnionWith(_outage.Where(release.Has).TakeLast(rule == MissedRuns.RunAll ? int.MaxValue : 1));
+
+        // The last run of an old host shows that the schedule has changed.
+        if (!release.IsOld && up.All(static other => other.IsOld) && _runs.LastOrDefault() is { By.IsOld: true } last && !release.Has(last.Occurrence)
+            && !_lastUp.Any(host => !host.Key.IsOld && host.Value >= last.Occurrence))
+        {
+            _allowed.RemoveWhere(time => time > last.Occurrence && !_due.Contains(time));
+        }
+
+        _outage.Clear();
+        _lastUp[release] = now;
+    }
+
+    public IEnumerable<string> FindFaults()
+    {
+        var completions = _runs.Where(run => run.IsComplete).CountBy(run => run.Occurrence).ToDictionary();
+        var started = _runs.Select(run => run.Occurrence);
+        return _due.Union(started).Where(time => completions.GetValueOrDefault(time) != 1)
+            .Select(time => $"{time:HH:mm} is complete {completions.GetValueOrDefault(time)} times")
+            .Concat(_runs.DistinctBy(run => run.Occurrence).Where(run => !run.By.IsOld && !(run.By.Has(run.Occurrence) && _allowed.Contains(run.Occurrence)))
+                .Select(run => $"{run.Occurrence:HH:mm} was not due, but {run.By} ran it"));
+    }
+
+    private Release[] Latest(Func<Release, bool> counts)
+    {
+        var hosts = _lastUp.Where(host => counts(host.Key)).ToList();
+        return [.. hosts.Where(host => hosts.Max(other => other.Value) - host.Value <= Trace).Select(host => host.Key)];
+    }
+}

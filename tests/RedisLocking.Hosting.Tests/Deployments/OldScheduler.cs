@@ -1,0 +1,33 @@
+using RedisLocking.Core.Locks.Jobs;
+using RedisLocking.Jobs;
+
+namespace RedisLocking.Hosting.Tests.Deployments;
+
+/// <summary>Acts as a host of version 0.3.0: it names no scheduler, takes over every open occurrence, and applies its schedule to the past.</summary>
+internal sealed class OldScheduler(ILockProvider locks, LockName name, CronSchedule schedule, MissedRuns rule, TimeProvider time)
+{
+    private readonly IJobRecords _records = JobRecords.Of(locks);
+    private readonly DateTimeOffset _started = time.GetUtcNow();
+
+    public async Task RunDueAsync(Action<JobRun> work)
+    {
+        while (Choose(await _records.RegisterAsync(name, default)) is { } occurrence)
+        {
+            await using var lease = await locks.Mutex(name).AcquireAsync(Timeout.InfiniteTimeSpan);
+            if (await _records.BeginAsync(JobLease.Of(lease), occurrence, int.MaxValue, scheduler: null, default) is { Refusal: null } start)
+            {
+                work(new JobRun(occurrence, start.Attempt, lease));
+                await _records.CompleteAsync(JobLease.Of(lease), occurrence, default);
+            }
+        }
+    }
+
+    private DateTimeOffset? Choose(JobStatus status)
+    {
+        if (status.LastStarted != status.LastCompleted)
+            return status.LastStarted;
+
+        var first = schedule.After(status.LastStarted ?? (status.Registered < _started ? status.Registered.Value : _started));
+        return first > status.Now ? null : rule == MissedRuns.RunAll ? first : schedule.AtOrBefore(status.Now);
+    }
+}

@@ -1,0 +1,14 @@
+namespace RedisLocking.Hosting.Tests.Deployments;
+
+/// <summary>A version of the application, whose job is due when the minute of the hour leaves a remainder.</summary>
+/// <param name="Divisor">The minutes between two occurrences.</param>
+/// <param name="Remainder">The first minute.</param>
+/// <param name="IsOld">Whether it uses version 0.3.0 of the library.</param>
+internal sealed record Release(int Divisor, int Remainder, bool IsOld)
+{
+    public string Cron => $"{Remainder}-59/{Divisor} * * * *";
+
+    public static Release Choose(Random random) => new(Divisor: random.Next(3, 7), Remainder: random.Next(2), IsOld: random.Next(5) == 0);
+
+    public bool Has(DateTimeOffset time) => time.Minute % Divisor == Remainder;
+}

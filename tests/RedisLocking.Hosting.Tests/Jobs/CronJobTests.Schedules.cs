@@ -1,0 +1,233 @@
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Locks.Jobs;
+using RedisLocking.Hosting.Tests.Deployments;
+using RedisLocking.Jobs;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Hosting.Tests.Jobs;
+
+public sealed partial class CronJobTests
+{
+    private const string TwoApplications = "is also scheduled by", TwoSchedules = "on another. While both are up";
+
+    [Theory]
+    [InlineData("2 * * * *", "UTC", 62)]
+    [InlineData("1 * * * *", "Asia/Kathmandu", 76)]
+    [InlineData("*/2 * * * *", "UTC", 32)]
+    public async Task A_changed_schedule_begins_with_its_next_occurrence(string cron, string zone, int next)
+    {
+        await RunUntilHalfPastAsync("1 * * * *");
+
+        await using var deployed = await CronServer.StartAsync(
+            _locks, _time, cron, Succeed, options => (options.TimeZone, options.MissedRuns) = (zone, MissedRuns.RunAll));
+
+        await UntilDueAsync(next, deployed);
+        _runs.ShouldBe(["00:01 #1"]);
+        deployed.Log.Count($"was 1 * * * * (UTC), and is {cron} ({zone}) on this server").ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData("1,20 * * * *", "Etc/UTC", "00:20 #1")]
+    [InlineData("1,10,20 * * * *", "UTC", "00:20 #1")]
+    [InlineData("1,25 * * * *", "UTC", null)]
+    public async Task An_occurrence_that_a_deployment_has_missed_runs_if_both_schedules_have_it_and_is_warned_of_otherwise(
+        string cron, string zone, string? run)
+    {
+        await RunUntilHalfPastAsync("1,20 * * * *");
+
+        await using var deployed = await CronServer.StartAsync(
+            _locks, _time, cron, Succeed, options => (options.TimeZone, options.MissedRuns) = (zone, MissedRuns.RunAll));
+
+        await UntilDueAsync(61, deployed);
+        _runs.Skip(1).SingleOrDefault().ShouldBe(run);
+        deployed.Log.Count("is not complete for 2030-01-01 00:20:00Z").ShouldBe(run is null ? 1 : 0);
+    }
+
+    [Theory]
+    [InlineData("1,20 * * * *", 61, "00:20 #1")]
+    [InlineData("2,20 * * * *", 62, null)]
+    public async Task The_record_of_an_old_host_is_caught_up_only_if_its_last_run_fits_the_schedule(string cron, int next, string? run)
+    {
+        var old = new OldScheduler(_locks, "report", CronSchedule.Parse("1,20 * * * *", "UTC"), MissedRuns.RunLatest, _time);
+        _time.Advance(Minute);
+        await old.RunDueAsync(one => Record(one));
+        _time.Advance(29 * Minute);
+
+        await using var deployed = await CronServer.StartAsync(_locks, _time, cron, Succeed);
+
+        await UntilDueAsync(next, deployed);
+        _runs.ShouldBe(run is null ? ["00:01 #1"] : ["00:01 #1", run]);
+    }
+
+    [Fact]
+    public async Task A_canary_that_is_gone_does_not_keep_the_last_server_from_catching_up_after_its_restart()
+    {
+        await using (var staying = await CronServer.StartAsync(_locks, _time, "20 * * * *", Succeed))
+        {
+            await UntilDueAsync(20, staying);
+            await using var canary = await CronServer.StartAsync(_locks, _time, "50 * * * *", Succeed);
+            await UntilDueAsync(50, canary);
+        }
+
+        _time.Advance(30 * Minute);
+        await using var restarted = await CronServer.StartAsync(_locks, _time, "20 * * * *", Succeed);
+
+        await UntilDueAsync(80, restarted);
+        _runs.ShouldBe(["00:20 #1"]);
+    }
+
+    [Fact]
+    public async Task An_occurrence_that_the_entry_of_a_canary_hides_is_warned_of()
+    {
+        await RunUntilHalfPastAsync("1,20 * * * *");
+        await _locks.Job("report", new() { Scheduler = JobSchedulers.OfProcess with { Schedule = "50 * * * * (UTC)" } })
+            .RecordSchedulerAsync(Midnight + (2 * Minute));
+
+        await using var restarted = await CronServer.StartAsync(_locks, _time, "1,20 * * * *", Succeed);
+
+        await UntilDueAsync(61, restarted);
+        restarted.Log.Count("is not complete for 2030-01-01 00:20:00Z").ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task After_a_least_hold_that_outlasts_occurrences_the_latest_one_runs()
+    {
+        var time = new SleepWatch(_time);
+        await using var server = await CronServer.StartAsync(_locks, time, EachMinute, Succeed, options => options.Lease = new() { MinHold = 2.5 * Minute });
+
+        // The run of 00:01 keeps the mutex until 00:03:30. The server sleeps, or waits for it.
+        while (_time.GetUtcNow() < Midnight + (3.75 * Minute))
+        {
+            await Eventually.BecomesTrueAsync(
+                async () => time.Asleep.IsCompleted || await _locks.Administration.FindAsync("report") is { Waiters: 1 }, "the server has nothing to do");
+            _time.Advance(TimeSpan.FromSeconds(5));
+        }
+
+        await UntilDueAsync(4, server);
+        _runs.ShouldBe(["00:01 #1", "00:03 #1"]);
+    }
+
+    [Theory]
+    [InlineData("Shop", "00:00 #2")]
+    [InlineData("Billing", null)]
+    public async Task An_open_occurrence_of_another_schedule_is_taken_over_only_by_its_own_application(string application, string? run)
+    {
+        var shop = _locks.Job("report", new() { Scheduler = new("Shop") { Schedule = "0 * * * * (UTC)" } });
+        await Should.ThrowAsync<IOException>(() => shop.RunOnceAsync(Midnight, (_, _) => throw new IOException()));
+
+        await using var server = await StartAsAsync(application, "5 * * * *");
+
+        await UntilDueAsync(5, server);
+        _runs.SingleOrDefault().ShouldBe(run);
+        server.Log.Count(TwoApplications).ShouldBe(run is null ? 1 : 0);
+    }
+
+    [Theory]
+    [InlineData("Billing", "Production")]
+    [InlineData("Shop", "Staging")]
+    public async Task Two_applications_with_one_name_of_a_job_are_both_warned_once_an_hour(string application, string environment)
+    {
+        await using var shop = await StartAsAsync("Shop", EachMinute);
+        await UntilDueAsync(1, shop);
+        await using var other = await StartAsAsync(application, EachMinute, environment);
+
+        await PassAsync(3, shop, other);
+
+        shop.Log.Count($"Job 'report' of 'Shop' (Production) is also scheduled by '{application}' ({environment})").ShouldBe(1);
+        other.Log.Count(TwoApplications).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_prefix_keeps_the_jobs_of_an_application_apart()
+    {
+        await using var shop = await StartAsAsync("Shop", EachMinute);
+        await using var billing = await StartAsAsync("Billing", EachMinute, all: options => options.NamePrefix = "billing:");
+
+        await PassAsync(1, shop, billing);
+
+        _runs.ShouldBe(["00:01 #1", "00:01 #1"]);
+        (await _locks.Job("billing:report").GetStatusAsync()).StartedBy!.Application.ShouldBe("Billing");
+        (shop.Log.Count(TwoApplications) + billing.Log.Count(TwoApplications)).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Applications_that_share_a_job_on_purpose_are_not_warned()
+    {
+        await using var web = await StartAsAsync("Web", "@every_minute", all: options => options.Application = "shop");
+        await using var worker = await StartAsAsync("Worker", EachMinute, "Canary", options => options.Application = "shop");
+
+        await PassAsync(2, web, worker);
+
+        _runs.ShouldBe(["00:01 #1", "00:02 #1"]);
+        web.Log.Lines.Concat(worker.Log.Lines).ShouldNotContain(line => line.Contains(TwoApplications) || line.Contains(TwoSchedules));
+    }
+
+    [Fact]
+    public async Task Two_schedules_side_by_side_are_warned_of()
+    {
+        await using var odd = await CronServer.StartAsync(_locks, _time, "1-59/2 * * * *", Succeed);
+        await UntilDueAsync(1, odd);
+        await using var even = await CronServer.StartAsync(_locks, _time, "*/2 * * * *", Succeed);
+        await UntilDueAsync(2, even);
+        await _time.UntilArmedAsync(2);
+
+        _time.Advance(Minute / 2);
+        await UntilDueAsync(3, odd);
+        _time.Advance(Minute / 2);
+
+        await Eventually.BecomesTrueAsync(() => (odd.Log.Count(TwoSchedules), even.Log.Count(TwoSchedules)) == (1, 1), "both servers warn");
+    }
+
+    [Theory]
+    [InlineData("0 0 8 ? * 2", 1)]
+    [InlineData("0 0 8 ? * 2-6", 1)]
+    [InlineData("0 0 8 ? * MON#2", 0)]
+    [InlineData("0 0 8 * * 2", 0)]
+    [InlineData("0 0 8 2 * ?", 0)]
+    public async Task A_numbered_weekday_in_the_style_of_Quartz_is_warned_of(string cron, int warnings)
+    {
+        await using var server = await CronServer.StartAsync(_locks, _time, cron, Succeed);
+
+        server.Log.Count("Here 1 is Monday, but in Quartz it is Sunday").ShouldBe(warnings);
+    }
+
+    [Fact]
+    public async Task A_wrong_option_for_all_jobs_stops_the_start()
+    {
+        (await RefusalAsync(options => options.NamePrefix = new string('a', 2_000))).ShouldStartWith("JobSchedulerOptions.NamePrefix is wrong.");
+        (await RefusalAsync(options => options.Application = " ")).ShouldStartWith("JobSchedulerOptions.Application is wrong.");
+
+        async Task<string> RefusalAsync(Action<JobSchedulerOptions> all) =>
+            (await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute, all: all))).Message;
+    }
+
+    private Task<CronServer> StartAsAsync(string application, string cron, string environment = "Production", Action<JobSchedulerOptions>? all = null) =>
+        CronServer.StartAsync(_locks, _time, cron, Succeed, build: builder =>
+        {
+            (builder.Environment.ApplicationName, builder.Environment.EnvironmentName) = (application, environment);
+            builder.Services.Configure(all ?? (_ => { }));
+        });
+
+    /// <summary>A server runs the occurrence of 00:01 and stops. No server runs until 00:30:30.</summary>
+    private async Task RunUntilHalfPastAsync(string cron)
+    {
+        await using (var before = await CronServer.StartAsync(_locks, _time, cron, Succeed))
+        {
+            await _time.UntilArmedAsync();
+            _time.Advance(Minute);
+            await Eventually.BecomesTrueAsync(() => before.Log.Count("has completed") == 1, "the job has run");
+        }
+
+        _time.Advance(29 * Minute);
+    }
+
+    private async Task PassAsync(int minutes, params CronServer[] servers)
+    {
+        await UntilDueAsync(1, servers);
+        for (var minute = 1; minute <= minutes; minute++)
+        {
+            _time.Advance(Minute);
+            await UntilDueAsync(minute + 1, servers);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using RedisLocking.Jobs;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Hosting.Tests.Jobs;
+
+public sealed partial class CronJobTests
+{
+    [Fact]
+    public async Task A_run_that_holds_up_the_schedule_is_warned_of_each_time_that_it_has_lasted_twice_as_long()
+    {
+        await using var server = await StartRunAsync("1,4 * * * *", (_, cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken));
+
+        _time.Advance(2 * Minute);
+        server.Log.Count("holds up").ShouldBe(0);
+        _time.Advance(9 * Minute);
+
+        server.Log.Count("for 2030-01-01 00:01:00Z has lasted 00:03:00, and holds up the occurrences from 2030-01-01 00:04:00Z").ShouldBe(1);
+        server.Log.Count("holds up").ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task A_run_that_ignores_its_cancellation_and_then_returns_is_warned_of_twice()
+    {
+        var end = new TaskCompletionSource();
+        await using var server = await StartRunAsync(EachMinute, (_, _) => end.Task);
+
+        server.BeginToStop();
+        await _time.UntilArmedAsync(2);
+        _time.Advance(TimeSpan.FromSeconds(5));
+        end.SetResult();
+        await server.StopAsync();
+
+        server.Log.Count("goes on 00:00:05 after its cancellation").ShouldBe(1);
+        server.Log.Count("has returned after its cancellation, so it counts as complete").ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task An_interrupted_run_that_starts_late_under_Skip_is_warned_of()
+    {
+        await Should.ThrowAsync<IOException>(() => _locks.Job("report").RunOnceAsync(Midnight, (_, _) => throw new IOException()));
+        _time.Advance(9.5 * Minute);
+
+        await using var server = await CronServer.StartAsync(_locks, _time, "@hourly", Succeed, options => options.MissedRuns = MissedRuns.Skip);
+
+        await UntilDueAsync(60, server);
+        server.Log.Count("with a delay of 00:10:00, although MissedRuns is Skip").ShouldBe(1);
+    }
+
+    /// <summary>Returns a server whose run for 00:01 has begun.</summary>
+    private async Task<CronServer> StartRunAsync(string cron, Func<JobRun, CancellationToken, Task> work)
+    {
+        var server = await CronServer.StartAsync(
+            _locks, _time, cron, (run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), work(run, cancellationToken)));
+        await _time.UntilArmedAsync();
+        _time.Advance(Minute / 2);
+        await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");
+        return server;
+    }
+}

@@ -1,0 +1,64 @@
+using Cronos;
+using RedisLocking.Jobs;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Hosting.Tests.Jobs;
+
+/// <summary>Schedules in every time zone, over two years.</summary>
+[Tier.Unit]
+public sealed class ScheduleOracleTests
+{
+    [Fact]
+    public void Each_schedule_has_the_occurrences_of_a_walk_over_the_minutes()
+    {
+        var changing = new List<string>();
+        foreach (var walk in MinuteWalk.OfAllZones())
+        {
+            if (walk.Changes.Count > 0)
+                changing.Add(walk.Zone.Id);
+            foreach (var plain in MinuteWalk.Schedules)
+                Compare(walk, plain);
+        }
+
+        changing.Count.ShouldBeGreaterThan(20, "the machine needs the package tzdata");
+    }
+
+    /// <summary>Processes of 0.3.0 give the zone to Cronos, and must choose the same occurrences beside newer ones.</summary>
+    [Theory]
+    [InlineData("Europe/Berlin")]
+    [InlineData("America/New_York")]
+    [InlineData("America/Santiago")]
+    [InlineData("America/Havana")]
+    [InlineData("Australia/Lord_Howe")]
+    [InlineData("Antarctica/Troll")]
+    public void The_occurrences_are_those_of_Cronos_where_it_knows_the_zone(string zoneName)
+    {
+        var zone = TimeZoneInfo.FindSystemTimeZoneById(zoneName);
+        foreach (var text in MinuteWalk.Schedules.Select(plain => plain.Expression).Concat(["@hourly", "0 1/1 * * *", "0,30 1-2 * * *", "0/30 30 1,2 * * ?"]))
+        {
+            var expression = CronExpression.Parse(text, text.Split(' ').Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
+            var expected = expression.GetOccurrences(MinuteWalk.Start, MinuteWalk.End, zone, fromInclusive: false, toInclusive: true);
+
+            FindDifference(CronSchedule.Parse(text, zoneName).Between(MinuteWalk.Start, MinuteWalk.End), expected).ShouldBeNull(text);
+        }
+    }
+
+    private static void Compare(MinuteWalk walk, PlainSchedule plain)
+    {
+        var (schedule, expected, where) = (CronSchedule.Parse(plain.Expression, walk.Zone.Id), walk.Find(plain), $"{plain.Expression} in {walk.Zone.Id}");
+        FindDifference(schedule.Between(MinuteWalk.Start, MinuteWalk.End), expected).ShouldBeNull(where);
+
+        // A host asks at any moment, and not only at an occurrence.
+        DateTimeOffset[] sorted = [.. expected];
+        foreach (var now in walk.Changes.SelectMany(change => Enumerable.Range(-15, 31).Select(step => change.AddSeconds(step * 599.5))))
+        {
+            var next = Array.BinarySearch(sorted, now) is var index && index >= 0 ? index + 1 : ~index;
+            if (next > 0 && next < sorted.Length && (schedule.AtOrBefore(now), schedule.After(now)) is var found && found != (sorted[next - 1], sorted[next]))
+                Assert.Fail($"{where} at {now:O} is between {found}, and not between {(sorted[next - 1], sorted[next])}.");
+        }
+    }
+
+    private static string? FindDifference(IEnumerable<DateTimeOffset> found, IEnumerable<DateTimeOffset> expected) => found.Append(DateTimeOffset.MaxValue)
+        .Zip(expected.Append(DateTimeOffset.MaxValue)).Where(pair => pair.First != pair.Second)
+        .Select(pair => $"{pair.First:u} for {pair.Second:u}").FirstOrDefault();
+}

@@ -1,0 +1,45 @@
+using System.Text.RegularExpressions;
+
+namespace RedisLocking.Repository.Tests.Layers;
+
+/// <summary>The folders of src/RedisLocking.Core, and the projects that may use each.</summary>
+[Tier.Unit]
+public sealed partial class CoreLayerTests
+{
+    private const string Folder = "src/RedisLocking.Core/";
+
+    private static readonly LayerTable Table = new(["Text", "Threads", "Optimistic"], ["Locks"], ["Attributes", "Migration"]);
+
+    private static readonly SourceFolders Core = SourceFolders.OfProject("RedisLocking.Core");
+
+    [Fact]
+    public void The_shared_code_keeps_the_order_of_its_folders() => Table.FindViolations(Core).ShouldBeEmpty();
+
+    [Fact]
+    public void The_shared_code_binds_here_as_it_does_in_its_own_build() => Core.Errors.ShouldBeEmpty();
+
+    /// <summary>Then a project cannot use a type without naming its folder, which the test of the owners relies on.</summary>
+    [Fact]
+    public void Each_namespace_follows_its_folder() => RepositoryFiles.Find(Folder, "*.cs")
+        .Where(file => !RepositoryFiles.Read(file).Contains(
+            $"namespace {file["src/".Length..file.LastIndexOf('/')].Replace('/', '.')};", StringComparison.Ordinal))
+        .ShouldBeEmpty();
+
+    [Fact]
+    public void Each_folder_is_used_by_the_projects_that_the_architecture_names()
+    {
+        var used = from file in RepositoryFiles.Find("src", "*.cs")
+                   where !file.StartsWith(Folder, StringComparison.Ordinal)
+                   from use in FolderUsed().Matches(RepositoryFiles.Read(file))
+                   select $"{use.Groups["folder"].Value} by {file.Split('/')[1]}";
+        var named = from row in Docs.MarkdownTable.Find("docs/architecture.md", "folder of the core").Rows
+                    from project in row[2].Split(", ")
+                    select $"{row[0].Trim('`')} by {(project == "the engine" ? "RedisLocking" : $"RedisLocking.{project}")}";
+
+        used.Distinct().Order().ShouldBe(named.Order());
+    }
+
+    [GeneratedRegex(
+        @"^using (static )?RedisLocking\.Core\.(?<folder>\w+)", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex FolderUsed();
+}

@@ -1,0 +1,67 @@
+using System.Text.RegularExpressions;
+
+namespace RedisLocking.Repository.Tests.Projects;
+
+/// <summary>That each class has a tier is checked when its tests run, by <see cref="TierIsDeclaredAttribute"/>.</summary>
+[Tier.Unit]
+public sealed partial class TierTests
+{
+    private static IEnumerable<(string Path, string Text)> Sources =>
+        RepositoryFiles.Find("tests", "*.cs").Select(path => (path, RepositoryFiles.Read(path).ReplaceLineEndings("\n")));
+
+    [Fact]
+    public void CI_runs_every_tier()
+    {
+        var tiers = Part("tiers");
+        var higher = Enum.GetValues<TestTier>().Where(tier => tier > TestTier.Redis).ToArray();
+
+        // 'dotnet test' runs all that its filter does not name.
+        RepositoryFiles.Read("Directory.Build.props").ShouldContain($">{string.Join("&amp;", higher.Select(tier => $"Tier!={tier}"))}<");
+        tiers.ShouldContain("long_parts=(dotnet-test ");
+        tiers.ShouldContain($"ci/*) printf '%s\\n' {string.Join(' ', higher.Select(tier => $"-trait Tier={tier}"))} ;;");
+        Part("ci").ShouldContain("\nrun_command suite ci\n");
+        RepositoryFiles.Read(".ci/run").ShouldContain("exec tests/run.sh ci");
+    }
+
+    [Fact]
+    public void CI_runs_the_command_of_every_category()
+    {
+        var categories = Sources.SelectMany(source => Category().Matches(source.Text)).Select(match => match.Groups["name"].Value).ToHashSet();
+
+        categories.ShouldNotBeEmpty();
+        foreach (var category in categories)
+            Part("ci").ShouldContain($"\nrun_command {category.ToLowerInvariant()} ", Case.Sensitive);
+    }
+
+    [Fact]
+    public void The_first_two_tiers_neither_measure_time_nor_depend_on_a_delay()
+    {
+        var waits =
+            from source in Sources
+            where LowerTier().IsMatch(source.Text)
+            from member in BetweenMembers().Split(source.Text)
+            where !HigherTier().IsMatch(member)
+            from wait in RealWait().Matches(member)
+            select $"{source.Path}: {wait.Value}";
+
+        waits.ShouldBeEmpty("Move an injected clock, wait for a condition, or give the test the tier System.");
+    }
+
+    private static string Part(string name) => RepositoryFiles.Read($"tests/Support/parts/{name}.sh").ReplaceLineEndings("\n");
+
+    [GeneratedRegex("""Trait\("Category", "(?<name>\w+)"\)""")]
+    private static partial Regex Category();
+
+    [GeneratedRegex(@"^\[Tier\.(Unit|Redis)\b", RegexOptions.Multiline)]
+    private static partial Regex LowerTier();
+
+    [GeneratedRegex(@"\[Tier\.(System|Campaign)\b")]
+    private static partial Regex HigherTier();
+
+    [GeneratedRegex(@"\n\n(?=    \S)")]
+    private static partial Regex BetweenMembers();
+
+    // A delay without an end, or on an injected clock, takes no real time.
+    [GeneratedRegex(@"Task\.Delay\((?!Timeout\.Infinite|-1|.*, _?time\)).*|Thread\.Sleep\(.*|Stop[w]atch.*")]
+    private static partial Regex RealWait();
+}

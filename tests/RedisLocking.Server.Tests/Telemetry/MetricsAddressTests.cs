@@ -1,0 +1,57 @@
+using System.Net;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using RedisLocking.Server.Telemetry;
+using RedisLocking.Server.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Server.Tests.Telemetry;
+
+/// <summary>Where the port of the metrics listens.</summary>
+[Tier.Unit]
+public sealed class MetricsAddressTests
+{
+    [Theory]
+    [InlineData("", false, 1)]
+    [InlineData("*", false, 0)]
+    [InlineData("127.0.0.1", true, 0)]
+    public async Task It_listens_on_all_addresses_and_warns_unless_one_is_set(string address, bool isLoopback, int warnings)
+    {
+        var (port, log) = (LoopbackPort.Pick(), new RecordedLog(LogLevel.Warning));
+        await using var service = await TestService.StartAsync(
+            "Development", [$"Metrics:Port={port}", $"Metrics:Address={address}"], services => services.AddSingleton<ILoggerFactory>(log));
+        using var metrics = new ServiceClient(new Uri($"http://127.0.0.1:{port}"));
+
+        (await metrics.GetAsync("/metrics")).Status.ShouldBe(HttpStatusCode.OK);
+        var bound = service.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Select(one => new Uri(one));
+        bound.Single(one => one.Port == port).IsLoopback.ShouldBe(isLoopback);
+        log.Count("Set Metrics:Address").ShouldBe(warnings);
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("http://localhost:80;http://[::1]:81;http://10.0.0.7:82;http://unix:/run/locks.sock;http://*:9090", true)]
+    [InlineData("http://127.0.0.1:80;http://+:81", false)]
+    [InlineData("http://0.0.0.0:80", false)]
+    [InlineData("http://[::]:80", false)]
+    [InlineData("http://locks.example:80", false)]
+    public void IsWiderThanService_AddressesOfTheService_IsTrueIfAllAreLimited(string urls, bool isWider) =>
+        MetricsPort.IsWiderThanService(new ConfigurationBuilder().AddInMemoryCollection([new("urls", urls)]).Build(), 9090).ShouldBe(isWider);
+
+    [Theory]
+    [InlineData("metrics.example")]
+    [InlineData("127.0.0.1:9090")]
+    [InlineData("[::1]:9090")]
+    [InlineData("9090")]
+    public async Task Anything_but_an_address_is_refused(string address)
+    {
+        var refused = await Should.ThrowAsync<OptionsValidationException>(() =>
+            TestService.StartAsync($"Metrics:Port={LoopbackPort.Pick()}", $"Metrics:Address={address}"));
+
+        refused.Failures.ShouldHaveSingleItem().ShouldBe($"Metrics:Address must be an IP address, localhost or *; it is '{address}'.");
+    }
+}

@@ -1,0 +1,30 @@
+using RedisLocking.Jobs;
+
+namespace RedisLocking.SetUp.Tests.Pipelines;
+
+/// <summary>A wrapper that uses only the public API. It tells of each name that its callers use.</summary>
+#region wrapped-provider
+public sealed class WatchedLocks(ILockProvider inner, Action<LockName> seen) : ILockProvider, IServiceProvider
+{
+    public IDistributedLock Mutex(LockName name, LeaseOptions? options = null) => inner.Mutex(See(name), options);
+    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => inner.ReadLock(See(name), options);
+    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => inner.WriteLock(See(name), options);
+    public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) => inner.Semaphore(See(name), permits, options);
+    public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks) => inner.AllOf(locks);
+    public IElection Election(LockName name, LeaseOptions? options = null) => inner.Election(See(name), options);
+    public IDistributedJob Job(LockName name, JobOptions? options = null) => inner.Job(See(name), options);
+    public IDetachedLease Attach(LeaseHandle handle) => inner.Attach(handle);
+    public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => inner.OpenSessionAsync(cancellationToken);
+    public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        inner.OpenSessionAsync(ttl, cancellationToken);
+
+    // Keeps the administration, the stored answers, the warnings of the health check and the limit of the TTL.
+    public object? GetService(Type serviceType) => (inner as IServiceProvider)?.GetService(serviceType);
+
+    private LockName See(LockName name)
+    {
+        seen(name);
+        return name;
+    }
+}
+#endregion

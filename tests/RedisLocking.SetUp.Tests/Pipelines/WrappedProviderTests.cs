@@ -1,0 +1,45 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using RedisLocking.TestSupport;
+using RedLockNet;
+
+namespace RedisLocking.SetUp.Tests.Pipelines;
+
+/// <summary>A provider in Redis keeps its features behind the wrapper of docs/recipes.md, and behind our own.</summary>
+[Tier.Redis]
+public sealed class WrappedProviderTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_wrapper_keeps_the_administration_the_answers_the_warning_and_the_longest_TTL(bool isTogether)
+    {
+        await using var redis = await RedisServer.StartAsync(
+            new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"] });
+        await using var inner = new RedisLockProvider(new RedisLockOptions
+        {
+            ConnectionString = redis.ConnectionString,
+            RestartHoldOff = TimeSpan.FromMinutes(1),
+            OperationDeadline = TimeSpan.FromSeconds(30),
+        });
+        await using var old = new InMemoryLockProvider();
+        await inner.InitializeAsync();
+        var registered = new ServiceCollection().AddLogging().AddRedisLocking(redis.ConnectionString);
+        if (isTogether)
+            registered.AddSingleton<ILockProvider>(inner).TogetherWith(_ => (IDistributedLockFactory)new DistributedLockFactory(old));
+        else
+            registered.AddSingleton<ILockProvider>(new WatchedLocks(inner, static _ => { }));
+        registered.AddRedLockFactory().AddHealthChecks().AddLocking();
+        await using var services = registered.BuildServiceProvider();
+
+        await using var redLock = await services.GetRequiredService<IDistributedLockFactory>().CreateLockAsync("report", TimeSpan.FromMinutes(5));
+
+        redLock.IsAcquired.ShouldBeTrue();
+        services.GetRequiredService<ILockAdministration>().ShouldBeSameAs(inner.Administration);
+        services.GetRequiredService<IAnswerStore>().ShouldBeSameAs(inner.Answers);
+        await Eventually.BecomesTrueAsync(
+            async () =>
+                (await services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries.Single().Value.Description!.Contains("allkeys-lru"),
+            "the health check warns of eviction");
+    }
+}

@@ -1,0 +1,104 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.Jobs;
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Jobs;
+
+/// <summary>The record of a job among applications, and among processes of 0.3.0, which write version 1.</summary>
+[Tier.Redis]
+public sealed class JobRecordTests : IAsyncLifetime
+{
+    private const string Record = "locks:{report}:job";
+
+    private static readonly DateTimeOffset Monday = DateTimeOffset.FromUnixTimeSeconds(1704074400), Tuesday = Monday.AddDays(1);
+    private static readonly JobScheduler Shop = new("Shop");
+
+    private readonly RecordedLog _log = new(LogLevel.Warning);
+    private RedisServer _server = null!;
+    private RedisLockProvider _locks = null!;
+
+    private IDistributedJob Job => _locks.Job("report", new() { Scheduler = Shop });
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await RedisServer.StartAsync();
+        var options = new RedisLockOptions { ConnectionString = _server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
+        _locks = new RedisLockProvider(options, loggerFactory: _log);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _locks.Dispose();
+        _log.Dispose();
+        await _server.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_record_of_version_1_opens_whole_and_keeps_its_fields_in_version_2()
+    {
+        await _server.CliAsync("HMSET", Record, "since", "1704000000123");
+        await CompleteAsVersion1Async("1704074400");
+
+        var status = await Job.GetStatusAsync().WithPatience();
+        var registered = DateTimeOffset.FromUnixTimeMilliseconds(1704000000123);
+        status.ShouldBe(new JobStatus(status.Now, Monday, Attempts: 2, Monday, Monday.AddSeconds(1.5)) { Registered = registered });
+        (await Job.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.AlreadyCompleted);
+        (await Job.RunOnceAsync(Tuesday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
+
+        (await _server.CliAsync("HMGET", Record, "version", "started", "attempts", "completed", "since")).Texts.ShouldBe(
+            ["2", "1704160800", "1", "1704160800", "1704000000123"]);
+    }
+
+    [Fact]
+    public async Task An_attempt_after_a_rollback_is_not_taken_for_one_of_the_last_scheduler()
+    {
+        await Job.RecordSchedulerAsync(Monday).AsTask().WithPatience();
+        await Job.RunOnceAsync(Monday, Succeed).WithPatience();
+
+        await CompleteAsVersion1Async("1704160800");
+
+        var status = await Job.GetStatusAsync().WithPatience();
+        (status.LastCompleted, status.StartedBy, status.Scheduler).ShouldBe((Tuesday, null, Shop));
+    }
+
+    [Fact]
+    public async Task A_later_version_keeps_its_number_and_may_add_lines()
+    {
+        await _server.CliAsync("HMSET", Record, "version", "3", "scheduler", "Shop\n\n\nmore");
+
+        await Job.RunOnceAsync(Monday, Succeed).WithPatience();
+
+        (await Job.GetStatusAsync().WithPatience()).Scheduler.ShouldBe(Shop);
+        (await _server.CliAsync("HMGET", Record, "version")).Texts.ShouldBe(["3"]);
+    }
+
+    [Fact]
+    [NotOnGarnet]
+    public async Task A_call_whose_occurrence_another_application_has_taken_warns_whether_it_came_late_or_has_waited()
+    {
+        var billing = _locks.Job("report", new() { Scheduler = new("Billing") });
+        Task<JobOutcome> waiting = null!;
+        await Job.RunOnceAsync(Monday, async (_, _) =>
+        {
+            var before = await _server.ScriptsRunAsync();
+            waiting = OutsideOfTheFlow.RunAsync(() => billing.RunOnceAsync(Monday, Succeed, CancellationToken.None));
+            await Eventually.BecomesTrueAsync(async () => await _server.ScriptsRunAsync() > before, "the other application has read the record");
+        }).WithPatience();
+
+        (await waiting.WithPatience()).ShouldBe(JobOutcome.AlreadyCompleted);
+        await billing.RunOnceAsync(Monday, Succeed).WithPatience();
+        await Job.RunOnceAsync(Monday, Succeed).WithPatience();
+        await _locks.DisposeAsync();
+
+        _log.Count("has started a job of that name").ShouldBe(2);
+        _log.Count("Job 'report' of 'Billing' does not run for 2024-01-01 02:00:00Z, because 'Shop' has started").ShouldBe(2);
+    }
+
+    private static Task Succeed(JobRun run, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    // The command of complete.lua in 0.3.0.
+    private async Task CompleteAsVersion1Async(string occurrence) => await _server.CliAsync(
+        "HMSET", Record, "started", occurrence, "attempts", "2", "holder", "old/1", "token", "7", "completed", occurrence, "winner", "7", "success",
+        "1704074401500");
+}

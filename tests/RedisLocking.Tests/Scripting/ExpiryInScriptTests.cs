@@ -1,0 +1,59 @@
+using RedisLocking.Mutexes;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Scripting;
+
+/// <summary>Garnet lets a key expire between two commands of a script. Here the lock disappears before each command in turn.</summary>
+[Tier.Redis]
+public sealed class ExpiryInScriptTests(RedisServerFixture redis)
+{
+    private const string Holder = "v1/host/1/aaa/1", Caller = "v1/host/1/bbb/1", Ttl = "60000";
+
+    private readonly string _prefix = Providers.NewPrefix();
+
+    private string Lock => $"{_prefix}:{{order}}";
+
+    private string Counter => $"{_prefix}:token";
+
+    [Fact]
+    public Task Acquiring_leaves_no_broken_lock() => ExpireAtEachStepAsync(MutexScripts.All.Acquire.Text, [Counter, Lock], [Ttl, "2", Caller]);
+
+    [Fact]
+    public Task Asking_leaves_no_broken_lock() => ExpireAtEachStepAsync(
+        MutexScripts.All.Ask.Text, [Lock, $"{Lock}:queue", Counter], [Caller, Ttl, "1", "1", Ttl, $"{_prefix}:wake:", Ttl, "0"]);
+
+    [Fact]
+    public Task Pinning_leaves_no_broken_lock() => ExpireAtEachStepAsync(MutexScripts.Pin.Text, [Lock], [Holder, Ttl]);
+
+    private async Task ExpireAtEachStepAsync(string script, string[] keys, string[] arguments)
+    {
+        for (var step = 1; step <= 20; step++)
+        {
+            await redis.Server.CliAsync("DEL", $"{Lock}:queue");
+            await redis.Server.CliAsync("SET", Lock, Holder, "PX", Ttl);
+
+            await redis.Server.CliAsync(["EVAL", ExpiringBefore(step) + script, $"{keys.Length}", .. keys, .. arguments]);
+
+            if ((await redis.Server.CliAsync("GET", Lock)).Text is { } value)
+            {
+                value.TrimEnd('+').ShouldBeOneOf([Holder, Caller], $"Step {step}");
+                (await redis.Server.CliAsync("PTTL", Lock)).Number.ShouldBePositive($"Step {step}");
+            }
+        }
+    }
+
+    private string ExpiringBefore(int step) => $$"""
+        local server, steps = redis, 0
+        local function counted(run)
+          return function(...)
+            steps = steps + 1
+            if steps == {{step}} and server.call('GET', '{{Lock}}') == '{{Holder}}' then
+              server.call('DEL', '{{Lock}}')
+            end
+            return run(...)
+          end
+        end
+        local redis = setmetatable({ call = counted(server.call), pcall = counted(server.pcall) }, { __index = server })
+
+        """;
+}

@@ -1,0 +1,67 @@
+using static RedisLocking.TestSupport.Tests.Vendors.VendorRuleTests;
+
+namespace RedisLocking.TestSupport.Tests.Vendors;
+
+[Tier.System]
+public sealed class VendorRedisTests
+{
+    [Theory]
+    [InlineData("elasticache", "unknown command", "CONFIG", "GET", "maxmemory")]
+    [InlineData("azure-cache", "unknown command", "ACL", "WHOAMI")]
+    [InlineData("redis-cloud", "not allowed from script", "EVAL", "return redis.call('INFO')", "0")]
+    [InlineData("redis-cloud-sharded", "CROSSSLOT", "EVAL", "return 1", "2", "a", "b")]
+    [InlineData("memorystore", "unknown command", "CLIENT", "ID")]
+    [InlineData("dragonfly", "undeclared key", "EVAL", "return redis.call('GET', 'a')", "0")]
+    public async Task A_profile_refuses_what_its_servers_allow(string name, string error, params string[] command)
+    {
+        await using var vendor = await VendorRedis.StartAsync(VendorProfile.All.Single(profile => profile.Name == name));
+        await using var redis = await vendor.ConnectAsync();
+
+        await vendor.Primaries[0].CliAsync(command);
+        (await ErrorAsync(redis, command)).ShouldContain(error);
+    }
+
+    [Fact]
+    public async Task The_serverless_profile_shows_one_node_and_hides_its_shards()
+    {
+        await using var vendor = await VendorRedis.StartAsync(VendorProfile.ElastiCacheServerless);
+        await using var redis = await vendor.ConnectAsync();
+
+        (await redis.SendAsync("CLUSTER", "SLOTS")).Items.ShouldHaveSingleItem().Items[2].Items[1].Number.ShouldBe(vendor.Port);
+        (await redis.SendAsync("CLUSTER", "KEYSLOT", "x{a}{b}")).Number.ShouldBe(CommandKeys.SlotOf("x{a}{b}"));
+        (await ErrorAsync(redis, "EVAL", "return 1", "0")).ShouldContain("without any input keys");
+        (await ErrorAsync(redis, "EVAL", "return redis.call('TIME')", "1", "a")).ShouldContain("not allowed from script");
+        (await ErrorAsync(redis, "EVAL", "return redis.call('GET', 'b')", "1", "a")).ShouldContain("non local key");
+        (await ErrorAsync(redis, "WAIT", "0", "1")).ShouldContain("unknown command");
+    }
+
+    [Fact]
+    public async Task A_cluster_names_only_its_proxies()
+    {
+        await using var vendor = await VendorRedis.StartAsync(VendorProfile.RedisCloudCluster);
+        await using var redis = await vendor.ConnectAsync();
+
+        var nodes = (await redis.SendAsync("CLUSTER", "NODES")).Text!;
+
+        vendor.Proxies.Count.ShouldBe(3);
+        vendor.Proxies.ShouldAllBe(proxy => nodes.Contains(proxy.Endpoint));
+        (await ErrorAsync(redis, "GET", "a")).ShouldBe($"MOVED 15495 {vendor.Proxies[2].Endpoint}");
+    }
+
+    [Fact]
+    public async Task A_failover_keeps_the_data_and_leaves_open_connections_with_the_former_primary_and_a_restart_loses_the_data()
+    {
+        await using var vendor = await VendorRedis.StartAsync(VendorProfile.ElastiCache, withReplicas: true);
+        await using var before = await vendor.ConnectAsync();
+        await before.SendAsync("SET", "a", "1");
+
+        await vendor.FailOverAsync();
+        await using var after = await vendor.ConnectAsync();
+        (await ErrorAsync(before, "INCR", "a")).ShouldStartWith("READONLY");
+        (await after.SendAsync("INCR", "a")).Number.ShouldBe(2);
+
+        await vendor.RestartAsync();
+        await using var restarted = await vendor.ConnectAsync();
+        (await restarted.SendAsync("DBSIZE")).Number.ShouldBe(0);
+    }
+}

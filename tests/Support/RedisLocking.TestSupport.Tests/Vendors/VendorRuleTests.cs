@@ -1,0 +1,113 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace RedisLocking.TestSupport.Tests.Vendors;
+
+/// <summary>Each rule refuses what it must, and nothing else.</summary>
+[Tier.Redis, NotOnGarnet]
+public sealed class VendorRuleTests
+{
+    [Fact]
+    public async Task A_refused_command_is_unknown_outside_and_inside_of_scripts_and_aborts_a_transaction()
+    {
+        await using var vendor = await VendorRedis.StartAsync(VendorRule.Refuse("APPEND", "CLIENT ID"));
+        await using var redis = await vendor.ConnectAsync();
+
+        (await ErrorAsync(redis, "append", "a", "b")).ShouldBe("ERR unknown command 'APPEND'");
+        (await ErrorAsync(redis, "CLIENT", "id")).ShouldBe("ERR unknown subcommand 'ID'");
+        (await ErrorAsync(redis, "EVAL", "return redis.call('append', 'a', 'b')", "0")).ShouldContain("Unknown Redis command");
+        (await redis.SendAsync("CLIENT", "SETNAME", "me")).Text.ShouldBe("OK");
+
+        await redis.SendAsync("MULTI");
+        await ErrorAsync(redis, "APPEND", "a", "b");
+        (await ErrorAsync(redis, "EXEC")).ShouldStartWith("EXECABORT");
+    }
+
+    [Fact]
+    public async Task A_command_that_is_refused_in_scripts_is_raised_by_call_and_returned_by_pcall()
+    {
+        await using var vendor = await VendorRedis.StartAsync(VendorRule.RefuseInScripts("TIME"));
+        await using var redis = await vendor.ConnectAsync();
+
+        (await ErrorAsync(redis, "EVAL", "redis.call('time') return 1", "0")).ShouldContain("not allowed from script");
+        (await redis.SendAsync("EVAL", "return { redis.pcall('TIME').err }", "0")).Texts.ShouldBe(["ERR This Redis command is not allowed from script"]);
+        (await redis.SendAsync("EVAL", "local call = redis.call return { tostring(pcall(call, 'TIME')), call('ECHO', 'on') }", "0")).Texts.ShouldBe(["false", "on"]);
+        (await redis.SendAsync("TIME")).Items.Count.ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData("-- a comment\nlocal a = 1\nreturn redis.call('HGET', 'text', 'field')")]
+    [InlineData("local call = redis.call\n\ncall('HGET', 'text', 'field')")]
+    [InlineData("\n\nreturn nothing.field")]
+    public async Task A_wrapped_script_has_its_own_hash_and_line_numbers(string script)
+    {
+#pragma warning disable CA5350 // Redis names cached scripts by their SHA-1.
+        var hash = Convert.ToHexStringLower(SHA1.HashData(Encoding.UTF8.GetBytes(script)));
+#pragma warning restore CA5350
+        await using var vendor = await VendorRedis.StartAsync(VendorRule.RefuseInScripts("TIME"));
+        await using var redis = await vendor.ConnectAsync();
+        await redis.SendAsync("SET", "text", "é");
+
+        (await ErrorAsync(redis, "EVALSHA", hash, "0")).ShouldStartWith("NOSCRIPT");
+        (await redis.SendAsync("SCRIPT", "LOAD", script)).Text.ShouldBe(hash);
+        (await redis.SendAsync("SCRIPT", "EXISTS", hash)).Texts.ShouldBe(["1"]);
+        (await ErrorAsync(redis, "EVALSHA", hash, "0")).ShouldMatch($"{hash}.*user_script:3");
+        (await redis.SendAsync("GET", "text")).Text.ShouldBe("é");
+    }
+
+    [Fact]
+    public async Task Scripts_and_transactions_stay_in_one_slot()
+    {
+        await using var vendor = await VendorRedis.StartAsync(VendorRule.OneSlotForEachCall);
+        await using var redis = await vendor.ConnectAsync();
+
+        (await ErrorAsync(redis, "EVAL", "return 1", "2", "a", "b")).ShouldStartWith("CROSSSLOT");
+        (await ErrorAsync(redis, "RENAME", "a", "b")).ShouldStartWith("CROSSSLOT");
+        (await redis.SendAsync("EXISTS", "a", "b")).Number.ShouldBe(0);
+
+        await redis.SendAsync("WATCH", "a");
+        await redis.SendAsync("MULTI");
+        await redis.SendAsync("SET", "x{a}", "1");
+        (await ErrorAsync(redis, "DEL", "b")).ShouldStartWith("CROSSSLOT");
+        (await ErrorAsync(redis, "EXEC")).ShouldStartWith("EXECABORT");
+
+        await redis.SendAsync("MULTI");
+        await redis.SendAsync("SET", "b", "1");
+        (await redis.SendAsync("EXEC")).Texts.ShouldBe(["OK"]);
+    }
+
+    [Fact]
+    public async Task A_script_sees_one_shard_and_a_plain_scan_sees_all()
+    {
+        var sameSlot = Enumerable.Range(0, int.MaxValue).Select(number => $"key:{number}").First(key => CommandKeys.SlotOf(key) == CommandKeys.SlotOf("a"));
+        await using var vendor = await VendorRedis.StartAsync(VendorRule.OtherSlotsAreMissingInScripts);
+        await using var redis = await vendor.ConnectAsync();
+        await redis.SendAsync("MSET", "a", "1", "x{a}", "2", sameSlot, "3", "b", "4");
+
+        (await redis.SendAsync("EVAL", "return redis.call('MGET', 'x{a}', ARGV[1], 'b')", "1", "a", sameSlot)).Texts.ShouldBe(["2", "3", null]);
+        (await redis.SendAsync("EVAL", "return redis.call('SCAN', 0)[2]", "1", "a")).Texts.ShouldBe(["a", "x{a}", sameSlot], ignoreOrder: true);
+        (await redis.SendAsync("EVAL", "return redis.call('KEYS', '*')", "0")).Texts.ShouldBeEmpty();
+        (await redis.SendAsync("SCAN", "0")).Items[1].Items.Count.ShouldBe(4);
+
+        await redis.SendAsync("EVAL", "redis.call('SET', 'b', 'changed')", "1", "a");
+        (await redis.SendAsync("GET", "b")).Text.ShouldBe("4");
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("--!df flags=allow-undeclared-keys\n", true)]
+    [InlineData("\n --!df flags=disable-atomicity,allow-undeclared-keys\n", true)]
+    [InlineData("-- a comment\n--!df flags=allow-undeclared-keys\n", false)]
+    public async Task An_undeclared_key_needs_the_flag_at_the_start_of_the_script(string start, bool isAllowed)
+    {
+        await using var vendor = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
+        await using var redis = await vendor.ConnectAsync();
+
+        var errors = await redis.SendAsync("EVAL", start + "return { redis.pcall('MGET', 'a').err or 'none', redis.pcall('MGET', 'a', 'b').err or 'none' }", "1", "a");
+
+        errors.Texts.ShouldBe(["none", isAllowed ? "none" : "ERR script tried accessing undeclared key, key: b"]);
+    }
+
+    internal static async Task<string> ErrorAsync(RespConnection redis, params string[] command) =>
+        (await Should.ThrowAsync<RedisErrorException>(() => redis.SendAsync(command))).Message;
+}

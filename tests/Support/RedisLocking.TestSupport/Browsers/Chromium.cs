@@ -1,0 +1,43 @@
+using Microsoft.Playwright;
+
+namespace RedisLocking.TestSupport;
+
+/// <summary>
+/// The Chromium of this machine; Playwright's own is not downloaded. Compiled into the projects that use Playwright, because
+/// its driver of some hundred megabytes would otherwise lie beside all tests.
+/// </summary>
+internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncDisposable
+{
+    // The headless shell comes first, because the whole browser needs several times its CPU time for each new profile.
+    private static readonly string[] Names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
+
+    public IBrowser Browser => browser;
+
+    public static async Task<Chromium> StartAsync()
+    {
+        var playwright = await Playwright.CreateAsync();
+        return new(playwright, await LaunchAsync(playwright));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await browser.DisposeAsync();
+        playwright.Dispose();
+    }
+
+    public static Task<IBrowser> LaunchAsync(IPlaywright playwright) => playwright.Chromium.LaunchAsync(new()
+    {
+        ExecutablePath = Find(),
+        Args = Environment.IsPrivilegedProcess ? ["--no-sandbox", "--disable-dev-shm-usage"] : ["--disable-dev-shm-usage"], // Its sandbox refuses to start as root.
+        Timeout = 120_000,
+    });
+
+    private static string Find() =>
+        Names.SelectMany(name => (Environment.GetEnvironmentVariable("PATH") ?? "")
+                .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+                .Select(folder => Path.Combine(folder, name)))
+            .FirstOrDefault(File.Exists)
+        ?? throw new InvalidOperationException(
+            "Pages are tested in a real browser, and neither chromium nor google-chrome was found in PATH. Install it: " +
+            "'apt-get install chromium-headless-shell' on Debian; or run 'tests/run.sh install'.");
+}

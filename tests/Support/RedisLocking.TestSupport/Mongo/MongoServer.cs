@@ -1,0 +1,96 @@
+using MongoDB.Bson;
+using MongoDB.Driver;
+
+namespace RedisLocking.TestSupport;
+
+/// <summary>A private MongoDB on a loopback port, with data that is deleted with it.</summary>
+/// <remarks>The projects that use it compile this file, so that the other tests do not get MongoDB's driver.</remarks>
+internal sealed class MongoServer : IAsyncDisposable
+{
+    private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(120);
+
+    private readonly string _program = FindProgram();
+    private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-mongo-").FullName;
+    private ServerProcess? _process;
+
+    private MongoServer()
+    {
+    }
+
+    public int Port { get; } = LoopbackPort.Pick();
+
+    public string ConnectionString => $"mongodb://127.0.0.1:{Port}/?directConnection=true";
+
+    /// <summary>Starts a server without transactions.</summary>
+    public static Task<MongoServer> StartStandaloneAsync() => StartAsync(static server => server.ListenAsync([]));
+
+    /// <summary>Starts a replica set of one member, which is its primary when this returns.</summary>
+    /// <param name="checksUsers">Whether clients need a user. The first one can be created without.</param>
+    public static Task<MongoServer> StartReplicaSetAsync(bool checksUsers = false) => StartAsync(async server =>
+    {
+        await server.ListenAsync(["--replSet", "tests", .. checksUsers ? ["--keyFile", server.WriteKeyFile()] : Array.Empty<string>()]);
+        await server.InitiateAsync();
+    });
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_process is not null)
+            await _process.DisposeAsync();
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    private static async Task<MongoServer> StartAsync(Func<MongoServer, Task> start)
+    {
+        var server = new MongoServer();
+        try
+        {
+            await start(server);
+            return server;
+        }
+        catch
+        {
+            await server.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static string FindProgram() =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+            .Select(folder => Path.Combine(folder, "mongod")).FirstOrDefault(File.Exists)
+        ?? throw new InvalidOperationException("These tests run against a real MongoDB, and the program mongod is not on the PATH. Run 'tests/run.sh install databases'.");
+
+    private async Task ListenAsync(string[] options)
+    {
+        var process = _process = ServerProcess.Start(
+            _directory,
+            [
+                _program, "--dbpath", ".", "--bind_ip", "127.0.0.1", "--port", $"{Port}", "--nounixsocket", "--wiredTigerCacheSizeGB", "0.25",
+                "--setParameter", "diagnosticDataCollectionEnabled=false", "--setParameter", "ttlMonitorSleepSecs=1",
+
+                // A test must fail if only this limit ends the transaction of a paused holder.
+                "--setParameter", "transactionLifetimeLimitSeconds=3600",
+                .. options,
+            ]);
+        await Eventually.BecomesTrueAsync(() => process.HasExited || process.Log.Contains("Waiting for connections", StringComparison.Ordinal), "MongoDB listens", StartDeadline);
+        if (process.HasExited)
+            throw new InvalidOperationException($"MongoDB ended while it started; its log:{Environment.NewLine}{process.Log}");
+    }
+
+    private async Task InitiateAsync()
+    {
+        using var client = new MongoClient($"{ConnectionString}&appName=initiate");
+        var admin = client.GetDatabase("admin");
+        await admin.RunCommandAsync<BsonDocument>(
+            $$"""{ replSetInitiate: { _id: "tests", writeConcernMajorityJournalDefault: false, members: [{ _id: 0, host: "127.0.0.1:{{Port}}" }] } }""");
+        await Eventually.BecomesTrueAsync(async () => (await admin.RunCommandAsync<BsonDocument>("{ hello: 1 }"))["isWritablePrimary"].AsBoolean, "MongoDB is a primary", StartDeadline);
+    }
+
+    private string WriteKeyFile()
+    {
+        var file = Path.Combine(_directory, "members.key");
+        File.WriteAllText(file, Guid.NewGuid().ToString("N"));
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(file, UnixFileMode.UserRead);
+        return file;
+    }
+}

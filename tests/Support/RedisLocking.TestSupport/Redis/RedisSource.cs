@@ -1,0 +1,67 @@
+using DotNet.Testcontainers.Builders;
+using Xunit;
+
+namespace RedisLocking.TestSupport;
+
+/// <summary>
+/// Where the servers of the tests come from: the program redis-server, else Docker, else Garnet. The variable <c>REDIS_TEST_SOURCE</c> chooses
+/// one of them, and <c>REDIS_TEST_IMAGE</c> names the image for Docker.
+/// </summary>
+internal static class RedisSource
+{
+    private const string Program = "redis-server", Docker = "docker", Garnet = "garnet";
+
+    // A shell without /usr/local/bin or Homebrew's folder in PATH is common among editors and CI agents.
+    private static readonly string[] UsualFolders = ["/usr/bin", "/usr/local/bin", "/opt/homebrew/bin"];
+
+    private static readonly Lazy<Task<string>> Chosen = new(ChooseAsync);
+
+    private static string? NamedImage => Variable("REDIS_TEST_IMAGE");
+
+    private static string Image => NamedImage ?? "redis:7.0";
+
+    /// <summary>Fails a test that has not declared a server, and skips one for which this machine has none.</summary>
+    public static async Task CheckAsync(RedisServerOptions options)
+    {
+        RunningTest.Needs(TestTier.Redis, "uses a Redis");
+        var isPlain = options is { Password: null, AppendOnly: false, ExtraArguments: [], SentinelConfiguration: null };
+        if (await Chosen.Value == Garnet && (RunningTest.IsNotForGarnet || !isPlain))
+            Assert.Skip("Garnet lacks what this test uses. Install redis-server ('apt-get install redis-server', 'brew install redis'), or start Docker.");
+    }
+
+    public static async Task<IServerRun> StartAsync(int port, string directory, IReadOnlyList<string> arguments) => await Chosen.Value switch
+    {
+        Program => ServerProcess.StartRedis(directory, [FindProgram() ?? throw new InvalidOperationException($"PATH has no {Program}."), .. arguments]),
+        Docker when RunningTest.IsAtLeast(TestTier.System) => await RedisContainer.StartOnHostNetworkAsync(Image, directory, arguments),
+        Docker => await RedisContainer.StartAsync(Image, port, arguments),
+        _ => GarnetProcess.Start(port),
+    };
+
+    private static async Task<string> ChooseAsync() => Variable("REDIS_TEST_SOURCE") switch
+    {
+        (Program or Docker or Garnet) and var named => named,
+        { } other => throw new InvalidOperationException($"REDIS_TEST_SOURCE is '{other}'; it must be {Program}, {Docker} or {Garnet}."),
+        _ when NamedImage is not null => Docker,
+        _ when FindProgram() is not null => Program,
+        _ => await DockerWorksAsync() ? Docker : Garnet,
+    };
+
+    private static string? FindProgram() => (Variable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+        .Concat(UsualFolders).Select(folder => Path.Combine(folder, Program)).FirstOrDefault(File.Exists);
+
+    // A daemon may also be there and run only containers for Windows, or be unable to pull the image.
+    private static async Task<bool> DockerWorksAsync()
+    {
+        try
+        {
+            await using var trial = await RedisContainer.StartAsync(Image, LoopbackPort.Pick(), []);
+            return true;
+        }
+        catch (Exception unusable) when (unusable is DockerUnavailableException or global::Docker.DotNet.DockerApiException or HttpRequestException)
+        {
+            return false;
+        }
+    }
+
+    private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+}

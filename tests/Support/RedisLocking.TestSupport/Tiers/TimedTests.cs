@@ -1,0 +1,41 @@
+using System.Runtime.CompilerServices;
+using Xunit;
+using Xunit.Sdk;
+using Xunit.v3;
+
+namespace RedisLocking.TestSupport.Tiers;
+
+/// <summary>A fact of a contract that lets time pass. In memory that moves a clock. On Redis it takes real time, so there its tier is System.</summary>
+[XunitTestCaseDiscoverer(typeof(Discoverer))]
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class TimedFactAttribute([CallerFilePath] string? sourceFilePath = null, [CallerLineNumber] int sourceLineNumber = -1)
+    : FactAttribute(sourceFilePath, sourceLineNumber)
+{
+    public sealed class Discoverer() : TimedDiscoverer(new FactDiscoverer());
+}
+
+/// <summary>The same as <see cref="TimedFactAttribute"/>, for a theory.</summary>
+[XunitTestCaseDiscoverer(typeof(Discoverer))]
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class TimedTheoryAttribute([CallerFilePath] string? sourceFilePath = null, [CallerLineNumber] int sourceLineNumber = -1)
+    : TheoryAttribute(sourceFilePath, sourceLineNumber)
+{
+    public sealed class Discoverer() : TimedDiscoverer(new TheoryDiscoverer());
+}
+
+/// <summary>Raises the cases of the tier Redis to System.</summary>
+public abstract class TimedDiscoverer(IXunitTestCaseDiscoverer inner) : IXunitTestCaseDiscoverer
+{
+    public async ValueTask<IReadOnlyCollection<IXunitTestCase>> Discover(
+        ITestFrameworkDiscoveryOptions discoveryOptions, IXunitTestMethod testMethod, IFactAttribute factAttribute)
+    {
+        var cases = await inner.Discover(discoveryOptions, testMethod, factAttribute);
+        foreach (var one in cases.OfType<XunitTestCase>())
+        {
+            if (one.Traits.TryGetValue(TierAttribute.Trait, out var tiers) && tiers.Contains(nameof(TestTier.Redis)))
+                tiers.Add(nameof(TestTier.System));
+        }
+
+        return cases;
+    }
+}

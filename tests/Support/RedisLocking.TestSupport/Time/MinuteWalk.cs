@@ -1,0 +1,92 @@
+namespace RedisLocking.TestSupport;
+
+/// <summary>A cron expression, and the same as a plain condition.</summary>
+/// <param name="Expression">The expression.</param>
+/// <param name="IsInterval">Whether it is also due in the second pass of an hour that the clocks repeat.</param>
+/// <param name="MatchesTime">Gets the hour and the minute.</param>
+/// <param name="MatchesDay">Null for every day.</param>
+public sealed record PlainSchedule(string Expression, bool IsInterval, Func<int, int, bool> MatchesTime, Func<DateTime, bool>? MatchesDay = null);
+
+/// <summary>The oracle for schedules: it looks at the clock on the wall in each minute of 2027 and 2028.</summary>
+public sealed class MinuteWalk
+{
+    private const int MinutesOfDay = 24 * 60, Days = 731;
+
+    // The offset of each minute, in minutes.
+    private readonly int[] _offsets = new int[Days * MinutesOfDay];
+
+    private MinuteWalk(TimeZoneInfo zone, int[] hourly)
+    {
+        Zone = zone;
+        for (var minute = 0; minute < _offsets.Length; minute++)
+            _offsets[minute] = hourly[minute / 60] == hourly[(minute / 60) + 1] ? hourly[minute / 60] : OffsetAt(zone, minute);
+        Changes = [.. Enumerable.Range(1, _offsets.Length - 1).Where(minute => _offsets[minute] != _offsets[minute - 1])
+            .Select(minute => Start.AddMinutes(minute))];
+    }
+
+    public static DateTimeOffset Start { get; } = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    public static DateTimeOffset End { get; } = Start.AddDays(Days).AddMinutes(-1);
+
+    /// <summary>Clocks change between 22:00 and 04:00, by 30 minutes to 2 hours, and mostly on a Sunday.</summary>
+    public static IReadOnlyList<PlainSchedule> Schedules { get; } =
+    [
+        new("0 * * * *", IsInterval: true, (_, minute) => minute == 0),
+        new("*/15 0-3 * * *", IsInterval: true, (hour, minute) => hour <= 3 && minute % 15 == 0),
+        new("20 */2 * * *", IsInterval: true, (hour, minute) => hour % 2 == 0 && minute == 20),
+        new("@daily", IsInterval: false, (hour, minute) => (hour, minute) is (0, 0)),
+        new("30 0 * * *", IsInterval: false, (hour, minute) => (hour, minute) is (0, 30)),
+        new("30 1 * * *", IsInterval: false, (hour, minute) => (hour, minute) is (1, 30)),
+        new("0 2 * * *", IsInterval: false, (hour, minute) => (hour, minute) is (2, 0)),
+        new("15,50 2,3 * * *", IsInterval: false, (hour, minute) => (hour, minute) is (2 or 3, 15 or 50)),
+        new("59 23 * * *", IsInterval: false, (hour, minute) => (hour, minute) is (23, 59)),
+        new("45 1,2 * * SUN", IsInterval: false, (hour, minute) => (hour, minute) is (1 or 2, 45), day => day.DayOfWeek == DayOfWeek.Sunday),
+        new("30 2 L * *", IsInterval: false, (hour, minute) => (hour, minute) is (2, 30), day => day.AddDays(1).Day == 1),
+        new("30 1 28 3 *", IsInterval: false, (hour, minute) => (hour, minute) is (1, 30), day => (day.Month, day.Day) is (3, 28)),
+    ];
+
+    public TimeZoneInfo Zone { get; }
+
+    /// <summary>The moments at which the clocks change.</summary>
+    public IReadOnlyList<DateTimeOffset> Changes { get; }
+
+    /// <summary>A walk for each zone of the machine, but only one for zones whose clocks agree in each hour of the two years.</summary>
+    public static IEnumerable<MinuteWalk> OfAllZones()
+    {
+        var seen = new HashSet<string>();
+        foreach (var zone in TimeZoneInfo.GetSystemTimeZones())
+        {
+            int[] hourly = [.. Enumerable.Range(0, (Days * 24) + 1).Select(hour => OffsetAt(zone, hour * 60))];
+            var changes = Enumerable.Range(0, hourly.Length).Where(hour => hour == 0 || hourly[hour] != hourly[hour - 1]);
+
+            // Ireland has the clocks of Britain, but calls its winter the exception.
+            if (seen.Add($"{zone.BaseUtcOffset} {zone.IsDaylightSavingTime(Start)} {string.Join(' ', changes.Select(hour => (hour, hourly[hour])))}"))
+                yield return new MinuteWalk(zone, hourly);
+        }
+    }
+
+    /// <summary>The occurrences after <see cref="Start"/> and up to <see cref="End"/>.</summary>
+    public IReadOnlyList<DateTimeOffset> Find(PlainSchedule schedule)
+    {
+        ArgumentNullException.ThrowIfNull(schedule);
+        bool[] times = [.. Enumerable.Range(0, MinutesOfDay).Select(minute => schedule.MatchesTime(minute / 60, minute % 60))];
+        var (found, latestShown) = (new List<DateTimeOffset>(), _offsets[0]);
+        for (var minute = 1; minute < _offsets.Length; minute++)
+        {
+            var shown = minute + _offsets[minute];
+            var isDue = shown <= latestShown && schedule.IsInterval && Matches(shown);
+
+            // More than one step if the clocks have jumped forward.
+            while (latestShown < shown)
+                isDue |= Matches(++latestShown);
+            if (isDue)
+                found.Add(Start.AddMinutes(minute));
+        }
+
+        return found;
+
+        bool Matches(int shown) => times[(shown + MinutesOfDay) % MinutesOfDay] && (schedule.MatchesDay?.Invoke(Start.DateTime.AddMinutes(shown)) ?? true);
+    }
+
+    private static int OffsetAt(TimeZoneInfo zone, int minute) => (int)zone.GetUtcOffset(Start.AddMinutes(minute)).TotalMinutes;
+}

@@ -1,0 +1,241 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace RedisLocking.TestSupport;
+
+/// <summary>A Cluster whose primaries share the slots evenly. By default there are three, with a replica each.</summary>
+public sealed class RedisCluster : IAsyncDisposable
+{
+    /// <summary>How many slots a cluster has.</summary>
+    public const int Slots = 16_384;
+
+    private static readonly TimeSpan Generous = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan BetweenElections = TimeSpan.FromSeconds(10);
+
+    // The nodes are quick only while a test waits for them, so that a busy machine does not look like a failure.
+    private static readonly TimeSpan Quick = TimeSpan.FromSeconds(2), Patient = TimeSpan.FromMinutes(1);
+
+    private readonly List<RedisServer> _nodes = [];
+    private readonly Dictionary<RedisServer, string> _ids = [];
+    private readonly int _primaries;
+    private TimeSpan _nodeTimeout;
+
+    private RedisCluster(int primaries, TimeSpan nodeTimeout) => (_primaries, _nodeTimeout) = (primaries, nodeTimeout);
+
+    /// <summary>All nodes, those that were primaries at first before their replicas.</summary>
+    public IReadOnlyList<RedisServer> Nodes => _nodes;
+
+    /// <summary>All of them in StackExchange.Redis's notation, so that a client finds the cluster whichever of them is down.</summary>
+    public string ConnectionString => string.Join(',', _nodes.Select(node => node.Endpoint));
+
+    /// <summary>Starts all of them; when this returns, every node says that the cluster is well and every replica follows.</summary>
+    /// <exception cref="TimeoutException">They did not come together.</exception>
+    public static async Task<RedisCluster> StartAsync()
+    {
+        var cluster = await StartFailingOverAsync();
+        await cluster.SetNodeTimeoutAsync(Patient);
+        return cluster;
+    }
+
+    /// <summary>The same, but the nodes replace a primary that is silent for two seconds. On a busy machine, that can be any.</summary>
+    public static Task<RedisCluster> StartFailingOverAsync() => StartAsync(primaries: 3, withReplicas: true, nodeTimeout: Quick);
+
+    /// <inheritdoc cref="StartAsync()"/>
+    /// <param name="primaries">How many primaries share the slots.</param>
+    /// <param name="withReplicas">Whether each has a replica.</param>
+    /// <param name="nodeTimeout">How long a node may be silent before the others replace it.</param>
+    public static async Task<RedisCluster> StartAsync(int primaries, bool withReplicas, TimeSpan nodeTimeout)
+    {
+        RunningTest.Needs(TestTier.System, "uses a Cluster");
+        var cluster = new RedisCluster(primaries, nodeTimeout);
+        try
+        {
+            for (var node = 0; node < (withReplicas ? 2 * primaries : primaries); node++)
+                await cluster.StartNodeAsync(nodeTimeout);
+            await cluster.MeetAsync();
+            await cluster.ShareSlotsAsync();
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Returns when every node that runs says that all slots are served.</summary>
+    public Task UntilWellAsync() => EachAsync("every node says that the cluster is well", async node =>
+    {
+        var info = RedisInfo.Fields(await node.CliAsync("CLUSTER", "INFO"));
+        return info["cluster_state"] == "ok" && info["cluster_slots_assigned"] == Text(Slots) && info["cluster_size"] == Text(_primaries);
+    });
+
+    /// <summary>The slot in which a key stands.</summary>
+    public async Task<int> SlotOfAsync(string key) => (int)(await Running().CliAsync("CLUSTER", "KEYSLOT", key)).Number;
+
+    /// <summary>The node that serves a slot, as the nodes that run see it.</summary>
+    public async Task<RedisServer> PrimaryOfAsync(int slot)
+    {
+        var ranges = await Running().CliAsync("CLUSTER", "SLOTS");
+        var range = ranges.Items.Single(one => one.Items[0].Number <= slot && slot <= one.Items[1].Number);
+        return _nodes.Single(node => node.Port == range.Items[2].Items[1].Number);
+    }
+
+    /// <summary>The replica that follows a primary.</summary>
+    public async Task<RedisServer> ReplicaOfAsync(RedisServer primary)
+    {
+        // After a failover, a primary learns of its new replica only by gossip.
+        RedisReply replicas = null!;
+        await Eventually.BecomesTrueAsync(async () => (replicas = await primary.CliAsync("CLUSTER", "REPLICAS", _ids[primary])).Items.Count > 0, "a primary knows its replica");
+        var id = replicas.Texts.Single()!.Split(' ')[0];
+        return _nodes.Single(node => _ids[node] == id);
+    }
+
+    /// <summary>Has a replica take its primary's place in agreement with it, so that no write is lost. Returns the new primary.</summary>
+    public async Task<RedisServer> SwitchOverAsync(RedisServer primary)
+    {
+        var replica = await ReplicaOfAsync(primary);
+
+        // Redis gives up the request after 5 s, for example if the voters have not yet heard of the replica.
+        Stopwatch? sinceRequest = null;
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                if (await replica.IsAsync("master"))
+                    return true;
+                if (sinceRequest is null || sinceRequest.Elapsed > BetweenElections)
+                {
+                    sinceRequest = Stopwatch.StartNew();
+                    await replica.CliAsync("CLUSTER", "FAILOVER");
+                }
+
+                return false;
+            },
+            "a replica took the place of its primary", Generous);
+        await PromotedAsync(replica);
+        return replica;
+    }
+
+    /// <summary>Kills a primary and returns its replica when that has its slots. Writes that it had not received are lost.</summary>
+    /// <param name="primary">The primary.</param>
+    /// <param name="atOnce">Whether the replica takes over without waiting for the other nodes to notice the failure.</param>
+    public async Task<RedisServer> FailoverAsync(RedisServer primary, bool atOnce = false)
+    {
+        var replica = await ReplicaOfAsync(primary);
+        var usual = _nodeTimeout;
+        await primary.KillAsync();
+        await (atOnce ? replica.CliAsync("CLUSTER", "FAILOVER", "TAKEOVER") : SetNodeTimeoutAsync(Quick));
+        await PromotedAsync(replica);
+        await SetNodeTimeoutAsync(usual);
+        return replica;
+    }
+
+    /// <summary>Moves a slot and the keys in it to another primary.</summary>
+    public async Task MigrateSlotAsync(int slot, RedisServer to)
+    {
+        var migration = await BeginMigrationAsync(slot, to);
+        await migration.MoveKeysAsync();
+        await migration.FinishAsync();
+    }
+
+    /// <summary>Opens a slot for its move and moves nothing yet: until it is finished, clients meet ASK for keys that are not there any more.</summary>
+    public async Task<SlotMigration> BeginMigrationAsync(int slot, RedisServer to)
+    {
+        var from = await PrimaryOfAsync(slot);
+        await to.CliAsync("CLUSTER", "SETSLOT", Text(slot), "IMPORTING", _ids[from]);
+        await from.CliAsync("CLUSTER", "SETSLOT", Text(slot), "MIGRATING", _ids[to]);
+        return new SlotMigration(slot, from, to, _ids[to]);
+    }
+
+    /// <summary>How often the nodes have answered TRYAGAIN.</summary>
+    public async Task<long> CountTryAgainAsync()
+    {
+        const string Counted = "errorstat_TRYAGAIN:count=";
+        var said = 0L;
+        foreach (var node in _nodes)
+        {
+            var line = (await node.CliAsync("INFO", "errorstats")).Text!.Split("\r\n").FirstOrDefault(line => line.StartsWith(Counted, StringComparison.Ordinal));
+            said += line is null ? 0 : long.Parse(line[Counted.Length..], CultureInfo.InvariantCulture);
+        }
+
+        return said;
+    }
+
+    /// <summary>Stops all of them.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var node in _nodes)
+            await node.DisposeAsync();
+    }
+
+    private async Task StartNodeAsync(TimeSpan timeout)
+    {
+        var node = await RedisServer.StartAsync(new RedisServerOptions
+        {
+            ExtraArguments =
+            [
+                "--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-node-timeout", Text((int)timeout.TotalMilliseconds), "--cluster-announce-ip", "127.0.0.1",
+                "--cluster-require-full-coverage", "no", "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1",
+            ],
+        });
+        _nodes.Add(node);
+        _ids.Add(node, (await node.CliAsync("CLUSTER", "MYID")).Text!);
+    }
+
+    private async Task SetNodeTimeoutAsync(TimeSpan timeout)
+    {
+        if (timeout == _nodeTimeout)
+            return;
+        _nodeTimeout = timeout;
+        foreach (var node in _nodes.Where(node => node.IsRunning))
+            await node.CliAsync("CONFIG", "SET", "cluster-node-timeout", Text((int)timeout.TotalMilliseconds));
+    }
+
+    private async Task MeetAsync()
+    {
+        foreach (var (number, node) in _nodes.Index())
+            await node.CliAsync("CLUSTER", "SET-CONFIG-EPOCH", Text(number + 1));
+        foreach (var node in _nodes.Skip(1))
+            await _nodes[0].CliAsync("CLUSTER", "MEET", "127.0.0.1", Text(node.Port));
+        await EachAsync("a node knows all the others", async node =>
+        {
+            var known = (await node.CliAsync("CLUSTER", "NODES")).Text!;
+            return _ids.Values.All(known.Contains) && !known.Contains("handshake");
+        });
+    }
+
+    private async Task ShareSlotsAsync()
+    {
+        for (var number = 0; number < _primaries; number++)
+        {
+            var (first, end) = (number * Slots / _primaries, (number + 1) * Slots / _primaries);
+            await _nodes[number].CliAsync(["CLUSTER", "ADDSLOTS", .. Enumerable.Range(first, end - first).Select(Text)]);
+            if (_nodes.ElementAtOrDefault(number + _primaries) is { } replica)
+                await replica.CliAsync("CLUSTER", "REPLICATE", _ids[_nodes[number]]);
+        }
+
+        await UntilWellAsync();
+        foreach (var replica in _nodes.Skip(_primaries))
+            await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "a replica follows its primary", Generous);
+    }
+
+    private async Task PromotedAsync(RedisServer replica)
+    {
+        await Eventually.BecomesTrueAsync(() => replica.IsAsync("master"), "a replica was promoted", Generous);
+        await EachAsync("every node that runs knows the new primary", async node =>
+        {
+            var line = (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n').Single(one => one.StartsWith(_ids[replica], StringComparison.Ordinal));
+            return line.Contains("master") && RedisInfo.Fields(await node.CliAsync("CLUSTER", "INFO"))["cluster_state"] == "ok";
+        });
+    }
+
+    private async Task EachAsync(string expectation, Func<RedisServer, Task<bool>> holds)
+    {
+        foreach (var node in _nodes.Where(node => node.IsRunning))
+            await Eventually.BecomesTrueAsync(() => holds(node), expectation, Generous);
+    }
+
+    private RedisServer Running() => _nodes.First(node => node.IsRunning);
+
+    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,36 @@
+# shellcheck shell=bash
+# tests/run.sh ci [PART]...
+#
+# Runs what CI runs. A skip is a failure, except on other servers. With parts, it runs only these, as in: tests/run.sh ci dotnet-test Tests:least
+#
+#   Tier=Unit, Tier=Redis        the part dotnet-test, which calls "dotnet test" on the Release build
+#   Tier=System, Tier=Campaign   a part for each project that has such tests
+#   Category=Databases           the command databases
+#   Category=Alerts              the command alerts
+#   Category=Kubernetes          the command kubernetes
+#
+# It also runs all tests of the locks and of the versioned values on the least StackExchange.Redis, the tests of the packages on a fresh
+# clone, the models, the newest Redis and Valkey, the native file of the tool, the clients and the linters.
+
+export REDIS_TEST_SOURCE=redis-server
+unset REDIS_TEST_IMAGE
+# shellcheck disable=SC2034 # results.sh reads it.
+skips_fail=true
+
+if [ $# -gt 0 ]; then
+  run_command suite ci "$@"
+  return
+fi
+
+require ci
+run_command lint
+run_command suite ci
+
+# The short commands come last, because they use the build of the suite.
+[ "$(cat "${results:?}/build.status" 2>/dev/null)" = 0 ] || return 0
+run_command databases --no-build
+run_command servers features "${ci_servers[@]:?}" --no-build
+run_command native --no-build
+run_command clients --no-build
+run_command alerts --no-build
+run_command kubernetes --no-build

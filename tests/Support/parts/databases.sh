@@ -1,0 +1,50 @@
+# shellcheck shell=bash
+# tests/run.sh databases [DATABASE]... [--no-build] [-- OPTION...]
+#
+# Runs the tests with the trait Category=Databases, and the other tests of these databases:
+#
+# DATABASE  mongodb     the tests of RedisLocking.MongoDB, and the crash matrix
+#           mysql       the contracts of the SQL fence and of EF Core, and the crash matrix. The system tier runs them on MariaDB
+#           sqlserver   the contracts of the SQL fence on the server in SQLSERVER_CONNECTION_STRING, whose user may create databases
+#
+# The default is mongodb and mysql. The options after "--" go to xunit, as in: -- -method '*killed*'
+
+# One line for each run: the project, and the classes.
+runs_of() {
+  case $1 in
+    mongodb) printf '%s\n' 'MongoDB.Tests *' 'ExactlyOnce.Tests *Mongo*' ;;
+    mysql) printf '%s *MySql*\n' Fencing.Tests EntityFrameworkCore.Tests ExactlyOnce.Tests ;;
+    sqlserver) echo 'Fencing.Tests *SqlServer*' ;;
+  esac
+}
+
+databases=() builds=true
+# shellcheck disable=SC2034 # run_tests reads the options.
+while [ $# -gt 0 ]; do
+  case $1 in
+    mongodb | mysql | sqlserver) databases+=("$1") ;;
+    --no-build) builds=false ;;
+    --) options=("${@:2}") && break ;;
+    *) usage "'$1' is no database and no option." ;;
+  esac
+  shift
+done
+[ ${#databases[@]} -gt 0 ] || databases=(mongodb mysql)
+
+if is_among sqlserver "${databases[@]}" && [ -z "${SQLSERVER_CONNECTION_STRING:-}" ]; then
+  usage "Set SQLSERVER_CONNECTION_STRING to the connection string of your SQL Server."
+fi
+require "${databases[@]}"
+
+if $builds; then
+  read -ra projects < <(for database in "${databases[@]}"; do runs_of "$database"; done | cut -d ' ' -f 1 | sort -u | xargs)
+  build_projects "${projects[@]}"
+fi
+
+for database in "${databases[@]}"; do
+  path=$PATH
+  [ "$database" = sqlserver ] || path=$(conda_bin "$database"):$PATH
+  while read -r project classes; do
+    PATH=$path run_tests "$database, $project" "$project" net10.0 -class "$classes"
+  done < <(runs_of "$database")
+done

@@ -1,0 +1,89 @@
+# shellcheck shell=bash
+# The jobs that suite.sh queues. Each runs in a process of its own.
+
+# Builds a solution into $results/build.txt. The compiler stays for the next build, because it is quick once it is warm. It keeps the priority
+# that it starts with. The output goes to a file, because the compiler would keep a pipe open.
+build_solution() {
+  # The first generation of the heap is 64 MB, because the compiler allocates much that it soon drops.
+  DOTNET_GCgen0size=4000000 nice -n 19 dotnet build "$1" --configuration Release --nologo -v quiet -p:UseSharedCompilation=true -p:Precompile=true \
+    >"${results:?}/build.txt" 2>&1 </dev/null && return
+  cat "$results/build.txt"
+  record "the build" 0 1 0 "$(awk '!seen[$0]++' "$results/build.txt")"
+  return 1
+}
+
+# Frees the compiler's memory for the tests. Outside CI the compiler may be that of the user's editor.
+stop_compiler() {
+  [ "${suite:?}" != ci ] || dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1
+}
+
+elapsed() {
+  echo $(($(date +%s) - ${started:?}))
+}
+
+# How many test classes of a project run at a time. xunit's default is one for each core, and TestsMostlyWait makes it six.
+classes_at_once() {
+  case $1 in
+    Optimistic.Tests | Server.Tests | AspNetCore.Tests) printf '%s\n' -maxThreads 4 ;;
+    FaultTests | Cli.Tests | Migration.Tests) printf '%s\n' -maxThreads 3 ;;
+  esac
+}
+
+run_project() {
+  local part=$1 project=${1%:*} arguments
+  mapfile -t arguments < <(filter_of "$suite" "$part"; classes_at_once "$project")
+  case $part in
+    *:least) run_tests "$part" "$project" least-client "${arguments[@]}" ;;
+    *:clone) PACK_FRESH_CLONE=1 run_tests "$part" "$project" net10.0 "${arguments[@]}" ;;
+    *) run_tests "$part" "$project" net10.0 "${arguments[@]}" ;;
+  esac
+}
+
+# Prints the output when the part has ended, so that the lanes do not mix their lines.
+run_part() {
+  local began
+  began=$(elapsed)
+  {
+    case $1 in
+      dotnet-test) run_dotnet_test ;;
+      models) run_command models ;;
+      *) run_project "$1" ;;
+    esac
+    echo "$1: $(($(elapsed) - began)) s, from $began s"
+  } >"$results/$1.out" 2>&1 </dev/null
+  cat "$results/$1.out"
+}
+
+is_built() {
+  [ "$(cat "$results/build.status" 2>/dev/null)" = 0 ]
+}
+
+# "rest PART..." builds the solution and then runs the parts at a low priority. "later PART" waits for that build, and "now PART" does not.
+run_job() {
+  local part
+  case $1 in
+    rest)
+      build_solution RedisLocking.sln
+      echo $? >"$results/build.ended" && mv "$results/build.ended" "$results/build.status"
+      stop_compiler
+      printf '\nthe build: until %d s\n' "$(elapsed)"
+      is_built || return 0
+      for part in "${@:2}"; do niceness=19 run_part "$part"; done
+      ;;
+    later)
+      until [ -e "$results/build.status" ]; do sleep 1; done
+      is_built && run_part "$2"
+      ;;
+    now) run_part "$2" ;;
+  esac
+  return 0
+}
+
+# Runs the jobs of the standard input, so many at a time. xargs starts them, because a shell ignores signals in its background jobs.
+run_queue() {
+  # shellcheck disable=SC2016
+  xargs -r -P "$1" -L 1 bash -uo pipefail -c '
+    results=$1 suite=$2 started=$3 skips_fail=true
+    for file in commands results projects tiers needs jobs; do . "tests/Support/parts/$file.sh"; done
+    run_job "${@:4}"' job "$results" "$suite" "$started"
+}

@@ -1,0 +1,65 @@
+# shellcheck shell=bash
+# tests/run.sh kubernetes [PART]... [--no-build] [--only TEXT]
+#
+# Tests the chart where the system tier cannot:
+#
+# PART  scripts       shellcheck on the chart's scripts
+#       cluster       installs and upgrades on a real API server with its controllers. There is no kubelet, so no pod runs
+#       replication   runs the replicated Redis as processes, from the rendered scripts and settings, with the service in front of it
+#
+# The default is all three. --only runs the checks of the cluster whose names contain the text.
+# Everything listens on loopback addresses.
+
+. tests/System/kubernetes/cluster.sh
+. tests/System/kubernetes/checks.sh
+. tests/System/kubernetes/installs.sh
+. tests/System/kubernetes/upgrades.sh
+. tests/System/kubernetes/rollbacks.sh
+. tests/System/kubernetes/replication.sh
+
+check_scripts() {
+  check "The scripts of the chart pass shellcheck" \
+    shellcheck --external-sources --source-path=SCRIPTDIR "$chart"/files/replication/*.sh "$chart/files/refuse-replica-data.sh"
+  report scripts
+}
+
+check_cluster() {
+  start_cluster
+  unpack_releases
+  check_installs
+  check_upgrades
+  check_rollbacks
+  check_replication
+  report cluster
+  stop_cluster
+}
+
+check_processes() {
+  if $builds; then build_projects Chart.Tests; fi
+  CHART_TESTS_HELM=$(command -v helm) run_tests replication Chart.Tests net10.0 -trait Category=Kubernetes -maxThreads 5
+}
+
+parts=() builds=true only=''
+while [ $# -gt 0 ]; do
+  case $1 in
+    scripts | cluster | replication) parts+=("$1") ;;
+    --no-build) builds=false ;;
+    --only) only=${2:-} && shift ;;
+    *) usage "'$1' is no part and no option." ;;
+  esac
+  shift
+done
+[ ${#parts[@]} -gt 0 ] || parts=(scripts cluster replication)
+
+require "${parts[@]}"
+for tool in kubernetes-server kubernetes-client kubernetes-helm etcd; do PATH=$(conda_bin $tool):$PATH; done
+
+trap stop_cluster EXIT
+trap 'exit 130' INT TERM
+for part in "${parts[@]}"; do
+  case $part in
+    scripts) check_scripts ;;
+    cluster) check_cluster ;;
+    replication) check_processes ;;
+  esac
+done

@@ -1,0 +1,66 @@
+# shellcheck shell=bash
+# tests/run.sh list
+#
+# Prints each command and part, what it checks, its rough time on two cores, and the programs that are missing for it.
+
+# The time is without the build. That of a project is for all of its tiers, so one tier takes less.
+describe() {
+  case $1 in
+    system) echo '15 min|processes, topologies, databases, browser, chart, packages, the least client' ;;
+    campaign) echo '10 min|short campaigns of faults and volume, and the models' ;;
+    ci) echo '45 min|every tier, and the commands from databases to lint; this time includes the build' ;;
+    databases) echo '6 min|the fences and the crash matrix on MongoDB and MySQL' ;;
+    servers) echo '1 min|each feature on the newest Redis and Valkey; other suites and servers on request' ;;
+    native) echo '2 min|redislock as one native file' ;;
+    clients) echo '2 min|the clients for Python and TypeScript' ;;
+    alerts) echo '2 min|the alerts of the chart in a real Prometheus' ;;
+    kubernetes) echo '2 min|the chart on a real API server, and its replicated Redis' ;;
+    lint) echo '10 s|shellcheck on the scripts of the tests, actionlint on the workflow' ;;
+    faults) echo '60 min|a long fault campaign over all topologies' ;;
+    simulate) echo 'varies|the simulation with a million seeds, or with planted bugs' ;;
+    dotnet-test) echo '10 min|"dotnet test" on the Release build, one project at a time' ;;
+    models) echo '9 min|the models of the protocols, with spin' ;;
+    Repository.Tests:clone) echo '6 min|the packages of a fresh clone' ;;
+    *:least) echo "$(describe "${1%:*}" | cut -d '|' -f 1)|${1%:*} on the least StackExchange.Redis" ;;
+    FaultTests) echo '4 min|Sentinel, Cluster, quorum and TLS under faults' ;;
+    Tests) echo '5 min|the engine' ;;
+    Optimistic.Tests) echo '2 min|the versioned values' ;;
+    ContractTests) echo '2 min|the contracts of every provider' ;;
+    Vendors.Tests) echo '1 min|each feature under the rules of managed services' ;;
+    Repository.Tests) echo '5 min|the packages, the quick start and the Lua scripts' ;;
+    EntityFrameworkCore.Tests) echo '3 min|EF Core on PostgreSQL and MariaDB' ;;
+    Cli.Tests) echo '3 min|redislock as a process' ;;
+    Samples.Tests) echo '3 min|the samples as processes' ;;
+    Server.Tests) echo '2 min|the service, its dashboard and generated clients' ;;
+    ExactlyOnce.Tests) echo '2 min|servers that are stopped or killed during a registration' ;;
+    Chart.Tests) echo '2 min|the rendered Helm chart' ;;
+    Analyzers.Tests) echo '2 min|the analyzers' ;;
+    AspNetCore.Tests) echo '1 min|endpoints on several servers and in a browser' ;;
+    Fencing.Tests) echo '1 min|the SQL fence on PostgreSQL and MariaDB' ;;
+    Migration.Tests) echo '1 min|the adapters, and a change of the library under load' ;;
+    SetUp.Tests) echo '1 min|right and wrong set-ups as applications' ;;
+    Simulation.Tests) echo '1 min|the engine in virtual time' ;;
+    TestSupport.Tests) echo '20 s|the servers and proxies of the tests' ;;
+    *) echo "1 min|the package RedisLocking.${1%.Tests}" ;;
+  esac
+}
+
+# print_part PART [NOTE]
+print_part() {
+  local description missing
+  description=$(describe "$1")
+  missing=$(missing_for "$1")
+  printf '  %-26s %6s  %s%s\n' "$1" "${description%%|*}" "${description#*|}" "${2:+ ($2)}"
+  [ -z "$missing" ] || printf '%37smissing: %s\n' '' "${missing// /, }"
+}
+
+[ $# -eq 0 ] || usage "'$1' is no option."
+
+echo "Commands, with their time on two cores after the build:"
+for part in system campaign ci databases servers native clients alerts kubernetes lint models faults simulate; do print_part $part; done
+
+printf '\nParts of system, campaign and ci. The time of a project is for all of its tiers:\n'
+for part in $(parts_of ci); do
+  print_part "$part" "$(for suite in system campaign ci; do belongs_to $suite "$part" && echo $suite; done | xargs)"
+done
+printf '\n"tests/run.sh install [PART]..." installs what is missing.\n'

@@ -1,0 +1,128 @@
+# shellcheck shell=bash
+# Which programs each part needs, and which of them are missing.
+
+ci_servers=(conda:redis=8 conda:valkey=9)
+
+# Fails for an unknown part.
+needs_of() {
+  local part
+  case $1 in
+    ci) for part in $(parts_of ci) databases servers native clients alerts kubernetes lint; do needs_of "$part"; done ;;
+    system | campaign) for part in $(parts_of "$1"); do needs_of "$part"; done ;;
+    models) echo spin gcc ;;
+    lint) echo shellcheck actionlint ;;
+    simulate) echo dotnet git ;;
+    faults | local) echo dotnet redis-server ;;
+    dotnet-test) echo dotnet redis-server git ;;
+    databases) needs_of mongodb && needs_of mysql ;;
+    mongodb | mysql) echo dotnet redis-server postgresql "$1" ;;
+    sqlserver) echo dotnet redis-server postgresql ;;
+    servers) echo dotnet "${ci_servers[@]}" ;;
+    conda:?*=?*) echo dotnet "$1" ;;
+    docker:?*) echo dotnet docker ;;
+    native) echo dotnet redis-server script c-compiler ;;
+    clients) echo dotnet redis-server node npm openssl python-tools nginx ;;
+    alerts) needs_of Chart.Tests && echo prometheus ;;
+    kubernetes) needs_of scripts && needs_of cluster && needs_of replication ;;
+    scripts) echo shellcheck ;;
+    cluster) echo openssl python3 kubernetes-server kubernetes-client kubernetes-helm etcd ;;
+    replication) needs_of Chart.Tests && echo kubernetes-helm ;;
+    *) grep -qxF -- "$1" <<<"$(all_parts)" && echo dotnet redis-server "$(needs_of_project "${1%:*}")" ;;
+  esac
+}
+
+needs_of_project() {
+  case $1 in
+    AspNetCore.Tests) echo chromium ;;
+    Chart.Tests) echo node npm unzip curl busybox chart-tools ;;
+    Cli.Tests) echo script ;;
+    EntityFrameworkCore.Tests | ExactlyOnce.Tests | Fencing.Tests) echo postgresql mariadb ;;
+    Repository.Tests) echo git luacheck ;;
+    Samples.Tests) echo postgresql chromium ;;
+    Server.Tests) echo chromium node npm client-generators ;;
+    Simulation.Tests) echo git ;;
+    TestSupport.Tests) echo postgresql ;;
+  esac
+}
+
+# Prints "FOLDER PROGRAM PACKAGE..." for what comes from conda-forge. The folder is in artifacts.
+conda_source() {
+  local server=${1#conda:}
+  case $1 in
+    actionlint) echo tools/actionlint actionlint actionlint=1.7 ;;
+    mongodb) echo servers/mongodb mongod mongodb=8 ;;
+    mysql) echo servers/mysql mysqld mysql-server=9 ;;
+    prometheus) echo servers/prometheus prometheus prometheus=2 ;;
+    nginx) echo clients/nginx nginx nginx ;;
+    python-tools) echo clients/python pytest python=3.10 pip flit-core ruff=0.16.9 mypy=1.20 pytest pytest-xdist ;;
+    # These versions are fixed, because the checks read what the programs say.
+    kubernetes-server) echo "servers/$1" kube-apiserver "$1=1.34.3" ;;
+    kubernetes-client) echo "servers/$1" kubectl "$1=1.34.3" ;;
+    kubernetes-helm) echo "servers/$1" helm "$1=4.2.0" ;;
+    etcd) echo servers/etcd etcd etcd=3.4.16 ;;
+    # Valkey's package has a program of this name too.
+    conda:*) echo "servers/${server//=/-}" redis-server "${server/=/-server=}" ;;
+    *) return 1 ;;
+  esac
+}
+
+conda_bin() {
+  echo "$PWD/artifacts/$(conda_source "$1" | cut -d ' ' -f 1)/bin"
+}
+
+# Prints the script that makes a folder of tools from npm and NuGet.
+tools_script() {
+  case $1 in
+    client-generators) echo tests/RedisLocking.Server.Tests/Clients/Tools/install.sh ;;
+    chart-tools) echo tests/System/RedisLocking.Chart.Tests/Tools/install.sh ;;
+    *) return 1 ;;
+  esac
+}
+
+# Says whether one of the programs is on the PATH.
+has_program() {
+  local program
+  for program in "$@"; do type -P "$program" >/dev/null && return; done
+  return 1
+}
+
+is_present() {
+  local source
+  case $1 in
+    postgresql) has_program initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
+    mariadb) PATH=$PATH:/usr/sbin has_program mariadbd mysqld ;;
+    chromium) has_program chromium-headless-shell chromium chromium-browser google-chrome ;;
+    c-compiler) has_program gcc clang ;;
+    *)
+      if source=$(conda_source "$1"); then
+        [ -x "$(conda_bin "$1")/$(cut -d ' ' -f 2 <<<"$source")" ]
+      elif source=$(tools_script "$1"); then
+        bash "$source" --check
+      else
+        has_program "$1"
+      fi
+      ;;
+  esac
+}
+
+# Prints the needs of the parts, each once and on a line of its own.
+all_needs() {
+  local part
+  for part in "$@"; do needs_of "$part"; done | tr -s ' ' '\n' | awk 'NF && !seen[$0]++'
+}
+
+missing_for() {
+  local need
+  for need in $(all_needs "$@"); do is_present "$need" || echo "$need"; done | paste -sd ' '
+}
+
+# Ends the command if a program is missing for one of the parts.
+require() {
+  local missing message
+  missing=$(missing_for "$@")
+  [ -n "$missing" ] || return 0
+  message="These programs are missing: ${missing// /, }. To install them, run: tests/run.sh install $*"
+  [ -z "${results:-}" ] || stop "$message"
+  echo "$message" >&2
+  exit 69
+}

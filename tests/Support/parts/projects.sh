@@ -1,0 +1,63 @@
+# shellcheck shell=bash
+# Finds, builds and runs the test projects. A project is named without "RedisLocking.".
+
+all_projects() {
+  printf '%s\n' tests/{,System/,Support/}RedisLocking.*Tests/*.csproj | sed -nE 's|.*/RedisLocking\.([A-Za-z.]+)\.csproj$|\1|p' | sort
+}
+
+project_folder() {
+  local folder
+  for folder in tests/{,System/,Support/}"RedisLocking.$1"; do
+    [ -f "$folder/RedisLocking.$1.csproj" ] && echo "$folder" && return
+  done
+  echo "There is no project RedisLocking.$1 in tests." >&2
+  return 1
+}
+
+build_projects() {
+  local project folder
+  for project in "$@"; do
+    folder=$(project_folder "$project") || stop "$project was not found."
+    dotnet build "$folder" --configuration Release --nologo --verbosity quiet || stop "The build of $project failed."
+  done
+}
+
+# The tests start many programs that live for seconds and mostly wait. These settings save the time that the runtime would spend on
+# optimizing them, on protecting the code that it generates, and on spinning threads.
+tune_for_short_programs() {
+  export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_EnableDiagnostics=0 DOTNET_gcServer=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+}
+
+# Runs the executable of a test project, and records its counts: run_tests TITLE PROJECT OUTPUT_FOLDER OPTION...
+# shellcheck disable=SC2154 # results.sh declares the options.
+run_tests() {
+  local run status details
+  run=$(mktemp "${results:?}/run.XXXXXX")
+  (
+    cd "$(project_folder "$2")/bin/Release/$3" &&
+      nice -n "${niceness:-0}" dotnet "RedisLocking.$2.dll" -noLogo -noColor -noAutoReporters -xml "$run.xml" "${@:4}" "${options[@]}"
+  ) >"$run.log" 2>&1 </dev/null
+  status=$?
+
+  # The log also has what the applications under test write. xunit indents the details of a failure by six spaces.
+  details=$(awk '/^    [^ ].*\[(FAIL|SKIP)\]$|^ +\[.*(Failure|FATAL).*\]/ { shown = 1; print; next } !/^(      |$)/ { shown = 0 } shown' "$run.log")
+  printf '\n== %s\n' "$1"
+  if [ ${#options[@]} -gt 0 ]; then cat "$run.log"; elif [ -n "$details" ]; then echo "$details"; fi
+  judge "$1" $status "$(sum_attribute assembly total "$run.xml")" "$(sum_attribute assembly passed "$run.xml")" \
+    "$(sum_attribute assembly failed "$run.xml")" "$run.log" "$details"
+}
+
+# Runs the README's command on the Release build. It tests one project at a time, because it has only one of the lanes.
+run_dotnet_test() {
+  local log=$results/dotnet-test.log status details files
+  dotnet test --configuration Release --no-build -m:1 --logger trx --results-directory "$results/trx" >"$log" 2>&1 </dev/null
+  status=$?
+
+  details=$(awk '/^  (Failed|Skipped) |[Tt]est [Rr]un.*[Aa]borted/ { left = 15 } /^((Passed|Failed|Skipped)!|Results File)/ { left = 0 } left-- > 0' "$log")
+  printf '\n== dotnet test\n'
+  grep -aE '^(Passed|Failed|Skipped)!' "$log"
+  [ -z "$details" ] || echo "$details"
+  files=("$results"/trx/*.trx)
+  judge dotnet-test $status "$(sum_attribute Counters total "${files[@]}")" "$(sum_attribute Counters passed "${files[@]}")" \
+    "$(sum_attribute Counters failed "${files[@]}")" "$log" "$details"
+}

@@ -1,0 +1,60 @@
+# shellcheck shell=bash
+# Collects the counts and the failures of a run in the folder $results. They are files, because the parts run in several processes.
+
+# What the caller wrote after "--", for the test runner.
+options=()
+
+# record TITLE PASSED FAILED SKIPPED [DETAILS]
+record() {
+  echo "$1: $2 passed, $3 failed, $4 skipped" >>"${results:?}/summary"
+  [ "$3" -eq 0 ] || head -n 60 <<<"FAILED: $1"$'\n'"${5:-}" >>"$results/failures"
+  return 0
+}
+
+# Records the counts of a test runner, and fails it for a skip, a crash or an empty run: judge TITLE EXIT_CODE TOTAL PASSED FAILED LOG DETAILS
+judge() {
+  local title=$1 status=$2 total=$3 passed=$4 failed=$5 log=$6 details=$7 skipped=$(($3 - $4 - $5))
+  echo "$passed passed, $failed failed, $skipped skipped"
+  # Options of the caller may select no test.
+  if [ "$failed" -eq 0 ] && { [ "$status" -ne 0 ] || [ $((total + ${#options[@]})) -eq 0 ]; }; then
+    failed=1 details="It ended with exit code $status after $total tests."$'\n'$(tail -n 50 "$log")
+  fi
+  if [ "$skipped" -gt 0 ] && ${skips_fail:-false}; then
+    details="It skipped $skipped tests, and each counts as a failure."$'\n'$details
+    failed=$((failed + skipped)) skipped=0
+  fi
+  record "$title" "$passed" "$failed" "$skipped" "$details"
+}
+
+# Adds up an attribute of the first such element in each file. A missing file counts as 0: sum_attribute ELEMENT ATTRIBUTE FILE...
+sum_attribute() {
+  local file sum=0 value
+  for file in "${@:3}"; do
+    value=$(LC_ALL=C grep -aso "<$1 [^>]*>" "$file" | sed -nE "1s/.* $2=\"([0-9]+)\".*/\1/p")
+    sum=$((sum + ${value:-0}))
+  done
+  echo $sum
+}
+
+# Runs a program as one test: check_program TITLE FOLDER PROGRAM...
+check_program() {
+  local said failed=0
+  said=$(cd "$2" && "${@:3}" 2>&1 </dev/null) || failed=1
+  printf '\n== %s\n%s\n' "$1" "$said"
+  record "$1" $((1 - failed)) $failed 0 "$said"
+}
+
+# Prints one line for each run, then the failures once more, and then "N passed, N failed". Fails unless a test passed and none failed.
+summarize() {
+  touch "$results/summary" "$results/failures"
+  printf '\n== Summary\n'
+  cat "$results/summary"
+  awk '/^FAILED: / { print "" } { print }' "$results/failures"
+  # The names once more, because the details can be too long for a reader of the last lines.
+  if [ -s "$results/failures" ]; then
+    echo
+    grep -ashE '\[FAIL\]$' "$results"/*.log | head -n 30
+    grep -a '^FAILED: ' "$results/failures"
+  fi
+  awk '{ passed += $(NF - 5); failed += $(NF - 3) } END { print passed + 0 " passed, " failed + 0 " failed"; exit failed || !passed }' "$results/summary"
+}

@@ -1,0 +1,55 @@
+# shellcheck shell=bash
+# tests/run.sh simulate [--first S] [--seeds N] [--lines L]   runs N seeds from S on. A failure prints its seed and the last L lines of its trace.
+# tests/run.sh simulate bugs                                  plants each bug of RedisLocking.Simulation.Tests/Bugs in a copy, where the seeds
+#                                                             of the suite must find it
+#
+# The simulation of the engine, with other seeds than those of the suite. Default: a million seeds from 1 on, and 40 lines.
+
+require simulate
+set -e
+
+project=tests/RedisLocking.Simulation.Tests
+
+build() {
+  local log
+  log=$(dotnet build $project --configuration Release --nologo --verbosity quiet -p:RunAnalyzers=false) || { echo "$log" >&2; exit 1; }
+}
+
+simulate() {
+  dotnet $project/bin/Release/net10.0/RedisLocking.Simulation.Tests.dll play "$@"
+}
+
+find_bugs() {
+  local bug missed=0
+  copy=$(mktemp -d)
+  trap 'rm -rf "$copy"' EXIT
+  git ls-files -z --cached --others --exclude-standard | tar --null --files-from=- --ignore-failed-read -c | tar -x -C "$copy"
+  cd "$copy"
+  for bug in "$project"/Bugs/*.patch; do
+    git apply "$bug"
+    build
+    printf '%s: ' "$(basename "$bug" .patch)"
+    { simulate 1 10000 0 || true; } | grep -oE 'Seed [0-9]+ breaks.*' || { echo "NOT FOUND"; missed=1; }
+    git apply --reverse "$bug"
+  done
+  return $missed
+}
+
+if [[ $* == bugs ]]; then
+  find_bugs
+  exit
+fi
+
+first=1 seeds=1000000 lines=40
+while (($#)); do
+  [[ ${2:-} =~ ^[1-9][0-9]{0,8}$ ]] || usage "'$1' needs a whole number from 1 to 999999999."
+  case $1 in
+    --first) first=$2 ;;
+    --seeds) seeds=$2 ;;
+    --lines) lines=$2 ;;
+    *) usage "'$1' is no option." ;;
+  esac
+  shift 2
+done
+build
+simulate "$first" "$seeds" "$lines"

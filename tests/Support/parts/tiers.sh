@@ -1,0 +1,79 @@
+# shellcheck shell=bash
+# Which parts the suites system, campaign and ci have, and which tests a part runs in each.
+#
+# A part is "dotnet-test", "models", or a project. After a project, ":least" means on the least StackExchange.Redis, and ":clone" means the
+# tests of the packages on a fresh clone.
+
+# These use short TTLs and mostly wait. They are built first and run beside the rest of the build, which has a low priority.
+engine_parts=(FaultTests Tests FaultTests:least Optimistic.Tests Tests:least ContractTests ContractTests:least Optimistic.Tests:least)
+engine_parts+=(Vendors.Tests Vendors.Tests:least)
+
+# The long ones first, so that none of them is left alone at the end.
+long_parts=(dotnet-test Repository.Tests:clone models Repository.Tests EntityFrameworkCore.Tests Cli.Tests Samples.Tests Server.Tests)
+long_parts+=(ExactlyOnce.Tests Chart.Tests)
+
+is_among() {
+  local other
+  for other in "${@:2}"; do [ "$other" = "$1" ] && return; done
+  return 1
+}
+
+# All tests of MongoDB.Tests belong to the command databases.
+all_parts() {
+  { printf '%s\n' "${engine_parts[@]}" "${long_parts[@]}" && all_projects; } | awk '$0 != "MongoDB.Tests" && !seen[$0]++'
+}
+
+# Says whether a project has tests of a tier: has_tier PROJECT TIER
+has_tier() {
+  local folder attributes="Tier\.$2"
+  folder=$(project_folder "$1")
+  if [ "$2" = System ]; then
+    # The build gives this tier to every test in tests/System, and the timed attributes give it to their cases on Redis.
+    [[ $folder != tests/System/* ]] || return 0
+    attributes+='|TimedFact|TimedTheory'
+  fi
+  grep -rqE --include='*.cs' --exclude-dir={bin,obj} "^\s*\[(.*[[,:] *)?($attributes)\b" "$folder"
+}
+
+# belongs_to SUITE PART
+belongs_to() {
+  case $1/$2 in
+    ci/dotnet-test | ci/*:* | ci/models | campaign/models | system/*:least) true ;;
+    */dotnet-test | */*:* | */models) false ;;
+    system/*) has_tier "$2" System ;;
+    campaign/*) has_tier "$2" Campaign ;;
+    ci/*) has_tier "$2" System || has_tier "$2" Campaign ;;
+  esac
+}
+
+parts_of() {
+  local part
+  for part in $(all_parts); do
+    if belongs_to "$1" "$part"; then echo "$part"; fi
+  done
+}
+
+# Prints xunit's options, one on each line: filter_of SUITE PART
+filter_of() {
+  local category
+  # These have commands of their own.
+  for category in Databases Alerts Kubernetes; do printf '%s\n' -trait- "Category=$category"; done
+  case $1/$2 in
+    */*:clone) printf '%s\n' -class '*.Packages.*' ;;
+    system/*:least) printf '%s\n' -trait- Tier=Campaign && classes_on_least_client "${2%:*}" ;;
+    system/*) printf '%s\n' -trait Tier=System -trait- Tier=Campaign ;;
+    campaign/*) printf '%s\n' -trait Tier=Campaign ;;
+    ci/*:least) ;;
+    # The part dotnet-test runs the other tiers.
+    ci/*) printf '%s\n' -trait Tier=System -trait Tier=Campaign ;;
+  esac
+}
+
+classes_on_least_client() {
+  case $1 in
+    ContractTests) printf -- '-class\n%s\n' '*.Redis*' '*.Quorum*' ;;
+    FaultTests) printf -- '-class\n%s\n' '*.Topologies.*' ;;
+    Optimistic.Tests) printf -- '-class\n%s\n' '*.Calls.*' '*.Values.*' '*.Transactions.*' '*.WatchFailoverTests' '*.WatchOutageTests' ;;
+    Tests) printf -- '-class\n%s\n' '*.Connections.*' '*.HoldOffs.*' '*.Replicas.*' '*.UnusableRedisTests' '*.Waiting.OutageTests' ;;
+  esac
+}

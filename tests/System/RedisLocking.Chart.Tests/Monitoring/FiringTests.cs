@@ -1,0 +1,36 @@
+using RedisLocking.Chart.Tests.Rendering;
+
+namespace RedisLocking.Chart.Tests.Monitoring;
+
+/// <summary>The rendered alerts in a real Prometheus, which scrapes real servers on a real Redis. tests/run.sh alerts runs them.</summary>
+[Trait("Category", "Alerts")]
+public sealed class FiringTests(WatchedCluster cluster) : IClassFixture<WatchedCluster>
+{
+    public static TheoryData<string> Names => [.. Incidents.All.Keys];
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public async Task An_incident_fires_its_alerts_and_no_others(string incident) =>
+        (await (await cluster.Played[incident]).FiredAsync()).ShouldBe(Incidents.All[incident].Alerts, ignoreOrder: true);
+
+    [Fact]
+    public async Task Nothing_fires_or_is_counted_for_an_idle_installation_through_its_start_and_a_rolling_restart()
+    {
+        var idle = await cluster.Idle;
+
+        (await idle.FiredAsync()).ShouldBeEmpty();
+        (await cluster.Prometheus.QueryAsync($"count(count_over_time(redislocking_service_waiting{{job='{idle.Job}'}}[1h])) >= 3")).ShouldNotBeEmpty();
+        (await cluster.Prometheus.QueryAsync($"{{job='{idle.Job}', __name__=~'(redislocking|http_server)_.*_(total|count)'}} > 0")).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Prometheus_evaluates_each_rule_and_each_query_of_the_dashboard()
+    {
+        await cluster.Idle;
+
+        var rules = (await cluster.Prometheus.GetAsync("rules"))["groups"].Items().SelectMany(group => group["rules"].Items());
+        rules.Select(rule => rule.Text("lastError") ?? rule.Text("health")).Distinct().ShouldBe(["ok"]);
+        foreach (var (_, expression, _) in Dashboard.Queries)
+            await cluster.Prometheus.QueryAsync(expression.Replace("$job", ".*").Replace("$instance", ".*").Replace("$__rate_interval", "5m"));
+    }
+}

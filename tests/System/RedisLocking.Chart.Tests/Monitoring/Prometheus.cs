@@ -1,0 +1,93 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using RedisLocking.Chart.Tests.Rendering;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Chart.Tests.Monitoring;
+
+/// <summary>A real Prometheus from the PATH, whose rules run ten times as fast as they are written.</summary>
+internal sealed partial class Prometheus : IAsyncDisposable
+{
+    /// <summary>The only change to the rules: how long each of their minutes lasts. The scrapes of 30 s shrink a little more.</summary>
+    public const int SecondsPerMinute = 6;
+
+    private const string Configuration = """
+        global: { scrape_interval: 2s, scrape_timeout: 2s, evaluation_interval: 1s }
+        rule_files: ["*.rules"]
+        scrape_configs:
+          - job_name: locks
+            file_sd_configs: [{ files: ["*.json"], refresh_interval: 1s }]
+        """;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-prometheus-").FullName;
+    private readonly HttpClient _http = new() { BaseAddress = new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}") };
+    private readonly SemaphoreSlim _reloading = new(1);
+    private ServerProcess? _process;
+
+    public async Task StartAsync()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "prometheus.yml"), Configuration);
+        var process = _process = ServerProcess.Start(_folder, "prometheus", "--web.enable-lifecycle", $"--web.listen-address={_http.BaseAddress!.Authority}");
+        await Eventually.BecomesTrueAsync(() => process.HasExited || process.Log.Contains("Server is ready", StringComparison.Ordinal), "Prometheus is ready");
+        process.HasExited.ShouldBeFalse($"Prometheus has ended. 'tests/run.sh install alerts' installs it.\n{process.Log}");
+    }
+
+    public async Task AddRulesAsync(string name, string rules)
+    {
+        var faster = Minutes().Replace(rules, minutes => $"{int.Parse(minutes.Groups["count"].Value, provider: null) * SecondsPerMinute}{(minutes.Value.EndsWith('m') ? "s" : "")}");
+        await _reloading.WaitAsync();
+        try
+        {
+            await File.WriteAllTextAsync(Path.Combine(_folder, $"{name}.rules"), faster);
+            using var answer = await _http.PostAsync("-/reload", content: null);
+            answer.IsSuccessStatusCode.ShouldBeTrue(_process!.Log);
+        }
+        finally
+        {
+            _reloading.Release();
+        }
+    }
+
+    /// <summary>Scrapes these ports, with the labels that the operator gives the endpoints of a Service.</summary>
+    public void SetTargets(string service, IEnumerable<int> ports)
+    {
+        var file = Path.Combine(_folder, $"{service}.json");
+        var group = new { targets = ports.Select(port => $"127.0.0.1:{port}"), labels = new { job = service, @namespace = "shop" } };
+        File.WriteAllText($"{file}.new", JsonSerializer.Serialize(new[] { group }));
+        File.Move($"{file}.new", file, overwrite: true);
+    }
+
+    /// <summary>The series of an expression, each with <c>metric</c> and <c>value</c>.</summary>
+    public async Task<List<JsonNode>> QueryAsync(string expression) => [.. (await GetAsync($"query?query={Uri.EscapeDataString(expression)}"))["result"].Items()];
+
+    public async Task UntilAsync(string expression)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+        while ((await QueryAsync(expression)).Count == 0)
+        {
+            patience.IsCancellationRequested.ShouldBeFalse($"No series appeared for {expression}");
+            await Task.Delay(TimeSpan.FromMilliseconds(500));
+        }
+    }
+
+    public async Task<JsonNode> GetAsync(string path)
+    {
+        using var answer = await _http.GetAsync($"api/v1/{path}");
+        var text = await answer.Content.ReadAsStringAsync();
+        answer.IsSuccessStatusCode.ShouldBeTrue($"{path}: {text}");
+        return JsonNode.Parse(text)!["data"]!;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_process is not null)
+            await _process.DisposeAsync();
+        _http.Dispose();
+        _reloading.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [GeneratedRegex(@"\b(?<count>\d+)(m| \* 60)\b")]
+    private static partial Regex Minutes();
+}

@@ -1,0 +1,52 @@
+using System.Net;
+using System.Net.Sockets;
+using RedisLocking.Chart.Tests.Tools;
+
+namespace RedisLocking.Chart.Tests.Replication;
+
+/// <summary>What the start script of Redis does beside Redis.</summary>
+public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
+{
+    private const string HairpinWarning = "does not reach its own Service";
+
+    [Fact]
+    public async Task A_replica_that_waits_for_its_primary_leaves_no_zombies_and_no_false_warning()
+    {
+        Pods[1].HasNamespaces = true;
+        await Pods[1].StartAsync(Replicated, text => Patient(Eager(text)));
+        await Pods[2].StartAsync(Replicated, Patient);
+        await UntilLoggedAsync(Pods[1].Redis, "Ready to accept connections");
+        await Pods[0].StartAsync(Replicated, Patient);
+        await UntilReadyAsync(Pods);
+
+        // The one child is the rest of the script. Redis has a child of its own for a moment, when it rewrites its file.
+        var redis = (await ChildrenAsync($"{Pods[1].Redis.Id}", "pid")).Single();
+        await UntilAsync(async () => await ChildrenAsync(redis, "state") is [not "Z"], "Redis has one child, which is no zombie");
+        Pods[1].Redis.Log.ShouldNotContain("unmatched pid");
+        Pods[1].Redis.Log.ShouldNotContain(HairpinWarning);
+    }
+
+    [Fact]
+    public async Task A_pod_that_does_not_reach_its_own_Service_starts_with_one_other_pod_and_warns()
+    {
+        // Without hairpin traffic, a request to the own Service gets no answer.
+        const string OwnService = "127.0.0.20";
+        using var silent = new TcpListener(IPAddress.Parse(OwnService), Network.RedisPort);
+        silent.Start();
+
+        await Pods[2].StartAsync(Replicated, Patient);
+        await Pods[1].StartAsync(Replicated, text => Patient(Eager(text)).Replace(Pods[1].Address, OwnService));
+
+        await UntilLoggedAsync(Pods[1].Redis, "Ready to accept connections");
+        await Pods[0].StartAsync(Replicated, Patient);
+        await UntilLoggedAsync(Pods[1].Redis, $"{HairpinWarning} at {OwnService}");
+    }
+
+    private static string Eager(string text) => text.Replace("hairpin_interval=30", "hairpin_interval=0.2");
+
+    // The Sentinels must not fail over while pod 0 is late.
+    private static string Patient(string text) => text.Replace("down-after-milliseconds locks 5000", "down-after-milliseconds locks 600000");
+
+    private static async Task<string[]> ChildrenAsync(string parent, string field) =>
+        (await Command.RunAsync("ps", ["--ppid", parent, "-o", $"{field}="])).Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+}

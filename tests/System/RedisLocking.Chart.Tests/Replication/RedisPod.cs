@@ -1,0 +1,102 @@
+using RedisLocking.Chart.Tests.Rendering;
+using RedisLocking.Chart.Tests.Tools;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Chart.Tests.Replication;
+
+/// <summary>A pod of Redis whose containers are processes. Its commands, files and probes are the rendered ones, with other folders and addresses.</summary>
+internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork network, ImagePrograms image) : IAsyncDisposable
+{
+    public const string Password = @"with a \ and a $dollar # and ' too";
+
+    private static readonly string[] AsFirstProcess = ["unshare", "--pid", "--fork", "--kill-child"];
+
+    private readonly Dictionary<string, (Container Container, ServerProcess Process)> _running = [];
+
+    public string Address => network.Addresses[ordinal % network.Addresses.Count];
+
+    /// <summary>Whether each container has a process namespace of its own, in which it gets all orphans. Such a pod can only be killed.</summary>
+    public bool HasNamespaces { get; set; }
+
+    public string Volume => Path.Combine(folder, "volume");
+
+    public ServerProcess Redis => _running["redis"].Process;
+
+    public ServerProcess Sentinel => _running["sentinel"].Process;
+
+    public string Log => string.Concat(_running.Select(one => $"\n== {one.Key} of pod {ordinal}\n{one.Value.Process.Log}"));
+
+    private string Files => Path.Combine(folder, "files");
+
+    /// <summary>Starts the containers that do not run.</summary>
+    /// <param name="chart">The chart that they come from.</param>
+    /// <param name="edit">Changes the text of each file.</param>
+    public async Task StartAsync(RenderedChart chart, Func<string, string>? edit = null)
+    {
+        foreach (var directory in new[] { Volume, Files, Path.Combine(folder, "memory") })
+            Directory.CreateDirectory(directory);
+        foreach (var (name, text) in chart.The("ConfigMap", LoopbackNetwork.Name).Data)
+            await File.WriteAllTextAsync(Path.Combine(Files, name), Localize(edit?.Invoke(text) ?? text) + (name.EndsWith(".conf", StringComparison.Ordinal) ? $"\nbind {Address}\n" : ""));
+        await File.WriteAllTextAsync(Path.Combine(Files, "getent.sh"), edit?.Invoke(network.Getent) ?? network.Getent);
+        (await Command.RunAsync("install", [Path.Combine(Files, "getent.sh"), Path.Combine(Files, "getent")])).ExitCode.ShouldBe(0);
+
+        foreach (var container in chart.PodOf("StatefulSet", LoopbackNetwork.Name).Containers)
+        {
+            if (_running.TryGetValue(container.Name, out var former) && !former.Process.HasExited)
+                continue;
+            _running[container.Name] = (container, ServerProcess.Start(
+                Directory.CreateDirectory(Path.Combine(folder, container.Name)).FullName,
+                [
+                    .. HasNamespaces ? AsFirstProcess : [],
+                    "env", $"HOSTNAME={LoopbackNetwork.Name}-{ordinal}", $"PATH={Files}:{image.Folder}",
+                    $"{container.Environment.Single().Text("name")}={Password}", .. container.Json["command"].Items().Select(part => Localize(part.ToString())),
+                ]));
+        }
+    }
+
+    /// <summary>Ends all containers at once, as the loss of the node does.</summary>
+    public Task KillAsync() => Task.WhenAll(_running.Values.Where(one => !one.Process.HasExited).Select(one => one.Process.KillAsync()));
+
+    /// <summary>Ends all containers as the kubelet does.</summary>
+    public async Task StopAsync()
+    {
+        await Command.RunAsync("sh", ["-c", $"kill -TERM {string.Join(' ', _running.Values.Select(one => one.Process.Id))}"]);
+        await Eventually.BecomesTrueAsync(() => _running.Values.All(one => one.Process.HasExited), $"pod {ordinal} has stopped");
+        await Task.WhenAll(_running.Values.Select(one => one.Process.KillAsync()));
+    }
+
+    public void Pause() => _running.Values.ToList().ForEach(one => one.Process.Pause());
+
+    public void Resume() => _running.Values.ToList().ForEach(one => one.Process.Resume());
+
+    public async Task<bool> IsReadyAsync()
+    {
+        foreach (var (container, _) in _running.Values)
+        {
+            var probe = container.Json["readinessProbe"]!["exec"]!["command"].Items()
+                .Select(part => network.WithPorts(part.ToString().Replace("redis-cli", $"redis-cli -h {Address} -p 6379"))).ToList();
+            if ((await RunAsync(probe[0], probe[1..])).ExitCode != 0)
+                return false;
+        }
+        return true;
+    }
+
+    public async Task<bool> ReportsAsync(string line) => (await AskAsync("info", "replication")).Contains($"\n{line}\r", StringComparison.Ordinal);
+
+    public async Task<string> AskAsync(params string[] command) => (await RunAsync("redis-cli", ["-h", Address, "-p", $"{network.RedisPort}", .. command])).Output;
+
+    public async Task<string> AskSentinelAsync(params string[] command) =>
+        (await RunAsync("redis-cli", ["-h", Address, "-p", $"{network.SentinelPort}", "sentinel", .. command])).Output;
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var (_, process) in _running.Values)
+            await process.DisposeAsync();
+    }
+
+    private Task<CommandResult> RunAsync(string program, IEnumerable<string> arguments) =>
+        image.RunAsync([program, .. arguments], new Dictionary<string, string> { ["REDISCLI_AUTH"] = Password });
+
+    private string Localize(string text) => network.WithPorts(text)
+        .Replace("127.0.0.1", Address).Replace("/data", Volume).Replace("/etc/redis", Files).Replace("/run/redis", Path.Combine(folder, "memory"));
+}

@@ -1,0 +1,65 @@
+using RedisLocking.Chart.Tests.Tools;
+
+namespace RedisLocking.Chart.Tests.Replication;
+
+/// <summary>Pods are replaced in the order that tests/System/kubernetes/replication.sh sees in a real StatefulSet.</summary>
+public sealed class RolloutTests(ChartTools tools) : RunningChart(tools)
+{
+    [Fact]
+    public async Task A_rolling_update_loses_nothing()
+    {
+        await InstallAsync();
+
+        foreach (var pod in Pods.Reverse())
+        {
+            await pod.StopAsync();
+            await pod.StartAsync(Replicated);
+            await Client.StoreAndTakeAsync();
+            await UntilReadyAsync(Pods);
+        }
+
+        await Client.ShouldHaveLostNothingAsync();
+    }
+
+    [Fact]
+    public async Task A_single_redis_hands_its_locks_and_values_to_the_replicated_one_and_does_not_take_them_back()
+    {
+        var single = await RenderAsync(isReplicated: false);
+        await Pods[0].StartAsync(single);
+        await StartServiceAsync(single);
+        await Client.StoreAndTakeAsync();
+
+        await Pods[1].StartAsync(Replicated);
+        await Pods[2].StartAsync(Replicated);
+        await UntilReadyAsync(Pods);
+        await Client.StoreAndTakeAsync();
+        await StartServiceAsync(Replicated);
+        await Client.StoreAndTakeAsync();
+        await Pods[0].StopAsync();
+        await Pods[0].StartAsync(Replicated);
+
+        await ShouldStartAsReplicaAsync(Pods[0]);
+        await Client.ShouldHaveLostNothingAsync();
+
+        await Pods[0].StopAsync();
+        await Pods[0].StartAsync(single);
+        await UntilLoggedAsync(Pods[0].Redis, "This volume belongs to a replicated Redis");
+        (await Pods[0].AskAsync("ping")).ShouldBeEmpty();
+        File.Delete(Path.Combine(Pods[0].Volume, "sentinel.conf"));
+        await UntilAsync(() => Pods[0].ReportsAsync("role:master"), "the single Redis starts");
+    }
+
+    [Fact]
+    public async Task A_fourth_pod_does_not_start()
+    {
+        await using var fourth = NewPod(3);
+
+        await fourth.StartAsync(Replicated);
+
+        foreach (var process in new[] { fourth.Redis, fourth.Sentinel })
+        {
+            await UntilAsync(() => Task.FromResult(process.HasExited), "the container has ended");
+            process.Log.ShouldContain("scale its StatefulSet back to 3");
+        }
+    }
+}

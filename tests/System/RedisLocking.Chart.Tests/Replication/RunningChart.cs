@@ -1,0 +1,119 @@
+using RedisLocking.Chart.Tests.Rendering;
+using RedisLocking.Chart.Tests.Server;
+using RedisLocking.Chart.Tests.Tools;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Chart.Tests.Replication;
+
+/// <summary>The base of tests that run the chart's three pods of Redis and its service as processes.</summary>
+[Trait("Category", "Kubernetes")]
+public abstract class RunningChart : IAsyncLifetime
+{
+    /// <summary>A Sentinel that got no processor time for 2 s does nothing for the next 30 s.</summary>
+    internal static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("redis-locking-pods-").FullName;
+    private readonly ChartTools _tools;
+    private ServiceProcess? _service;
+
+    private protected RunningChart(ChartTools tools)
+    {
+        _tools = tools;
+        Pods = [.. Enumerable.Range(0, 3).Select(NewPod)];
+    }
+
+    private protected LoopbackNetwork Network { get; } = new();
+
+    private protected IReadOnlyList<RedisPod> Pods { get; }
+
+    private protected RenderedChart Replicated { get; private set; } = null!;
+
+    private protected ServiceClient Client { get; } = new();
+
+    public async ValueTask InitializeAsync() => Replicated = await RenderAsync(isReplicated: true);
+
+    public async ValueTask DisposeAsync()
+    {
+        if (TestContext.Current.TestState?.Result == TestResult.Failed)
+            TestContext.Current.TestOutputHelper!.WriteLine(string.Concat(Pods.Select(pod => pod.Log)));
+        await StopServiceAsync();
+        Client.Dispose();
+        foreach (var pod in Pods)
+            await pod.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+        GC.SuppressFinalize(this);
+    }
+
+    private protected static Task UntilAsync(Func<Task<bool>> condition, string expectation) => Eventually.BecomesTrueAsync(
+        async () =>
+        {
+            // Each question starts a process.
+            await Task.Delay(200);
+            return await condition();
+        },
+        expectation,
+        Patience);
+
+    private protected static Task UntilLoggedAsync(ServerProcess process, string text) =>
+        UntilAsync(() => Task.FromResult(process.Log.Contains(text, StringComparison.Ordinal)), $"the log says '{text}'");
+
+    private protected static Task UntilReadyAsync(params IEnumerable<RedisPod> pods) => Task.WhenAll(pods.Select(pod => UntilAsync(
+        async () => await pod.IsReadyAsync() && !await pod.ReportsAsync("slave_priority:0"), $"the pod at {pod.Address} is ready and can be promoted")));
+
+    private protected static Task UntilReplicaAsync(RedisPod pod) =>
+        UntilAsync(() => pod.ReportsAsync("master_link_status:up"), $"the pod at {pod.Address} is a replica");
+
+    private protected static async Task ShouldStartAsReplicaAsync(RedisPod pod)
+    {
+        await UntilLoggedAsync(pod.Redis, "Ready to accept connections");
+
+        // Each line of the log has the role after the process id: M for a primary, S for a replica.
+        pod.Redis.Log.ShouldMatch(@"\d:S .* Ready to accept connections");
+        await UntilReplicaAsync(pod);
+    }
+
+    private protected RedisPod NewPod(int ordinal) => new(ordinal, Path.Combine(_folder, $"pod-{ordinal}"), Network, _tools.Image);
+
+    private protected Task<RenderedChart> RenderAsync(bool isReplicated) => _tools.RenderAsync($$"""
+        redis: { replication: { enabled: {{(isReplicated ? "true" : "false")}} }, auth: { existingSecret: redis } }
+        apiKeys: { allowAnonymous: true }
+        metrics: { enabled: false }
+        """);
+
+    /// <summary>Starts all pods at once and the service, and stores a value and takes a lock. Pod 0 is the primary.</summary>
+    private protected async Task InstallAsync()
+    {
+        // On a busy machine, pod 0 can start so late that the Sentinels fail over. So they are patient until it runs.
+        const string DownAfter = "down-after-milliseconds";
+        var setting = Replicated.The("ConfigMap", LoopbackNetwork.Name).Data.SelectMany(file => file.Value.Split('\n')).Single(line => line.StartsWith($"sentinel {DownAfter} ", StringComparison.Ordinal));
+        await StartPodsAsync(text => text.Replace(setting, $"sentinel {DownAfter} locks 600000"));
+        await StartServiceAsync(Replicated);
+        await UntilReadyAsync(Pods);
+        await Client.StoreAndTakeAsync();
+        foreach (var pod in Pods)
+            (await pod.AskSentinelAsync("set", "locks", DownAfter, setting.Split(' ')[^1])).Trim().ShouldBe("OK");
+        (await Pods[0].ReportsAsync("role:master")).ShouldBeTrue();
+    }
+
+    private protected Task StartPodsAsync(Func<string, string>? edit = null) => Task.WhenAll(Pods.Select(pod => pod.StartAsync(Replicated, edit)));
+
+    private protected Task KillPodsAsync() => Task.WhenAll(Pods.Select(pod => pod.KillAsync()));
+
+    /// <summary>Starts the service in place of the one that runs. The client keeps its leases.</summary>
+    private protected async Task StartServiceAsync(RenderedChart chart)
+    {
+        await StopServiceAsync();
+        var container = chart.PodOf("Deployment", "locks-redis-locking").Containers.Single();
+        var environment = ContainerEnvironment.Read(chart, container, new Dictionary<string, string> { ["redis/redis-password"] = RedisPod.Password });
+        environment["Redis__ConnectionString"] = Network.Resolve(environment["Redis__ConnectionString"]);
+        environment["ASPNETCORE_URLS"] = "http://127.0.0.1:0";
+        _service = await ServiceProcess.StartAsync(environment);
+        Client.Service = _service.Address;
+    }
+
+    private async Task StopServiceAsync()
+    {
+        if (Interlocked.Exchange(ref _service, null) is { } service)
+            await service.DisposeAsync();
+    }
+}

@@ -1,0 +1,31 @@
+namespace RedisLocking.Chart.Tests.Tools;
+
+/// <summary>
+/// The programs that the Alpine images of Redis and curl have: those of BusyBox, and their own. The chart's scripts and probes find no others.
+/// </summary>
+internal sealed class ImagePrograms
+{
+    private const string Install = """
+        set -e
+        "$(command -v busybox)" --install -s "$1"
+        for program in redis-server redis-cli curl; do
+          found=$(command -v $program) || { echo "$program is missing." >&2; exit 1; }
+          ln -s "$found" "$1"
+        done
+        """;
+
+    private ImagePrograms(string folder) => Folder = folder;
+
+    /// <summary>The only folder in the PATH of a container.</summary>
+    public string Folder { get; }
+
+    public static async Task<ImagePrograms> InstallAsync(string folder)
+    {
+        var installed = await Command.RunAsync("sh", ["-c", Install, "sh", Directory.CreateDirectory(folder).FullName]);
+        return installed.ExitCode == 0 ? new(folder) : throw new InvalidOperationException($"The programs of the images are missing:\n{installed.Errors}");
+    }
+
+    /// <summary>Runs the command of a container or of a probe to its end.</summary>
+    public Task<CommandResult> RunAsync(IReadOnlyList<string> command, IReadOnlyDictionary<string, string> environment) =>
+        Command.RunAsync(Path.Combine(Folder, command[0]), command.Skip(1), new Dictionary<string, string>(environment) { ["PATH"] = Folder });
+}

@@ -1,0 +1,38 @@
+using System.Net;
+using System.Net.Sockets;
+using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Commands;
+
+/// <summary>Requests to the lock service follow the usual variables for proxies, as docs/cli.md says.</summary>
+public sealed class ProxyVariableTests
+{
+    [Fact]
+    public async Task A_request_goes_to_the_proxy_unless_NO_PROXY_names_the_host()
+    {
+        await using var service = new ScriptedService(_ => new(200, """{"locks":[],"next":null}"""));
+        using var proxy = new TcpListener(IPAddress.Loopback, 0);
+        proxy.Start();
+
+        await using var direct = List(noProxy: "127.0.0.1");
+        (await direct.EndAsync()).ExitCode.ShouldBe(0);
+        proxy.Pending().ShouldBeFalse();
+
+        await using var proxied = List(noProxy: null);
+        using var connection = await proxy.AcceptTcpClientAsync().WithPatience();
+        using var request = new StreamReader(connection.GetStream());
+        (await request.ReadLineAsync().WithPatience()).ShouldStartWith($"GET {service.Address}v1/locks");
+
+        Redislock List(string? noProxy) => Redislock.StartWith(
+            new()
+            {
+                ["REDISLOCK_SERVER"] = service.Address,
+                ["HTTP_PROXY"] = $"http://{proxy.LocalEndpoint}",
+                ["NO_PROXY"] = noProxy,
+                ["http_proxy"] = null,
+                ["no_proxy"] = null,
+            },
+            "list");
+    }
+}

@@ -1,0 +1,86 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.Server.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Commands;
+
+/// <summary>On a terminal, which util-linux' <c>script</c> plays.</summary>
+public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
+{
+    [Fact]
+    public async Task A_list_is_a_table()
+    {
+        await Redislock.RunAsync(redis.Server, "acquire", "--key", "table:[red]a", "--ttl", "10m", "--owner", "[o]");
+
+        var shown = await TypeAsync("", "list", "table:");
+
+        shown.ShouldContain("held by");
+        shown.ShouldContain("table:[red]a");
+        shown.ShouldContain("[o]");
+    }
+
+    [Fact]
+    public async Task A_released_lock_in_its_minimum_hold_is_marked_in_the_table_and_in_the_json_and_the_lines_stay()
+    {
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString });
+        await using var working = await locks.Mutex("hold:working", new LeaseOptions { Owner = "released-by-name" }).AcquireAsync(TimeSpan.FromSeconds(30));
+        var handle = (await Redislock.RunAsync(redis.Server, "acquire", "--key", "hold:done", "--min-hold", "10m", "--owner", "o")).Output.Trim();
+        await Redislock.RunAsync(redis.Server, "release", handle);
+
+        var shown = await TypeAsync("", "list", "hold:d");
+        var json = JsonNode.Parse((await Redislock.RunAsync(redis.Server, "list", "hold:", "--json")).Output)!.AsArray();
+        var cells = (await Redislock.RunAsync(redis.Server, "list", "hold:d")).Output.Split('\t');
+
+        shown.ShouldContain("o: released, in its minimum hold");
+        json.Select(one => (bool?)one!["holders"]![0]!["released"]).ShouldBe([true, null]);
+        (cells.Length, cells[2]).ShouldBe((5, "o"));
+    }
+
+    [Fact]
+    public async Task The_waits_are_a_table()
+    {
+        await Redislock.RunAsync(redis.Server, "acquire", "--key", "w:[red]a", "--ttl", "10m", "--owner", "o");
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString });
+        await using var caller = new WaitingCaller(locks, "w:b", "w:[red]a");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.ListWaitsAsync()).Count > 0, "the wait is listed");
+
+        var shown = await TypeAsync("", "waits", "w:");
+
+        shown.ShouldContain("waits for");
+        shown.ShouldContain("w:[red]a");
+    }
+
+    [Theory]
+    [InlineData("persistence", "doctor")]
+    [InlineData("hand-off", "bench", "--for", "200ms")]
+    public async Task A_result_follows_the_spinner(string result, params string[] arguments) => (await TypeAsync("", arguments)).ShouldContain(result);
+
+    [Theory]
+    [InlineData("y\n", 0)]
+    [InlineData("n\n", 1)]
+    public async Task A_break_asks_first(string answer, int held)
+    {
+        await Redislock.RunAsync(redis.Server, "acquire", "--key", $"ask {held}", "--ttl", "10m", "--owner", "job 7");
+
+        var shown = await TypeAsync(answer, "break", $"'ask {held}'");
+
+        shown.ShouldContain("is held by job 7. Take it away? [y/N]");
+        (await redis.Server.CliAsync("EXISTS", $"locks:{{ask {held}}}")).Number.ShouldBe(held);
+    }
+
+    private async Task<string> TypeAsync(string typed, params string[] arguments)
+    {
+        var start = new ProcessStartInfo("script", ["-qec", string.Join(' ', Redislock.Command.Select(word => $"'{word}'").Concat(arguments)), "/dev/null"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        start.Environment["REDISLOCK_REDIS"] = redis.Server.ConnectionString;
+        start.Environment["REDISLOCK_TIMEOUT"] = "30s";
+        start.Environment["TERM"] = "xterm";
+        using var script = Process.Start(start)!;
+        await script.StandardInput.WriteAsync(typed);
+        await script.StandardInput.FlushAsync();
+        var shown = await script.StandardOutput.ReadToEndAsync().WithPatience();
+        await script.WaitForExitAsync().WithPatience();
+        return shown;
+    }
+}

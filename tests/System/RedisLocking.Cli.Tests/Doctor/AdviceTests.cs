@@ -1,0 +1,114 @@
+using System.Text.RegularExpressions;
+using RedisLocking.Cli.Doctor;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Doctor;
+
+/// <summary>The user runs the commands that doctor advises, as they are printed, and then has all rights.</summary>
+public sealed partial class AdviceTests
+{
+    private const string Login = ",user=app,password=secret";
+
+    // It is shorter than the client's default for an attempt to connect.
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(2);
+
+    [Theory]
+    [InlineData("+@connection")]
+    [InlineData("+@connection allkeys +@read +@write")]
+    [InlineData("+@connection allchannels")]
+    [InlineData("+@connection allkeys allchannels")]
+    [InlineData("+@connection %R~* +@read +subscribe")]
+    [InlineData("+@all")]
+    public async Task One_round_gives_all_rights(string rules)
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await CreateUserAsync([redis], rules);
+
+        await FollowAsync((await Examined.RunAsync(redis.Endpoint + Login, Examined.Short)).Check("rights").Advice!, [redis]);
+
+        (await Examined.RunAsync(redis.Endpoint + Login)).ShouldHaveOnly(("persistence", Status.Warning));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("+echo")]
+    public async Task A_user_that_cannot_connect_is_told_the_rule_although_the_timeout_is_short(string rules)
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await CreateUserAsync([redis], rules);
+
+        var message = await Examined.UnavailableAsync(redis.Endpoint + Login, DefaultTimeout);
+
+        message.ShouldNotContain("IOCP");
+        await FollowAsync(message, [redis]);
+        (await Examined.RunAsync(redis.Endpoint + Login)).Check("rights").Summary.ShouldStartWith("The Redis user lacks +eval");
+    }
+
+    [Fact]
+    public async Task In_a_Cluster_each_primary_gets_its_rules()
+    {
+        await using var redis = await RedisCluster.StartAsync();
+        foreach (var rules in (string[])["+@connection", "allkeys allchannels +@all -cluster"])
+        {
+            await CreateUserAsync(redis.Nodes, rules);
+            await FollowAsync(await Examined.UnavailableAsync(redis.Nodes[0].Endpoint + Login), redis.Nodes);
+        }
+
+        await redis.Nodes[0].CliAsync("ACL", "SETUSER", "app", "-xdel");
+        await redis.Nodes[1].CliAsync("ACL", "SETUSER", "app", "-lpop");
+
+        var advice = (await Examined.RunAsync(redis.Nodes[0].Endpoint + Login)).Check("rights").Advice!;
+
+        advice.ShouldContain($"on {redis.Nodes[0].Endpoint}: ACL SETUSER app +xdel");
+        advice.ShouldContain($"on {redis.Nodes[1].Endpoint}: ACL SETUSER app +lpop");
+        advice.ShouldContain("change the replicas too");
+    }
+
+    [Fact]
+    public async Task With_Sentinels_the_rules_of_servers_and_Sentinels_are_named()
+    {
+        await using var redis = await RedisWithSentinels.StartAsync();
+        foreach (var (onServers, onSentinels) in ((string, string)[])[("+@all", "+@connection"), ("+@all", ""), ("+@connection", "+@all"), ("", "+@all")])
+        {
+            await CreateUserAsync(redis.Servers, onServers);
+            await CreateUserAsync(redis.Sentinels, onSentinels);
+
+            var advice = (await Examined.UnavailableAsync(redis.SentinelConnectionString + Login, DefaultTimeout)).Split("on each Sentinel");
+
+            await FollowAsync(advice[0], redis.Servers);
+            await FollowAsync(advice[1], redis.Sentinels);
+            var diagnosis = await Examined.RunAsync(redis.SentinelConnectionString + Login);
+            diagnosis.Check("servers").Status.ShouldBe(Status.Ok);
+            diagnosis.Check("sentinels").Summary.ShouldStartWith("A failover begins after");
+        }
+
+        await redis.Sentinels[0].CliAsync("ACL", "SETUSER", "app", "-sentinel");
+        (await Examined.RunAsync(redis.SentinelConnectionString + Login)).Check("sentinels").Advice!.ShouldContain($"ACL SETUSER app {Sentinels.Rules}");
+    }
+
+    [Fact]
+    public void The_rules_for_Sentinels_are_the_documented_ones() => RepositoryRoot.Read("docs/redis.md").ShouldContain($"`{Sentinels.Rules}`");
+
+    private static async Task CreateUserAsync(IEnumerable<RedisServer> servers, string rules)
+    {
+        string[] command = ["ACL", "SETUSER", "app", "reset", "on", ">secret", "resetchannels", .. rules.Split(' ', StringSplitOptions.RemoveEmptyEntries)];
+        foreach (var server in servers)
+            (await server.CliAsync(command)).Text.ShouldBe("OK");
+    }
+
+    private static async Task FollowAsync(string advice, IEnumerable<RedisServer> servers)
+    {
+        var commands = Command().Matches(advice);
+        commands.Count.ShouldBePositive(advice);
+        foreach (var server in servers)
+        {
+            var user = (await server.CliAsync("ACL", "LIST")).Texts.Single(line => line!.StartsWith("user app ", StringComparison.Ordinal))!.Split(' ');
+            string?[] has = [user.Contains("~*") ? "allkeys" : null, user.Contains("&*") ? "allchannels" : null];
+            foreach (var command in commands.Where(one => !has.Contains(one.Groups["unless"].Value)))
+                (await server.CliAsync(command.Groups["words"].Value.Split(' '))).Text.ShouldBe("OK", advice);
+        }
+    }
+
+    [GeneratedRegex("(unless the user has (?<unless>[a-z]+), also: )?(?<words>ACL SETUSER [^;]+)", RegexOptions.ExplicitCapture)]
+    private static partial Regex Command();
+}

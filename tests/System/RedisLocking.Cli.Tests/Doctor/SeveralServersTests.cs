@@ -1,0 +1,80 @@
+using System.Globalization;
+using RedisLocking.Cli.Doctor;
+using RedisLocking.Cli.Output;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Doctor;
+
+public sealed class SeveralServersTests
+{
+    [Fact]
+    public async Task With_Sentinels_the_replicas_are_read_and_acknowledge()
+    {
+        await using var redis = await RedisWithSentinels.StartAsync();
+        await redis.Sentinels[0].CliAsync("SENTINEL", "SET", RedisWithSentinels.ServiceName, "down-after-milliseconds", "1000");
+        var replica = redis.Servers[2];
+        await replica.CliAsync("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+
+        var diagnosis = await Examined.RunAsync(redis.SentinelConnectionString);
+
+        diagnosis.Setup.ShouldBe("sentinel");
+        diagnosis.Nodes.Select(node => node.Role).ShouldBe(["primary", "replica", "replica"]);
+        diagnosis.ShouldHaveOnly(("eviction", Status.Warning), ("persistence", Status.Warning), ("replicas", Status.Warning));
+        diagnosis.Check("eviction").Summary.ShouldStartWith($"On {replica.Endpoint}: The policy is allkeys-lru.");
+        diagnosis.Check("sentinels").Summary.ShouldBe("3 Sentinels are known. A failover begins after 1s.");
+        diagnosis.Check("replicas").Advice!.ShouldContain("min-replicas-to-write");
+        diagnosis.Check("replica-acks").Status.ShouldBeOneOf(Status.Ok, Status.Warning);
+        await Examined.ShouldBeEmptyAsync(redis.Primary);
+        (await Should.ThrowAsync<FailedException>(Examined.RunAsync(redis.Sentinels[0].Endpoint))).Message.ShouldContain("is a Sentinel, so add serviceName=");
+    }
+
+    [Fact]
+    public async Task A_Sentinel_that_gets_no_answer_from_a_running_replica_is_a_warning()
+    {
+        await using var redis = await RedisWithSentinels.StartAsync();
+        var (replica, sentinel) = (redis.Servers[2], redis.Sentinels[0]);
+        foreach (var server in redis.Servers.Concat(redis.Sentinels))
+            await server.CliAsync("ACL", "SETUSER", "app", "on", ">secret", "allchannels", "~*", "+@all");
+        await sentinel.CliAsync("SENTINEL", "SET", RedisWithSentinels.ServiceName, "down-after-milliseconds", "1000");
+        await replica.CliAsync("ACL", "SETUSER", "default", "-ping");
+        await Eventually.BecomesTrueAsync(
+            async () => (await sentinel.CliAsync("SENTINEL", "REPLICAS", RedisWithSentinels.ServiceName)).Items.Select(RedisInfo.Pairs)
+                .Any(one => one["name"] == replica.Endpoint && one["flags"]!.Contains("s_down", StringComparison.Ordinal)),
+            "the Sentinel takes the replica for down");
+
+        var check = (await Examined.RunAsync($"{redis.SentinelConnectionString},user=app,password=secret")).Check("sentinels");
+
+        check.Status.ShouldBe(Status.Warning);
+        check.Summary.ShouldContain($"The Sentinel gets no answer from {replica.Endpoint}, but this machine does.");
+    }
+
+    [Fact]
+    public async Task A_replica_is_refused()
+    {
+        await using var primary = await RedisServer.StartAsync();
+        await using var replica = await RedisServer.StartAsync(new() { ExtraArguments = ["--replicaof", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture)] });
+
+        var failure = await Should.ThrowAsync<FailedException>(Examined.RunAsync(replica.ConnectionString));
+
+        failure.Message.ShouldContain("connect to the primary");
+    }
+
+    [Fact]
+    public async Task In_a_Cluster_every_primary_is_examined()
+    {
+        await using var redis = await RedisCluster.StartAsync();
+        var primaries = redis.Nodes.Take(3).ToList();
+        await primaries[1].CliAsync("CONFIG", "SET", "maxmemory", "100mb");
+        await primaries[1].CliAsync("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
+        await primaries[2].CliAsync("ACL", "SETUSER", "default", "-xdel");
+
+        var diagnosis = await Examined.RunAsync(primaries[0].Endpoint);
+
+        diagnosis.Setup.ShouldBe("cluster");
+        diagnosis.Nodes.Count.ShouldBe(6);
+        diagnosis.Check("eviction").Summary.ShouldStartWith($"On {primaries[1].Endpoint}: The policy is volatile-lru.");
+        diagnosis.Check("rights").Summary.ShouldBe($"On {primaries[2].Endpoint}: The Redis user lacks +xdel for versioned values.");
+        await Examined.ShouldBeEmptyAsync(primaries);
+        diagnosis.ShouldHaveOnly(("eviction", Status.Failed), ("persistence", Status.Warning), ("rights", Status.Warning));
+    }
+}

@@ -1,0 +1,86 @@
+using RedisLocking.Cli.Tests.Driving;
+using static RedisLocking.Cli.Tests.Driving.ScriptedService;
+
+namespace RedisLocking.Cli.Tests.Jobs;
+
+/// <summary><c>run --cron</c> with a lock service that fails, is old, or has another clock.</summary>
+public sealed class CronFaultTests
+{
+    private readonly DateTimeOffset _due = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 60 * 60);
+
+    [Fact]
+    public async Task Every_step_outlasts_an_outage_and_a_recorded_run_is_a_success()
+    {
+        var failed = new HashSet<string>();
+        await using var service = new ScriptedService(request => failed.Add(request.Path) ? Outage(request.Path) : StepOf(request.Path) switch
+        {
+            "job" when request.Method == "GET" => Status(_due),
+            "job" => Granted,
+            "begin" => new Answer(200, """{"attempt":1}"""),
+            "complete" => new Answer(204),
+            _ => request.Method == "DELETE" ? Problem(410, "lease-gone") : Granted,
+        });
+
+        (await RunAsync(service)).ShouldBe(new Redislock.Ended(0, "ran\n", ""));
+
+        service.Requests.Count(one => one.Method == "GET" || one.Path.Contains("/job/", StringComparison.Ordinal)).ShouldBe(7);
+
+        // The first request for the lock fails in a way that the wait itself does not repeat.
+        static Answer Outage(string path) => path == "/v1/locks/job" ? new Answer(500) : path.EndsWith("/complete", StringComparison.Ordinal) ? new Answer(404) : Problem(503, "unavailable");
+    }
+
+    [Fact]
+    public async Task An_occurrence_that_a_later_one_overtook_in_the_queue_is_a_conflict()
+    {
+        await using var service = new ScriptedService(request => request switch
+        {
+            { Number: 1 } => Status(_due),
+            { Method: "GET" } => new Answer(200, $$"""{"now":"{{_due:O}}","lastStarted":"{{_due.AddDays(1):O}}","attempts":1}"""),
+            _ => request.Path.Contains("/begin?", StringComparison.Ordinal) ? new Answer(200, """{"outcome":"superseded"}""") : Granted,
+        });
+
+        var ended = await RunAsync(service);
+
+        (ended.ExitCode, ended.Output).ShouldBe((75, ""));
+    }
+
+    [Fact]
+    public async Task A_host_whose_clock_is_ahead_waits_for_the_clock_of_the_store()
+    {
+        var times = new List<long>();
+        await using var service = new ScriptedService(request =>
+        {
+            times.Add(TimeProvider.System.GetTimestamp());
+            return request.Method == "GET" ? Status(_due.AddSeconds(-2)) : Problem(403, "forbidden");
+        });
+
+        await RunAsync(service);
+
+        TimeProvider.System.GetElapsedTime(times[0], times[1]).ShouldBeGreaterThan(TimeSpan.FromSeconds(1.9));
+    }
+
+    [Theory]
+    [InlineData(false, "Check the clocks and the time zone.")]
+    [InlineData(true, "--cron needs a lock service that has jobs")]
+    public async Task A_wrong_date_or_an_old_service_is_refused_before_the_lock_is_taken(bool isOld, string said)
+    {
+        await using var service = new ScriptedService(_ => isOld ? new Answer(404) : Status(_due.AddDays(-1)));
+
+        var ended = await RunAsync(service);
+
+        ended.ExitCode.ShouldBe(64);
+        ended.Error.ShouldContain(said);
+        service.Requests.ShouldHaveSingleItem();
+    }
+
+    private static string StepOf(string path) => path.Split('?')[0].Split('/')[^1];
+
+    private static Answer Status(DateTimeOffset now) => new(200, $$"""{"name":"job","now":"{{now:O}}","attempts":0}""");
+
+    private async Task<Redislock.Ended> RunAsync(ScriptedService service)
+    {
+        await using var run = Redislock.StartWith(
+            new() { ["REDISLOCK_SERVER"] = service.Address }, "run", "--key", "job", "--ttl", "10m", "--cron", $"{_due.Minute} {_due.Hour} * * *", "--", "echo", "ran");
+        return await run.EndAsync();
+    }
+}

@@ -1,0 +1,32 @@
+using RedisLocking.Cli.Jobs;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Jobs;
+
+/// <summary>The tool in every time zone, over two years.</summary>
+public sealed class CrontabOracleTests
+{
+    [Fact]
+    public void A_start_at_an_occurrence_of_a_walk_over_the_minutes_finds_it_and_the_next_one()
+    {
+        foreach (var walk in MinuteWalk.OfAllZones())
+        {
+            foreach (var plain in MinuteWalk.Schedules)
+            {
+                var (crontab, expected) = (new Crontab(plain.Expression, walk.Zone.Id), walk.Find(plain));
+
+                // All occurrences near a change of the clocks, and 50 others.
+                for (var (index, stride) = (0, (expected.Count / 50) + 1); index < expected.Count - 1; index++)
+                {
+                    var due = expected[index];
+                    if (index % stride != 0 && !IsNearChange(walk, due))
+                        continue;
+                    if (crontab.Near(due.AddSeconds(1.5)) is var found && found != new Occurrence(due, expected[index + 1] - due))
+                        Assert.Fail($"{plain.Expression} in {walk.Zone.Id} at {due:u} is {found}, with {found.UntilNext} until the next one.");
+                }
+            }
+        }
+    }
+
+    private static bool IsNearChange(MinuteWalk walk, DateTimeOffset time) => walk.Changes.Any(change => Math.Abs((change - time).TotalHours) < 26);
+}

@@ -1,0 +1,88 @@
+using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Output;
+using RedisLocking.Cli.Service;
+using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.TestSupport;
+using static RedisLocking.Cli.Tests.Driving.ScriptedService;
+
+namespace RedisLocking.Cli.Tests.Service;
+
+/// <summary>A proxy changes the name in the path, and the service is of a version that does not restore it.</summary>
+public sealed class ChangedNameTests
+{
+    private static readonly string[] Commands = ["acquire", "campaign", "status", "break", "job"];
+
+    public static TheoryData<string, string, bool> Cases =>
+    [
+        .. from command in Commands
+           from name in (string[])["https://example.com/a", "a/../b"]
+           from hasJobs in (bool[])[true, false]
+           select (command, name, hasJobs),
+    ];
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task No_command_touches_the_other_lock(string command, string name, bool hasJobs)
+    {
+        await using var service = new ScriptedService(request => request.Path switch
+        {
+            _ when request.Path.StartsWith("/v1/jobs/", StringComparison.Ordinal) && hasJobs => new Answer(200, """{"name":"b"}"""),
+            _ when request.Path.EndsWith("service", StringComparison.Ordinal) => new Answer(200, """{"version":"0.1.0"}"""),
+            _ => Problem(404, "not-found"),
+        });
+
+        var failure = await Should.ThrowAsync<FailedException>(() => RunAsync(service, command, name));
+
+        (failure.ExitCode, failure.Message.Contains("a proxy changes the path", StringComparison.Ordinal)).ShouldBe((64, true));
+        service.Requests.Count.ShouldBe(hasJobs ? 1 : 2);
+        service.Requests.ShouldAllBe(request => request.Method == "GET");
+    }
+
+    [Theory]
+    [InlineData("acquire")]
+    [InlineData("campaign")]
+    public async Task A_grant_with_another_name_is_released(string command)
+    {
+        await using var service = new ScriptedService(request => request.Method == "DELETE" ? new Answer(204) : Granted);
+
+        var failure = await Should.ThrowAsync<FailedException>(() => RunAsync(service, command, "Job"));
+
+        failure.Message.ShouldContain("got the name 'job' in place of 'Job'");
+        service.Requests[^1].Path.ShouldBe($"/v1/leases/{Handle}");
+    }
+
+    [Fact]
+    public async Task The_list_of_all_locks_is_not_taken_for_a_free_lock()
+    {
+        await using var service = new ScriptedService(
+            request => new Answer(200, request.Path.StartsWith("/v1/jobs/", StringComparison.Ordinal) ? """{"name":"/"}""" : """{"locks":[]}"""));
+
+        (await Should.ThrowAsync<FailedException>(() => RunAsync(service, "status", "/"))).Message.ShouldContain("got the name '' in place of '/'");
+    }
+
+    [Fact]
+    public async Task Without_such_a_proxy_a_service_without_jobs_takes_any_name()
+    {
+        var granted = Granted with { Body = Granted.Body.Replace("job", "a//b", StringComparison.Ordinal) };
+        await using var service = new ScriptedService(request => request.Method == "GET" ? Problem(404, "not-found") : granted);
+
+        await RunAsync(service, "acquire", "a//b");
+
+        service.Requests.Select(request => request.Path).ShouldBe(["/v1/jobs/a%2F%2Fb", "/v1/%2Fservice", "/v1/locks/a%2F%2Fb"]);
+    }
+
+    private static async Task RunAsync(ScriptedService service, string command, LockName name)
+    {
+        await using var backend = new ServiceBackend(new Uri(service.Address), apiKey: null, _ => { }, TimeSpan.FromSeconds(30), TimeProvider.System);
+        var request = new LockRequest(name, TimeSpan.FromHours(1), TimeSpan.Zero, "test");
+        Task running = command switch
+        {
+            "acquire" => backend.AcquireAsync(request, CancellationToken.None),
+            "campaign" => backend.AcquireAsync(request with { Kind = RequestKind.Leader, Value = "here" }, CancellationToken.None),
+            "status" => backend.FindLockAsync(name, CancellationToken.None),
+            "break" => backend.BreakAsync(name, leaseId: null, CancellationToken.None),
+            _ => backend.Jobs.ReadAsync(name, CancellationToken.None),
+        };
+        await running.WithPatience();
+    }
+}

@@ -1,0 +1,210 @@
+using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Output;
+using RedisLocking.Cli.Service;
+using RedisLocking.Cli.Tests.Driving;
+using RedisLocking.TestSupport;
+using static RedisLocking.Cli.Tests.Driving.ScriptedService;
+
+namespace RedisLocking.Cli.Tests.Service;
+
+/// <summary>What redislock sends after each answer that is no result.</summary>
+public sealed class RepetitionTests
+{
+    private static readonly LockRequest Forever = new("job", TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan, "test");
+    private static readonly Answer Held = Problem(409, "conflict");
+    private static readonly Answer Away = Problem(503, "unavailable");
+
+    private readonly List<string> _notes = [];
+
+    [Theory]
+    [InlineData(503, "unavailable")]
+    [InlineData(503, "store-full")]
+    [InlineData(507, "store-full")]
+    [InlineData(429, "too-many-requests")]
+    [InlineData(409, "request-in-progress")]
+    [InlineData(502, null)]
+    [InlineData(504, null)]
+    public async Task A_request_is_repeated_with_its_key_and_its_body(int status, string? code)
+    {
+        await using var service = new ScriptedService(request => request.Number > 2 ? Granted : code is null ? new Answer(status) : Problem(status, code));
+
+        (await AcquireAsync(service, Forever with { Wait = TimeSpan.FromSeconds(50) })).ShouldNotBeNull();
+
+        service.Requests.Count.ShouldBe(3);
+        service.Requests.Select(one => (one.Key, one.Body)).Distinct().ShouldHaveSingleItem().Key.ShouldNotBeNull();
+    }
+
+    [Theory]
+    [InlineData(503, "unavailable", "answered 503: Try again.")]
+    [InlineData(507, "store-full", "has a Redis that is full: Try again.")]
+    public async Task An_outage_that_outlasts_the_wait_is_no_conflict(int status, string code, string said)
+    {
+        await using var service = new ScriptedService(_ => Problem(status, code));
+
+        var failure = await Should.ThrowAsync<LockUnavailableException>(() => AcquireAsync(service, Forever with { Wait = TimeSpan.Zero }, timeout: 3));
+
+        failure.Message.ShouldEndWith(said);
+    }
+
+    [Fact]
+    public async Task A_waiter_says_once_that_it_tries_again()
+    {
+        await using var service = new ScriptedService(request => request.Number > 6 ? Granted : Away);
+
+        (await AcquireAsync(service, Forever, timeout: 2)).ShouldNotBeNull();
+
+        _notes.ShouldHaveSingleItem().ShouldEndWith("answered 503: Try again. redislock tries again.");
+    }
+
+    [Fact]
+    public async Task A_repeated_request_does_not_wait_beyond_the_wait()
+    {
+        await using var service = new ScriptedService(request => request.Number == 1 ? Away : request.Wait == "0ms" ? Held : null);
+
+        (await AcquireAsync(service, Forever with { Wait = TimeSpan.FromSeconds(2) }, timeout: 2)).ShouldBeNull();
+
+        service.Requests[^1].Key.ShouldNotBe(service.Requests[0].Key);
+    }
+
+    [Fact]
+    public async Task The_record_of_a_killed_server_does_not_keep_a_waiter_from_a_free_lock()
+    {
+        await using var service = new ScriptedService(request => request.Wait == "0ms" ? Granted : Problem(409, "request-in-progress"));
+
+        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task A_lease_that_ended_before_its_answer_arrived_is_requested_again()
+    {
+        await using var service = new ScriptedService(request => request.Number == 1 ? Problem(410, "lease-gone") : Granted);
+
+        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+
+        service.Requests.DistinctBy(one => one.Key).Count().ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData(",\"maxWait\":12.5", "12500ms", 2)]
+    [InlineData(",\"maxWait\":0", "0ms", 2)]
+    [InlineData("", "7s", 4)]
+    [InlineData("", "0ms", 7)]
+    public async Task The_longest_wait_of_the_service_is_learned(string member, string allowed, int requests)
+    {
+        await using var service = new ScriptedService(request => request.Wait == allowed ? Granted : Problem(400, "bad-request", "wait must be from 0s to 12.5s.", member));
+
+        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+
+        service.Requests.Count.ShouldBe(requests);
+    }
+
+    [Fact]
+    public async Task An_address_where_nothing_ever_answers_ends_a_wait_without_a_limit()
+    {
+        var time = new ManualTime();
+        await using var backend = new ServiceBackend(new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), apiKey: null, _notes.Add, TimeSpan.FromSeconds(2), time);
+
+        var acquiring = backend.AcquireAsync(Forever, CancellationToken.None);
+        await Eventually.BecomesTrueAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(70));
+                return acquiring.IsCompleted;
+            },
+            "the wait ended");
+
+        await Should.ThrowAsync<LockUnavailableException>(acquiring);
+    }
+
+    [Fact]
+    public async Task A_lease_whose_answer_was_on_its_way_at_a_cancellation_is_released_at_a_service_without_withdrawals()
+    {
+        using var cancellation = new CancellationTokenSource();
+        await using var service = new ScriptedService(request => request switch
+        {
+            { Number: 1 } => null,
+            { Path: "/v1/request" } => Problem(404, "not-found"),
+            { Method: "DELETE" } => new Answer(204),
+            { Wait: "0ms" } => Problem(422, "idempotency-mismatch"),
+            { Number: 4 } => Problem(409, "request-in-progress"),
+            _ => Granted,
+        });
+        await using var backend = Backend(service, timeout: 30);
+        var acquiring = backend.AcquireAsync(Forever, cancellation.Token);
+        await Eventually.BecomesTrueAsync(() => service.Requests.Count == 1, "the request arrived");
+
+        await cancellation.CancelAsync();
+
+        await Should.ThrowAsync<OperationCanceledException>(acquiring.WithPatience());
+        service.Requests[^1].Path.ShouldBe($"/v1/leases/{Handle}");
+        service.Requests.SkipLast(1).DistinctBy(one => one.Key).ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public async Task A_404_of_an_address_that_has_worked_is_an_outage()
+    {
+        await using var service = new ScriptedService(request => request.Number switch { 1 => Away, 2 => new Answer(404), _ => Granted });
+
+        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task A_lease_whose_first_renewal_fails_is_released()
+    {
+        await using var service = new ScriptedService(request => request.Number == 1 ? Away : request.Method == "PUT" ? new Answer(500) : Granted);
+
+        await Should.ThrowAsync<LockUnavailableException>(() => AcquireAsync(service, Forever with { Ttl = TimeSpan.FromSeconds(1) }));
+
+        service.Requests[^1].Method.ShouldBe("DELETE");
+    }
+
+    [Theory]
+    [InlineData(204, true)]
+    [InlineData(410, false)]
+    public async Task A_release_is_repeated_with_its_key(int status, bool wasHeld)
+    {
+        await using var service = new ScriptedService(request => request.Number == 1 ? Away : new Answer(status));
+        await using var backend = Backend(service, timeout: 30);
+
+        (await backend.ReleaseAsync(Handle, CancellationToken.None).WithPatience()).ShouldBe(wasHeld);
+
+        service.Requests.Select(one => one.Key).Distinct().ShouldHaveSingleItem().ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task A_release_with_a_min_hold_is_repeated_until_a_replica_can_read_its_handle()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await using var lease = await locks.Mutex("job", new LeaseOptions { MinHold = TimeSpan.FromMinutes(1) }).AcquireAsync(TimeSpan.Zero);
+        var handle = await lease.DetachAsync();
+        await using var service = new ScriptedService(request => request.Number == 3 ? new Answer(204) : Problem(400, "bad-request"));
+        await using var backend = Backend(service, timeout: 30);
+
+        (await backend.ReleaseAsync(handle.Value, CancellationToken.None).WithPatience()).ShouldBeTrue();
+
+        (await Should.ThrowAsync<FailedException>(() => backend.ReleaseAsync(handle.Value[..^4], CancellationToken.None))).ExitCode.ShouldBe(64);
+        service.Requests.Count.ShouldBe(4);
+    }
+
+    [Fact]
+    public async Task A_run_that_was_paused_beyond_its_ttl_is_lost_although_the_service_cannot_say_so()
+    {
+        await using var service = new ScriptedService(request => request.Method == "DELETE" ? Away : Granted);
+        await using var run = Redislock.StartWith(
+            new() { ["REDISLOCK_SERVER"] = service.Address, ["REDISLOCK_TIMEOUT"] = "3s" }, "run", "--key", "job", "--ttl", "5s", "--", "sh", "-c", "kill -STOP $PPID; sleep 5; echo over");
+
+        await run.NextLineAsync();
+        run.Signal(Redislock.Continue);
+
+        (await run.EndAsync()).ExitCode.ShouldBe(76);
+    }
+
+    private async Task<GrantedLease?> AcquireAsync(ScriptedService service, LockRequest request, int timeout = 30)
+    {
+        await using var backend = Backend(service, timeout);
+        return await backend.AcquireAsync(request, CancellationToken.None).WithPatience();
+    }
+
+    private ServiceBackend Backend(ScriptedService service, int timeout) => new(new Uri(service.Address), apiKey: null, _notes.Add, TimeSpan.FromSeconds(timeout), TimeProvider.System);
+}

@@ -1,0 +1,39 @@
+using RedisLocking.ExactlyOnce.Shop;
+using RedisLocking.ExactlyOnce.Tests.Sites;
+
+namespace RedisLocking.ExactlyOnce.Tests;
+
+/// <summary>Wherever a server is stopped or killed, there is one user, and the client that registered it reads its 201.</summary>
+public abstract class CrashMatrix<TSite>(TSite site, string route = "/users") : IClassFixture<TSite>
+    where TSite : Site
+{
+    [Theory]
+    [InlineData(StopPoint.AfterLock, Follower.Retry), InlineData(StopPoint.AfterLock, Follower.Rival)]
+    [InlineData(StopPoint.AfterRead, Follower.Retry), InlineData(StopPoint.AfterRead, Follower.Rival)]
+    [InlineData(StopPoint.BeforeCommit, Follower.Retry), InlineData(StopPoint.BeforeCommit, Follower.Rival)]
+    [InlineData(StopPoint.AfterCommit, Follower.Retry), InlineData(StopPoint.AfterCommit, Follower.Rival)]
+    public Task A_server_is_stopped_past_the_TTL(StopPoint point, Follower follower) => new Crash(point, Fault.Stopped, follower).CheckAsync(site, route);
+
+    // Each case costs the start of a server, so the rival comes first only where the dead one has written the most.
+    [Theory]
+    [InlineData(StopPoint.AfterLock, Follower.Retry)]
+    [InlineData(StopPoint.AfterRead, Follower.Retry)]
+    [InlineData(StopPoint.BeforeCommit, Follower.Retry), InlineData(StopPoint.BeforeCommit, Follower.Rival)]
+    [InlineData(StopPoint.AfterCommit, Follower.Retry)]
+    public Task A_server_is_killed(StopPoint point, Follower follower) => new Crash(point, Fault.Killed, follower).CheckAsync(site, route);
+}
+
+[Tier.Campaign]
+public sealed class PostgreSqlCrashTests(PostgreSqlSite site) : CrashMatrix<PostgreSqlSite>(site);
+
+[Tier.Campaign]
+public sealed class ControllerAndMediatRCrashTests(PostgreSqlSite site) : CrashMatrix<PostgreSqlSite>(site, "/mediated/users");
+
+[Tier.Campaign]
+public sealed class MySqlCrashTests(MySqlSite site) : CrashMatrix<MySqlSite>(site);
+
+[Tier.Campaign]
+public sealed class SqliteCrashTests(SqliteSite site) : CrashMatrix<SqliteSite>(site);
+
+[Trait("Category", "Databases")]
+public sealed class MongoCrashTests(MongoSite site) : CrashMatrix<MongoSite>(site);

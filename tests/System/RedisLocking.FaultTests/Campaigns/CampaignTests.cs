@@ -1,0 +1,79 @@
+using RedisLocking.FaultTests.Campaigns.Faults;
+using RedisLocking.FaultTests.Campaigns.Servers;
+
+namespace RedisLocking.FaultTests.Campaigns;
+
+/// <summary>Real processes over each topology, with faults that a seed chose: no violation, and only the documented double holds.</summary>
+public sealed class CampaignTests(ITestOutputHelper output)
+{
+    // Another one for each topology, so that together they meet nearly all faults in the time there is.
+    private const int FirstSeed = 21;
+
+    // These faults take several seconds, so each topology gets one of them.
+    private static readonly Dictionary<string, ProbedFault> LastFaults = new()
+    {
+        ["memory only"] = SilentConnections.ToWorker,
+        ["AOF"] = BadApplicationCode.Blocked.InPartition(),
+        ["password"] = new LatePacketsOnOneConnection(),
+        ["TLS"] = BadApplicationCode.Throwing.InPartition(),
+        ["Sentinel"] = BadApplicationCode.Slow,
+        ["Cluster"] = BadApplicationCode.Blocked,
+        ["quorum"] = SilentConnections.BothWays,
+        ["no right to a channel"] = new LatePacketsAfterCut(),
+    };
+
+    // These faults load the provider, so each is played on one topology. They take the place of faults that the seed would choose.
+    private static readonly Dictionary<string, CampaignFault> FirstFaults = new()
+    {
+        ["memory only"] = new BacklogAndFlush(),
+        ["AOF"] = new ClosedProvider(),
+        ["no right to a channel"] = ManyTtls.OnSlowNetwork,
+    };
+
+    public static TheoryData<string> Topologies => [.. LastFaults.Keys];
+
+    [Theory]
+    [MemberData(nameof(Topologies))]
+    public Task Nothing_but_what_is_documented_happens_over(string topology) => ShouldBeCleanAsync(new CampaignPlan
+    {
+        Topology = topology,
+        Servers = CampaignTopologies.All[topology],
+        Seed = FirstSeed + CampaignTopologies.All.Keys.ToList().IndexOf(topology),
+        Length = TimeSpan.FromSeconds(7),
+        Plays = fault => fault is not (ProbedFault or BacklogAndFlush or ClosedProvider or ManyTtls),
+        First = FirstFaults.GetValueOrDefault(topology),
+        Last = LastFaults[topology],
+    });
+
+    [Fact]
+    [Tier.Campaign]
+    public Task With_acknowledgements_and_a_hold_off_a_failover_of_a_Cluster_makes_no_second_holder() => ShouldBeCleanAsync(new CampaignPlan
+    {
+        Topology = "guarded Cluster",
+        Servers = ClusterServers.GuardedAsync,
+        Seed = FirstSeed,
+        Length = TimeSpan.FromSeconds(15),
+        Plays = fault => fault is ClusterTakeover or ClusterFailover,
+    });
+
+    [Fact]
+    [Tier.Campaign]
+    public Task With_a_hold_off_a_forgotten_lock_of_a_session_gets_no_second_holder() => ShouldBeCleanAsync(new CampaignPlan
+    {
+        Topology = "guarded pair",
+        Servers = GuardedPair.StartAsync,
+        Seed = FirstSeed,
+        Length = TimeSpan.FromSeconds(9),
+        Plays = fault => fault is ForgetfulPromotion,
+    });
+
+    private async Task ShouldBeCleanAsync(CampaignPlan plan)
+    {
+        var report = await Campaign.RunAsync(plan);
+
+        output.WriteLine(report.ToString());
+        report.IsClean.ShouldBeTrue(report.ToString());
+        report.Verdict.Counts.Grants.ShouldBeGreaterThan(50);
+        report.Verdict.Counts.Faults.ShouldNotBeEmpty();
+    }
+}

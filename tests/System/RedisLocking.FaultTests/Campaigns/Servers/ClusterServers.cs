@@ -1,0 +1,47 @@
+using RedisLocking.FaultTests.Campaigns.Faults;
+using RedisLocking.FaultTests.Campaigns.Workers;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.FaultTests.Campaigns.Servers;
+
+/// <summary>A Cluster of three primaries with a replica each.</summary>
+internal sealed class ClusterServers : CampaignServers
+{
+    private readonly RedisCluster _cluster;
+
+    private ClusterServers(RedisCluster cluster, bool isGuarded) => (_cluster, AreHeldOff) = (cluster, isGuarded);
+
+    public override IReadOnlyList<RedisServer> All => _cluster.Nodes;
+
+    public override IReadOnlyList<CampaignFault> Faults =>
+    [
+        .. AreHeldOff ? [PausedWorker.Holder, new KilledWorker(), KilledConnections.Normal, new FlushedData()] : FaultSets.OverSeveralServers,
+        .. FaultSets.WithoutProxies,
+        new PausedServer(TimeSpan.FromMilliseconds(500)), new ClusterFailover(_cluster), new ClusterSwitchOver(_cluster), new MovedSlot(_cluster), new ClusterTakeover(_cluster),
+    ];
+
+    public override bool AreHeldOff { get; }
+
+    public static async Task<CampaignServers> StartAsync() => new ClusterServers(await RedisCluster.StartFailingOverAsync(), isGuarded: false);
+
+    /// <summary>Its workers set <c>ReplicaAcks</c> and <c>RestartHoldOff</c>, so no fault of the servers may lead to two holders.</summary>
+    public static async Task<CampaignServers> GuardedAsync() => new ClusterServers(await RedisCluster.StartFailingOverAsync(), isGuarded: true);
+
+    public override WorkerAccess Connect() => new(_cluster.ConnectionString) { IsHeldOff = AreHeldOff, ReplicaAcks = AreHeldOff ? 1 : 0 };
+
+    public override async Task<IReadOnlyList<RedisServer>> PrimariesAsync()
+    {
+        var primaries = new List<RedisServer>();
+        foreach (var node in All.Where(node => node.IsRunning))
+        {
+            if ((await node.CliAsync("ROLE")).Items[0].Text == "master")
+                primaries.Add(node);
+        }
+
+        return primaries;
+    }
+
+    public override async Task<RedisServer> PrimaryOfAsync(string key) => await _cluster.PrimaryOfAsync(await _cluster.SlotOfAsync(key));
+
+    public override ValueTask DisposeAsync() => _cluster.DisposeAsync();
+}

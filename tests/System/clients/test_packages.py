@@ -1,0 +1,90 @@
+"""The installed packages, and the examples in their pages."""
+
+import json
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from holders import installation, python
+from proxy import Proxy
+from servers import PATIENCE, ROOT, environment
+
+TOOLS = ROOT / "src/typescript/node_modules"
+HOLD = 'void new LockClient().withLock(`lock-${process.pid}`, (lease) => console.log("token", lease.token));'
+
+
+def run(command: list[str], variables: dict[str, str] | None = None) -> str:
+    ended = subprocess.run(
+        command, cwd=installation(), env=variables, capture_output=True, text=True, timeout=5 * PATIENCE
+    )
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    return ended.stdout
+
+
+def examples(page: str, language: str) -> list[str]:
+    text = (ROOT / page).read_text().split("\n## Generated clients\n")[0]
+    found = re.findall(rf"^```{language}\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)
+    assert found
+    return found
+
+
+def assert_holds_a_lock(command: list[str], proxy: Proxy) -> None:
+    earlier = len(proxy.seen("DELETE"))
+
+    assert re.search(r"token \d{16}", run(command, environment(proxy.url)))
+    assert [request.status for request in proxy.seen("DELETE")[earlier:]] == [204]
+
+
+@pytest.mark.parametrize("page", ["docs/clients.md", "src/python/README.md"])
+def test_the_examples_in_python_run(page: str, proxy: Proxy) -> None:
+    for example in examples(page, "python"):
+        assert_holds_a_lock([python(), "-c", example], proxy)
+
+
+@pytest.mark.parametrize("page", ["docs/clients.md", "src/typescript/README.md"])
+def test_the_examples_in_typescript_compile_and_run(page: str, proxy: Proxy) -> None:
+    checks = ["--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2023", "--lib", "es2023"]
+    sources: list[Path] = []
+    for example in examples(page, "ts"):
+        sources.append(installation() / f"example-{Path(page).stem}-{len(sources)}.ts")
+        sources[-1].write_text(example)
+
+    run([str(TOOLS / ".bin/tsc"), *checks, *map(str, sources)])
+
+    for source in sources:
+        assert_holds_a_lock(["node", str(source.with_suffix(".js"))], proxy)
+
+
+def test_the_packages_have_the_version_of_the_product_and_no_dependencies() -> None:
+    version = re.findall("<VersionPrefix>(.*)</VersionPrefix>", (ROOT / "Directory.Build.props").read_text())[0]
+    package = json.loads((installation() / "node_modules/redislocking/package.json").read_text())
+    wheel = "from importlib.metadata import *; print(version('redislocking'), requires('redislocking'))"
+
+    assert (package["version"], package.get("dependencies")) == (version, None)
+    assert run([python(), "-c", wheel]).split() == [version, "None"]
+
+
+def test_the_typescript_package_installs_from_a_fresh_folder(proxy: Proxy, tmp_path: Path) -> None:
+    folder, application = tmp_path / "clone", tmp_path / "application"
+    shutil.copytree(ROOT / "src/typescript", folder, ignore=shutil.ignore_patterns("node_modules", "dist"))
+    application.mkdir()
+    (application / "package.json").write_text("{}")
+    (application / "main.mjs").write_text(f'import {{ LockClient }} from "redislocking";\n{HOLD}')
+
+    run(["npm", "install", "--prefer-offline", "--omit=dev", "--prefix", str(application), str(folder)])
+
+    assert_holds_a_lock(["node", str(application / "main.mjs")], proxy)
+
+
+def test_commonjs_can_require_the_typescript_package(proxy: Proxy) -> None:
+    source = installation() / "required.cts"
+    source.write_text(f'import {{ LockClient }} from "redislocking";\n{HOLD}')
+    run([str(TOOLS / ".bin/tsc"), "--strict", "--module", "node16", "--lib", "es2023", str(source)])
+
+    # Without the feature, Node.js loads modules as it did before 20.19.
+    assert_holds_a_lock(["node", "--no-experimental-require-module", str(source.with_suffix(".cjs"))], proxy)
+    same = 'import("redislocking").then((it) => console.log(it.LockError === require("redislocking").LockError))'
+    assert run(["node", "--input-type=commonjs", "--eval", same]) == "true\n"
