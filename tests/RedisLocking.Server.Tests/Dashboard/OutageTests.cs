@@ -1,3 +1,4 @@
+using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 using static Microsoft.Playwright.Assertions;
 
@@ -11,7 +12,7 @@ public sealed class OutageTests(DashboardBrowser browser)
     public async Task While_Redis_does_not_answer_the_page_says_that_it_is_old_and_goes_on_afterwards()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var service = await DashboardService.StartOpenAsync(redis);
+        await using var service = await DashboardService.StartOpenAsync(redis, TestService.ShortDeadline);
         await service.TakeAsync("order:1");
         await browser.VisitAsync(service, async page =>
         {

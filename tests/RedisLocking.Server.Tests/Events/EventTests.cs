@@ -128,7 +128,7 @@ public sealed class EventTests(RedisServerFixture redis)
     {
         await using var server = await RedisServer.StartAsync();
         await server.KillAsync();
-        await using var service = await TestService.StartAsync(server, "Redis:KeyPrefix=locks");
+        await using var service = await TestService.StartAsync(server, "Redis:KeyPrefix=locks", TestService.ShortDeadline);
         (await service.Http.PostAsync("/v1/locks/order:1")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
 
         await server.RestartAsync();

@@ -7,6 +7,9 @@ namespace RedisLocking.Server.Tests.Hosting;
 /// <summary>The service, listening on a free port of this process.</summary>
 internal sealed class TestService : IAsyncDisposable
 {
+    /// <summary>For a test that waits until a call to Redis has failed.</summary>
+    public const string ShortDeadline = "Redis:OperationDeadline=5s";
+
     /// <summary>Settings with which the first call, which must connect, also succeeds on a busy machine.</summary>
     public static readonly string[] LongDeadlines = ["Redis:OperationDeadline=20s", "Store:OperationDeadline=20s"];
 

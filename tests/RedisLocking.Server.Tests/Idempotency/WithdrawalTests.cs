@@ -16,7 +16,7 @@ public sealed class WithdrawalTests(RedisServerFixture redis)
     [MemberData(nameof(Stores))]
     public async Task A_grant_is_freed_without_its_minimum_hold(string store)
     {
-        await using var service = await TestService.StartAsync(store, redis, TestService.LongDeadlines);
+        await using var service = await TestService.StartAsync(store, redis);
         (await service.Http.PostAsync("/v1/locks/a", new { minHold = "1h" }, Key)).Status.ShouldBe(HttpStatusCode.Created);
 
         (await service.Http.DeleteAsync("/v1/request", Key)).Status.ShouldBe(HttpStatusCode.NoContent);
@@ -30,7 +30,7 @@ public sealed class WithdrawalTests(RedisServerFixture redis)
     [MemberData(nameof(Stores))]
     public async Task A_request_that_arrives_after_its_withdrawal_takes_nothing(string store)
     {
-        await using var service = await TestService.StartAsync(store, redis, TestService.LongDeadlines);
+        await using var service = await TestService.StartAsync(store, redis);
 
         (await service.Http.DeleteAsync("/v1/request", Key)).Status.ShouldBe(HttpStatusCode.NoContent);
 
@@ -44,7 +44,7 @@ public sealed class WithdrawalTests(RedisServerFixture redis)
     [MemberData(nameof(Stores))]
     public async Task A_request_whose_connection_stays_open_does_not_keep_the_lock(string store)
     {
-        await using var service = await TestService.StartAsync(store, redis, TestService.LongDeadlines);
+        await using var service = await TestService.StartAsync(store, redis);
         var held = await service.Http.PostAsync("/v1/locks/a");
         var waiting = service.Http.PostAsync("/v1/locks/a", new { wait = "50s", minHold = "1h" }, Key);
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/a"))["waiters"] == "1", "the request waits");

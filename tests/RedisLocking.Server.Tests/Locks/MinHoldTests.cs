@@ -17,8 +17,8 @@ public sealed class MinHoldTests(RedisServerFixture redis)
     public async Task A_release_on_another_replica_ends_the_lease_and_keeps_the_lock(string? mode, int? permits)
     {
         var prefix = $"Redis:KeyPrefix={Guid.NewGuid():N}";
-        await using var one = await TestService.StartAsync(redis.Server, [prefix, .. TestService.LongDeadlines]);
-        await using var other = await TestService.StartAsync(redis.Server, [prefix, .. TestService.LongDeadlines]);
+        await using var one = await TestService.StartAsync(redis.Server, prefix);
+        await using var other = await TestService.StartAsync(redis.Server, prefix);
         var granted = await one.Http.PostAsync("/v1/locks/a", new { minHold = "1h", mode, permits });
 
         (await other.Http.DeleteAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
@@ -35,7 +35,7 @@ public sealed class MinHoldTests(RedisServerFixture redis)
     [InlineData("redis")]
     public async Task A_waiter_gets_the_lock_when_the_time_has_passed(string store)
     {
-        await using var service = await TestService.StartAsync(store, redis, TestService.LongDeadlines);
+        await using var service = await TestService.StartAsync(store, redis);
         var began = TimeProvider.System.GetTimestamp();
         await service.Http.DeleteAsync((await service.Http.PostAsync("/v1/locks/a", new { ttl = "1h", minHold = "700ms" })).Lease);
 

@@ -78,7 +78,7 @@ public sealed class WaitsTests(RedisServerFixture redis)
     public async Task An_outage_is_not_an_empty_list()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var service = await TestService.StartAsync(server);
+        await using var service = await TestService.StartAsync(server, TestService.ShortDeadline);
         await server.KillAsync();
 
         (await service.Http.GetAsync("/v1/waits")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);

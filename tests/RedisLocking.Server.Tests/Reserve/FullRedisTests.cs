@@ -15,7 +15,7 @@ public sealed class FullRedisTests
     public async Task A_Redis_at_its_maxmemory_says_so_and_holders_go_on()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var service = await TestService.StartAsync(redis, TestService.LongDeadlines);
+        await using var service = await TestService.StartAsync(redis);
         var held = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
         await service.CreateAsync("old");
 
@@ -42,7 +42,7 @@ public sealed class FullRedisTests
     public async Task At_the_limit_nothing_is_added_but_locks_jobs_reads_and_deletes_go_on()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var service = await TestService.StartAsync(redis, ["Store:MemoryLimit=50%", .. TestService.LongDeadlines]);
+        await using var service = await TestService.StartAsync(redis, "Store:MemoryLimit=50%");
         var job = await service.Http.PostAsync("/v1/locks/job", new { ttl = "10m" });
         await service.Http.PostAsync($"{job.Lease}/job/begin", Occurrence);
         await service.CreateAsync("old");
@@ -72,8 +72,8 @@ public sealed class FullRedisTests
         const int maxMemory = 40 * Megabyte;
         await using var redis = await RedisServer.StartAsync();
         await redis.LimitAsync(maxMemory);
-        await using var one = await TestService.StartAsync(redis, ["Store:MemoryLimit=75%", .. TestService.LongDeadlines]);
-        await using var other = await TestService.StartAsync(redis, ["Store:MemoryLimit=75%", .. TestService.LongDeadlines]);
+        await using var one = await TestService.StartAsync(redis, "Store:MemoryLimit=75%");
+        await using var other = await TestService.StartAsync(redis, "Store:MemoryLimit=75%");
 
         var answers = await Task.WhenAll(Enumerable.Range(0, 60).Select(number => (number % 2 == 0 ? one : other).CreateAsync($"v{number}", Megabyte)));
 
@@ -117,7 +117,7 @@ public sealed class FullRedisTests
     {
         await using var redis = await RestrictedRedis.StartAsync();
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", permission]);
-        await using var service = await TestService.StartAsync(redis.Server, [$"Store:MemoryLimit={limit}", .. TestService.LongDeadlines]);
+        await using var service = await TestService.StartAsync(redis.Server, $"Store:MemoryLimit={limit}");
 
         (await service.CreateAsync("a", Megabyte)).Status.ShouldBe(HttpStatusCode.Created);
 
@@ -131,7 +131,7 @@ public sealed class FullRedisTests
     public async Task With_a_limit_a_transaction_reads_at_most_8_MB(string limit, HttpStatusCode expected)
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var service = await TestService.StartAsync(redis, [$"Store:MemoryLimit={limit}", .. TestService.LongDeadlines]);
+        await using var service = await TestService.StartAsync(redis, $"Store:MemoryLimit={limit}");
         await service.CreateAsync("large", Megabyte);
         Task<Answer> ReadAndDeleteAsync(int reads, string key) =>
             service.Http.PostAsync("/v1/kv", new { then = Enumerable.Repeat(new { op = "get", key = "large" }, reads).Append(new { op = "delete", key }) });

@@ -69,7 +69,7 @@ public sealed class ManagedRedisTests
     public async Task A_policy_that_evicts_is_in_the_status_and_the_service_is_ready()
     {
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "volatile-lru"] });
-        await using var service = await TestService.StartAsync(redis, TestService.LongDeadlines);
+        await using var service = await TestService.StartAsync(redis);
 
         await Eventually.BecomesTrueAsync(
             async () => (await service.Http.GetAsync("/v1/service"))["storeWarning"].Contains("maxmemory-policy volatile-lru", StringComparison.Ordinal), "the status has the warning");

@@ -47,7 +47,7 @@ public sealed class OutageTests
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.KillAsync();
-        await using var service = await TestService.StartAsync(redis);
+        await using var service = await TestService.StartAsync(redis, TestService.ShortDeadline);
         (await service.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
 
         await redis.RestartAsync();

@@ -44,7 +44,7 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
     public async Task Each_request_that_Redis_fails_is_counted_also_one_that_never_asks_for_its_lock()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var replica = await StartAsync(port => TestService.StartAsync(server, port));
+        await using var replica = await StartAsync(port => TestService.StartAsync(server, port, TestService.ShortDeadline));
         var held = await replica.Http.PostAsync("/v1/locks/a");
         (await replica.Http.PostAsync("/v1/locks/a", new { mode = "read" })).Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
         await server.KillAsync();

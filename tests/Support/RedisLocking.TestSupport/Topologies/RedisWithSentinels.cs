@@ -12,7 +12,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     /// <summary>The name by which Sentinels know the primary.</summary>
     public const string ServiceName = "locking";
 
-    private const string Quick = "1000", Patient = "3600000";
+    private static readonly TimeSpan Quick = TimeSpan.FromSeconds(1), Patient = TimeSpan.FromHours(1);
 
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(60);
 
@@ -21,7 +21,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     private readonly string? _password;
     private readonly string? _sentinelPassword;
     private int _primary;
-    private string _downAfter = Patient;
+    private TimeSpan _downAfter = Patient;
 
     private RedisWithSentinels(string? password, bool sentinelsToo)
     {
@@ -107,6 +107,16 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     /// <summary>From now on, a server that is silent for a second counts as down.</summary>
     public Task WatchCloselyAsync() => SetDownAfterAsync(Quick);
 
+    /// <summary>From now on, a server that is silent for this time counts as down.</summary>
+    public async Task SetDownAfterAsync(TimeSpan silence)
+    {
+        if (silence == _downAfter)
+            return;
+        _downAfter = silence;
+        foreach (var sentinel in _sentinels)
+            await sentinel.CliAsync("SENTINEL", "SET", ServiceName, "down-after-milliseconds", Text((int)silence.TotalMilliseconds));
+    }
+
     /// <summary>Ends all failovers, and returns when only one server takes writes.</summary>
     public async Task SettleAsync()
     {
@@ -149,15 +159,6 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         await SetDownAfterAsync(usual);
     }
 
-    private async Task SetDownAfterAsync(string milliseconds)
-    {
-        if (milliseconds == _downAfter)
-            return;
-        _downAfter = milliseconds;
-        foreach (var sentinel in _sentinels)
-            await sentinel.CliAsync("SENTINEL", "SET", ServiceName, "down-after-milliseconds", milliseconds);
-    }
-
     private async Task StartServersAsync()
     {
         // Replicas are synchronized at once, not after the usual wait for company.
@@ -180,7 +181,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
             SentinelConfiguration =
             [
                 $"sentinel monitor {ServiceName} 127.0.0.1 {Text(Primary.Port)} 2",
-                $"sentinel down-after-milliseconds {ServiceName} {Patient}",
+                $"sentinel down-after-milliseconds {ServiceName} {Text((int)Patient.TotalMilliseconds)}",
                 $"sentinel failover-timeout {ServiceName} 3000",
                 .. _password is null ? Array.Empty<string>() : [$"sentinel auth-pass {ServiceName} {_password}"],
                 .. _sentinelPassword is null ? Array.Empty<string>() : [$"requirepass {_sentinelPassword}"],
@@ -246,5 +247,5 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         return _servers.Find(server => Text(server.Port) == address.Items[1].Text);
     }
 
-    private static string Text(int port) => port.ToString(CultureInfo.InvariantCulture);
+    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

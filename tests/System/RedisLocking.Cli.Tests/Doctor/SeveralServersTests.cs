@@ -11,7 +11,7 @@ public sealed class SeveralServersTests
     public async Task With_Sentinels_the_replicas_are_read_and_acknowledge()
     {
         await using var redis = await RedisWithSentinels.StartAsync();
-        await redis.Sentinels[0].CliAsync("SENTINEL", "SET", RedisWithSentinels.ServiceName, "down-after-milliseconds", "1000");
+        await redis.SetDownAfterAsync(TimeSpan.FromSeconds(15));
         var replica = redis.Servers[2];
         await replica.CliAsync("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
 
@@ -21,7 +21,7 @@ public sealed class SeveralServersTests
         diagnosis.Nodes.Select(node => node.Role).ShouldBe(["primary", "replica", "replica"]);
         diagnosis.ShouldHaveOnly(("eviction", Status.Warning), ("persistence", Status.Warning), ("replicas", Status.Warning));
         diagnosis.Check("eviction").Summary.ShouldStartWith($"On {replica.Endpoint}: The policy is allkeys-lru.");
-        diagnosis.Check("sentinels").Summary.ShouldBe("3 Sentinels are known. A failover begins after 1s.");
+        diagnosis.Check("sentinels").Summary.ShouldBe("3 Sentinels are known. A failover begins after 15s.");
         diagnosis.Check("replicas").Advice!.ShouldContain("min-replicas-to-write");
         diagnosis.Check("replica-acks").Status.ShouldBeOneOf(Status.Ok, Status.Warning);
         await Examined.ShouldBeEmptyAsync(redis.Primary);
