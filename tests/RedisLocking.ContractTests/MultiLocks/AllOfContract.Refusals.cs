@@ -20,10 +20,10 @@ public abstract partial class AllOfContract<TFixture>
     [Fact]
     public async Task A_thousand_locks_are_taken()
     {
-        await using var lease = await Locks.AllOf(Many(1000)).AcquireAsync(TimeSpan.Zero).WithPatience();
+        await using var lease = await Locks.AllOf(Many(1000)).AcquireAsync(TimeSpan.Zero).AsTask().WaitAsync(Patience.ForWork);
 
         lease.Parts.Count.ShouldBe(1000);
-        (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await lease.ReleaseAsync().AsTask().WaitAsync(Patience.ForWork)).ShouldBeTrue();
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class ReadinessTests
     {
         var port = LoopbackPort.Pick();
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100m"] });
-        await using var service = await TestService.StartAsync(redis, $"Metrics:Port={port}");
+        await using var service = await TestService.StartAsync(redis, $"Metrics:Port={port}", TestService.ShortDeadline);
         using var metrics = new ServiceClient(new Uri($"http://127.0.0.1:{port}"));
         string[] lines = [];
         Task UntilAsync(string line) => Eventually.BecomesTrueAsync(async () => (lines = (await metrics.GetAsync("/metrics")).Text.Split('\n')).Contains(line), line);

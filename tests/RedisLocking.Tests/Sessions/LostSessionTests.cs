@@ -10,9 +10,6 @@ public sealed class LostSessionTests : IAsyncLifetime
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(1.5);
 
-    // Its margin of 300 ms is what a busy machine may take to run a timer.
-    private static readonly TimeSpan Measured = TimeSpan.FromSeconds(6);
-
     private RedisServer _server = null!;
     private Peer _here = null!, _elsewhere = null!;
 
@@ -33,18 +30,19 @@ public sealed class LostSessionTests : IAsyncLifetime
     [Fact]
     public async Task Lost_fires_before_the_key_expires_when_the_server_is_stopped()
     {
-        var began = TimeProvider.System.GetTimestamp();
-        var session = await _here.Locks.OpenSessionAsync(Measured).AsTask().WithPatience();
+        var time = new ManualTime();
+        await using var peer = await Peer.OpenAsync(_server, time: time);
+        var session = await peer.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var (sessionLost, leaseLost) = (session.Lost, lease.Lost);
         _server.Pause();
         try
         {
+            // Redis began to count after us, so the key lasts longer than this.
+            time.Advance(Long - TimeSpan.FromMilliseconds(1));
+
             await sessionLost.CancelledAsync();
             await leaseLost.CancelledAsync();
-
-            // Redis began to count after us, so the key lasts at least this long.
-            TimeProvider.System.GetElapsedTime(began).ShouldBeLessThan(Measured);
             Should.Throw<LockLostException>(lease.ThrowIfLost);
         }
         finally

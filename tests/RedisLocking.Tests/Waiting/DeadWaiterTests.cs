@@ -31,14 +31,10 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         await b.CutOffAsync();
         await server.UntilUnheardAsync(b);
 
-        var began = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
         await using var lease = await next.WithPatience();
 
-        // By message, for C never asks again; and within the claim, so none was given to the dead.
-        var waited = TimeProvider.System.GetElapsedTime(began);
-        output.WriteLine($"served after {waited.TotalMilliseconds:0.0} ms");
-        waited.ShouldBeLessThan(TimeSpan.FromSeconds(1));
+        // The clock of C stands, so it would never have seen the end of a claim of the dead waiter.
         c.HandOffs("remote").ShouldBe(1);
         lease.LeaseId.ShouldBe(places[1]);
         (await server.PlacesAsync(Key)).ShouldBeEmpty();

@@ -3,6 +3,10 @@ namespace RedisLocking.TestSupport;
 /// <summary>How long a test waits for what must happen, before it fails instead of hanging.</summary>
 public static class Patience
 {
+    /// <summary>The limit for work that takes longer on a slower machine, such as the start of a server. It only detects a hang.</summary>
+    public static readonly TimeSpan ForWork = TimeSpan.FromMinutes(5);
+
+    // The limit for one event. It must stay below the long TTLs and waits of the tests, or an expiry could pass for a release.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     /// <summary>Waits for the task, a minute at most.</summary>

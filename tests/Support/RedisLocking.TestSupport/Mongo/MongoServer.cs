@@ -7,8 +7,6 @@ namespace RedisLocking.TestSupport;
 /// <remarks>The projects that use it compile this file, so that the other tests do not get MongoDB's driver.</remarks>
 internal sealed class MongoServer : IAsyncDisposable
 {
-    private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(120);
-
     private readonly string _program = FindProgram();
     private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-mongo-").FullName;
     private ServerProcess? _process;
@@ -71,7 +69,8 @@ internal sealed class MongoServer : IAsyncDisposable
                 "--setParameter", "transactionLifetimeLimitSeconds=3600",
                 .. options,
             ]);
-        await Eventually.BecomesTrueAsync(() => process.HasExited || process.Log.Contains("Waiting for connections", StringComparison.Ordinal), "MongoDB listens", StartDeadline);
+        await Eventually.BecomesTrueAsync(
+            () => process.HasExited || process.Log.Contains("Waiting for connections", StringComparison.Ordinal), "MongoDB listens", Patience.ForWork);
         if (process.HasExited)
             throw new InvalidOperationException($"MongoDB ended while it started; its log:{Environment.NewLine}{process.Log}");
     }
@@ -82,7 +81,8 @@ internal sealed class MongoServer : IAsyncDisposable
         var admin = client.GetDatabase("admin");
         await admin.RunCommandAsync<BsonDocument>(
             $$"""{ replSetInitiate: { _id: "tests", writeConcernMajorityJournalDefault: false, members: [{ _id: 0, host: "127.0.0.1:{{Port}}" }] } }""");
-        await Eventually.BecomesTrueAsync(async () => (await admin.RunCommandAsync<BsonDocument>("{ hello: 1 }"))["isWritablePrimary"].AsBoolean, "MongoDB is a primary", StartDeadline);
+        await Eventually.BecomesTrueAsync(
+            async () => (await admin.RunCommandAsync<BsonDocument>("{ hello: 1 }"))["isWritablePrimary"].AsBoolean, "MongoDB is a primary", Patience.ForWork);
     }
 
     private string WriteKeyFile()

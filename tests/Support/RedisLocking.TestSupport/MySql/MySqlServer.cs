@@ -5,8 +5,6 @@ namespace RedisLocking.TestSupport;
 /// <summary>A private MariaDB or MySQL on a loopback port, whose data is deleted with it. It is the one that comes first on the PATH.</summary>
 public sealed class MySqlServer : IAsyncDisposable
 {
-    private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(180);
-
     private readonly string _program = FindProgram();
     private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-my-").FullName;
     private ServerProcess? _process;
@@ -73,7 +71,7 @@ public sealed class MySqlServer : IAsyncDisposable
     private async Task RunAsync(string option, Func<string, bool, bool> isDone)
     {
         _process = ServerProcess.Start(_directory, [_program, .. Settings(), option]);
-        var deadline = DateTime.UtcNow + StartDeadline;
+        var deadline = DateTime.UtcNow + Patience.ForWork;
         while (true)
         {
             var hasExited = _process.HasExited;

@@ -7,8 +7,6 @@ public sealed class PostgresServer : IAsyncDisposable
 {
     private const string Ready = "database system is ready to accept connections";
 
-    private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(120);
-
     private readonly string _program = PostgresProgram.Find("postgres");
     private readonly string _initdb = PostgresProgram.Find("initdb");
     private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-pg-").FullName;
@@ -34,11 +32,11 @@ public sealed class PostgresServer : IAsyncDisposable
         var server = new PostgresServer();
         try
         {
-            await PostgresProgram.OwnAsync(server._directory, StartDeadline);
+            await PostgresProgram.OwnAsync(server._directory, Patience.ForWork);
             await PostgresProgram.RunAsync(
                 server._directory,
                 PostgresProgram.Command(server._initdb, "--pgdata", "data", "--username", "postgres", "--auth", "trust", "--encoding", "UTF8", "--locale", "C", "--no-sync"),
-                StartDeadline);
+                Patience.ForWork);
             for (var attempt = 1; attempt <= 10; attempt++)
             {
                 server.Port = LoopbackPort.Pick();
@@ -66,7 +64,7 @@ public sealed class PostgresServer : IAsyncDisposable
     private async Task<bool> TryStartAsync()
     {
         _process = ServerProcess.Start(_directory, PostgresProgram.Command([_program, "-D", "data", .. Settings()]));
-        var deadline = DateTime.UtcNow + StartDeadline;
+        var deadline = DateTime.UtcNow + Patience.ForWork;
         while (!_process.Log.Contains(Ready, StringComparison.Ordinal))
         {
             if (_process.HasExited)
@@ -78,7 +76,8 @@ public sealed class PostgresServer : IAsyncDisposable
             }
 
             if (DateTime.UtcNow > deadline)
-                throw new TimeoutException($"PostgreSQL on port {Port} was not ready after {StartDeadline.TotalSeconds} s; its log:{Environment.NewLine}{_process.Log}");
+                throw new TimeoutException(
+                    $"PostgreSQL on port {Port} was not ready after {Patience.ForWork.TotalSeconds} s; its log:{Environment.NewLine}{_process.Log}");
             await Task.Delay(20);
         }
 

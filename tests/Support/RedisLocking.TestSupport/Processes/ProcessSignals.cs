@@ -6,15 +6,13 @@ namespace RedisLocking.TestSupport;
 /// <summary>Stops a process where it stands, and lets it go on.</summary>
 public static partial class ProcessSignals
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     /// <summary>Stops it (SIGSTOP); it stands when this returns.</summary>
     public static void Pause(int processId)
     {
         Send(processId, OperatingSystem.IsMacOS() ? 17 : 19);
         // The signal is on its way when kill returns; a test goes on when the process has really stopped.
-        if (OperatingSystem.IsLinux() && !SpinWait.SpinUntil(() => IsStopped(processId), Patience))
-            throw new TimeoutException($"Process {processId} was sent SIGSTOP and still runs after {Patience.TotalSeconds} s.");
+        if (OperatingSystem.IsLinux() && !SpinWait.SpinUntil(() => IsStopped(processId), Patience.ForWork))
+            throw new TimeoutException($"Process {processId} was sent SIGSTOP and still runs after {Patience.ForWork.TotalSeconds} s.");
     }
 
     /// <summary>Lets it go on (SIGCONT).</summary>

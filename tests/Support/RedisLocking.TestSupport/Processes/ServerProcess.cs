@@ -13,8 +13,6 @@ internal sealed class ServerProcess : IServerRun
     private const string Launcher =
         """log="$1"; shift; exec 3<&0 </dev/null >"$log" 2>&1; ((trap '' HUP; read -r _ <&3 || kill -KILL $$) &); exec "$@" 3<&-""";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly Process _process;
     private readonly string _logFile;
 
@@ -74,7 +72,7 @@ internal sealed class ServerProcess : IServerRun
 
     private async Task UntilExitedAsync()
     {
-        await _process.WaitForExitAsync().WaitAsync(Patience);
+        await _process.WaitForExitAsync().WaitAsync(Patience.ForWork);
         try
         {
             await _process.StandardInput.WriteLineAsync();

@@ -6,9 +6,6 @@ namespace RedisLocking.TestSupport;
 /// <summary>A private redis-server on a loopback port, which a test may stop, kill and restart as it likes.</summary>
 public sealed class RedisServer : IAsyncDisposable
 {
-    private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan CommandDeadline = TimeSpan.FromSeconds(30);
-
     private readonly RedisServerOptions _options;
     private readonly string _directory = Directory.CreateTempSubdirectory("redis-locking-").FullName;
     private IServerRun? _process;
@@ -86,7 +83,7 @@ public sealed class RedisServer : IAsyncDisposable
     public void Resume() => Running.Resume();
 
     /// <summary>Opens a connection that speaks the protocol as it is, authenticated if need be.</summary>
-    public Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(Port, _options.Password, CommandDeadline);
+    public Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(Port, _options.Password, Patience.ForWork);
 
     /// <summary>Runs one command on a connection of its own, as redis-cli would.</summary>
     /// <exception cref="RedisErrorException">The server answered with an error.</exception>
@@ -116,7 +113,7 @@ public sealed class RedisServer : IAsyncDisposable
     private async Task<bool> TryStartAsync()
     {
         _process = await RedisSource.StartAsync(Port, _directory, [.. Arguments()]);
-        var deadline = DateTime.UtcNow + StartDeadline;
+        var deadline = DateTime.UtcNow + Patience.ForWork;
         while (!await AnswersAsync())
         {
             if (_process.HasExited)
@@ -131,7 +128,8 @@ public sealed class RedisServer : IAsyncDisposable
             }
 
             if (DateTime.UtcNow > deadline)
-                throw new TimeoutException($"redis-server on port {Port} gave no answer for {StartDeadline.TotalSeconds} s; its log:{Environment.NewLine}{_process.Log}");
+                throw new TimeoutException(
+                    $"redis-server on port {Port} gave no answer for {Patience.ForWork.TotalSeconds} s; its log:{Environment.NewLine}{_process.Log}");
 
             await Task.Delay(10);
         }

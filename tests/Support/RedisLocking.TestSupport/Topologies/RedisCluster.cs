@@ -9,7 +9,6 @@ public sealed class RedisCluster : IAsyncDisposable
     /// <summary>How many slots a cluster has.</summary>
     public const int Slots = 16_384;
 
-    private static readonly TimeSpan Generous = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan BetweenElections = TimeSpan.FromSeconds(10);
 
     // The nodes are quick only while a test waits for them, so that a busy machine does not look like a failure.
@@ -111,7 +110,7 @@ public sealed class RedisCluster : IAsyncDisposable
 
                 return false;
             },
-            "a replica took the place of its primary", Generous);
+            "a replica took the place of its primary", Patience.ForWork);
         await PromotedAsync(replica);
         return replica;
     }
@@ -216,12 +215,12 @@ public sealed class RedisCluster : IAsyncDisposable
 
         await UntilWellAsync();
         foreach (var replica in _nodes.Skip(_primaries))
-            await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "a replica follows its primary", Generous);
+            await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "a replica follows its primary", Patience.ForWork);
     }
 
     private async Task PromotedAsync(RedisServer replica)
     {
-        await Eventually.BecomesTrueAsync(() => replica.IsAsync("master"), "a replica was promoted", Generous);
+        await Eventually.BecomesTrueAsync(() => replica.IsAsync("master"), "a replica was promoted", Patience.ForWork);
         await EachAsync("every node that runs knows the new primary", async node =>
         {
             var line = (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n').Single(one => one.StartsWith(_ids[replica], StringComparison.Ordinal));
@@ -232,7 +231,7 @@ public sealed class RedisCluster : IAsyncDisposable
     private async Task EachAsync(string expectation, Func<RedisServer, Task<bool>> holds)
     {
         foreach (var node in _nodes.Where(node => node.IsRunning))
-            await Eventually.BecomesTrueAsync(() => holds(node), expectation, Generous);
+            await Eventually.BecomesTrueAsync(() => holds(node), expectation, Patience.ForWork);
     }
 
     private RedisServer Running() => _nodes.First(node => node.IsRunning);

@@ -14,8 +14,6 @@ public sealed class RedisWithSentinels : IAsyncDisposable
 
     private static readonly TimeSpan Quick = TimeSpan.FromSeconds(1), Patient = TimeSpan.FromHours(1);
 
-    private static readonly TimeSpan Generous = TimeSpan.FromSeconds(60);
-
     private readonly List<RedisServer> _servers = [];
     private readonly List<RedisServer> _sentinels = [];
     private readonly string? _password;
@@ -101,7 +99,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     public async Task ReviveAsync(RedisServer server)
     {
         await server.RestartAsync("--replicaof", "127.0.0.1", Text(Primary.Port));
-        await Eventually.BecomesTrueAsync(() => server.IsAsync("slave"), "a replica follows its primary", Generous);
+        await Eventually.BecomesTrueAsync(() => server.IsAsync("slave"), "a replica follows its primary", Patience.ForWork);
     }
 
     /// <summary>From now on, a server that is silent for a second counts as down.</summary>
@@ -121,7 +119,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     public async Task SettleAsync()
     {
         await SetDownAfterAsync(Patient);
-        await Eventually.BecomesTrueAsync(IsSettledAsync, "the Sentinels agree on a primary, and the other servers follow", Generous);
+        await Eventually.BecomesTrueAsync(IsSettledAsync, "the Sentinels agree on a primary, and the other servers follow", Patience.ForWork);
     }
 
     /// <summary>Returns when Sentinels name another primary than this one, and it takes writes.</summary>
@@ -130,7 +128,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         RedisServer? promoted = null;
         await Eventually.BecomesTrueAsync(
             async () => (promoted = await NamedPrimaryAsync()) is { } named && named != former && await named.IsAsync("master"),
-            "Sentinels promoted a replica", Generous);
+            "Sentinels promoted a replica", Patience.ForWork);
         _primary = _servers.IndexOf(promoted!);
     }
 
@@ -139,7 +137,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     {
         using var seen = new CancellationTokenSource();
         var watching = _servers.Where(server => server != Primary).Select(server => WatchAsync(server, seen.Token)).ToList();
-        var first = await await Task.WhenAny(watching).WaitAsync(Generous);
+        var first = await await Task.WhenAny(watching).WaitAsync(Patience.ForWork);
         await seen.CancelAsync();
         return first;
     }
@@ -170,7 +168,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         for (var replica = 0; replica < 2; replica++)
             _servers.Add(await RedisServer.StartAsync(new RedisServerOptions { Password = _password, ExtraArguments = [.. common, "--replicaof", "127.0.0.1", primary] }));
         foreach (var replica in _servers.Skip(1))
-            await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "a replica follows its primary", Generous);
+            await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "a replica follows its primary", Patience.ForWork);
     }
 
     private async Task StartSentinelsAsync()
@@ -190,7 +188,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         for (var sentinel = 0; sentinel < 3; sentinel++)
             _sentinels.Add(await RedisServer.StartAsync(options));
         foreach (var sentinel in _sentinels)
-            await Eventually.BecomesTrueAsync(() => KnowsAllAsync(sentinel), "a Sentinel knows the others and the replicas", Generous);
+            await Eventually.BecomesTrueAsync(() => KnowsAllAsync(sentinel), "a Sentinel knows the others and the replicas", Patience.ForWork);
     }
 
     // A Sentinel that promotes a server closes its clients' connections.

@@ -68,6 +68,9 @@ internal sealed class Arena : IAsyncDisposable
         }
     }
 
+    /// <summary>The grants so far, also those of workers that have ended.</summary>
+    public int CountGrants() => _ended.Union(_workers).Sum(worker => worker.CountGrants());
+
     /// <summary>Has all workers end what they began, and returns all that was ever said.</summary>
     public async Task<IReadOnlyList<HistoryEvent>> DrainAsync()
     {

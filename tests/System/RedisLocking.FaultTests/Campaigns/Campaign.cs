@@ -56,7 +56,7 @@ internal sealed class Campaign
             await HappenAsync(first, new Random(_plan.Seed));
         }
 
-        while (faults.Length > 0 && Clock.Now < end)
+        while (faults.Length > 0 && !IsOver(end))
         {
             await Task.Delay(_plan.Pause * (1 + (2 * random.NextDouble())));
             await HappenAsync(deck.Next(), new Random(random.Next()));
@@ -70,6 +70,8 @@ internal sealed class Campaign
             await HappenAsync(last, new Random(_plan.Seed));
         }
     }
+
+    private bool IsOver(TimeSpan end) => Clock.Now >= end && (_arena.CountGrants() >= _plan.LeastGrants || Clock.Now >= end + Patience.ForWork);
 
     private async Task HappenAsync(CampaignFault fault, Random random)
     {

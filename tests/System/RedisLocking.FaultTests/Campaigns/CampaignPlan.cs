@@ -16,6 +16,9 @@ internal sealed record CampaignPlan
 
     public required TimeSpan Length { get; init; }
 
+    /// <summary>On a slow machine, the faults go on after <see cref="Length"/> until there are so many grants. Default: 0.</summary>
+    public int LeastGrants { get; init; }
+
     /// <summary>Instead of those of the topology. Default: null, those.</summary>
     public IReadOnlyList<CampaignFault>? Faults { get; init; }
 

@@ -69,7 +69,7 @@ public sealed class CampaignTests(ITestOutputHelper output)
 
     private async Task ShouldBeCleanAsync(CampaignPlan plan)
     {
-        var report = await Campaign.RunAsync(plan);
+        var report = await Campaign.RunAsync(plan with { LeastGrants = 51 });
 
         output.WriteLine(report.ToString());
         report.IsClean.ShouldBeTrue(report.ToString());

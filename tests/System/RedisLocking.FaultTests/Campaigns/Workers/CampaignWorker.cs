@@ -110,6 +110,12 @@ internal sealed class CampaignWorker : IAsyncDisposable
             return _events.FindLast(one => one is Probed) is Probed last && last.Prefix == prefix;
     }
 
+    public int CountGrants()
+    {
+        lock (_gate)
+            return _events.Count(one => one is Granted);
+    }
+
     public void Record(HistoryEvent one)
     {
         lock (_gate)
