@@ -28,9 +28,17 @@ run_command suite ci
 
 # The short commands come last, because they use the build of the suite.
 [ "$(cat "${results:?}/build.status" 2>/dev/null)" = 0 ] || return 0
-run_command databases --no-build
-run_command servers features "${ci_servers[@]:?}" --no-build
+. tests/Support/parts/jobs.sh
+tune_for_short_programs
+suite=ci started=$(date +%s) run_queue 2 <<JOBS || stop "A command did not run to its end."
+run_command databases mysql --no-build
 run_command native --no-build
+run_command kubernetes scripts cluster --no-build
+run_command databases mongodb --no-build
+run_command servers features ${ci_servers[*]:?} --no-build
+JOBS
+
+# These depend on real timers of other programs, so each runs alone.
 run_command clients --no-build
 run_command alerts --no-build
-run_command kubernetes --no-build
+run_command kubernetes replication --no-build

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The jobs that suite.sh queues. Each runs in a process of its own.
+# The jobs that suite.sh and ci.sh queue. Each runs in a process of its own.
 
 # Builds a solution into $results/build.txt. The compiler stays for the next build, because it is quick once it is warm. It keeps the priority
 # that it starts with. The output goes to a file, because the compiler would keep a pipe open.
@@ -39,19 +39,23 @@ run_project() {
   esac
 }
 
-# Prints the output when the part has ended, so that the lanes do not mix their lines.
-run_part() {
+# Prints the output when the work has ended, so that the lanes do not mix their lines: run_quietly TITLE COMMAND...
+run_quietly() {
   local began
   began=$(elapsed)
   {
-    case $1 in
-      dotnet-test) run_dotnet_test ;;
-      models) run_command models ;;
-      *) run_project "$1" ;;
-    esac
+    "${@:2}"
     echo "$1: $(($(elapsed) - began)) s, from $began s"
   } >"$results/$1.out" 2>&1 </dev/null
   cat "$results/$1.out"
+}
+
+run_part() {
+  case $1 in
+    dotnet-test) run_quietly "$1" run_dotnet_test ;;
+    models) run_quietly "$1" run_command models ;;
+    *) run_quietly "$1" run_project "$1" ;;
+  esac
 }
 
 is_built() {
@@ -59,6 +63,7 @@ is_built() {
 }
 
 # "rest PART..." builds the solution and then runs the parts at a low priority. "later PART" waits for that build, and "now PART" does not.
+# "run_command NAME ARGUMENT..." runs a command of tests/run.sh.
 run_job() {
   local part
   case $1 in
@@ -75,6 +80,7 @@ run_job() {
       is_built && run_part "$2"
       ;;
     now) run_part "$2" ;;
+    run_command) run_quietly "$2 $3" "$@" ;;
   esac
   return 0
 }
