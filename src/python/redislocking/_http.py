@@ -71,7 +71,14 @@ class Endpoint:
         exchange = _Exchange(self._connection(timeout))
 
         def run() -> Response:
-            return exchange.run(method, self._base + path, self._headers | headers, body)
+            # Only these errors are an outage. A signal handler may raise a TimeoutError in the waiting caller.
+            try:
+                return exchange.run(method, self._base + path, self._headers | headers, body)
+            except OSError as error:
+                raise TransientError(f"{self.url} did not answer ({error})") from None
+            except http.client.HTTPException as error:
+                # Its text can quote what the peer sent, and so the request.
+                raise TransientError(f"{self.url} did not answer ({type(error).__name__})") from None
 
         try:
             try:
@@ -86,11 +93,6 @@ class Endpoint:
             if stop.done():
                 raise StoppedError
             raise TransientError(f"{self.url} did not answer within {timeout:.3g} s")
-        except OSError as error:
-            raise TransientError(f"{self.url} did not answer ({error})") from None
-        except http.client.HTTPException as error:
-            # Its text can quote what the peer sent, and so the request.
-            raise TransientError(f"{self.url} did not answer ({type(error).__name__})") from None
         finally:
             exchange.hang_up()
 

@@ -99,3 +99,21 @@ def test_without_new_threads_locks_are_still_renewed_taken_and_released(service:
     assert ended.returncode == 0, ended.stderr
     assert "no thread can be started to renew it" in ended.stderr
     assert not service.find(name)
+
+
+def test_a_timeout_from_a_signal_handler_ends_a_wait(service: Service, name: str) -> None:
+    service.take(name)
+    program = """
+        import signal
+        def give_up(*_):
+            raise TimeoutError("from the handler")
+        lock = client.lock(name, wait=3600)
+        signal.signal(signal.SIGALRM, give_up)
+        try:
+            signal.alarm(2)
+            lock.acquire()
+        except TimeoutError as error:
+            print(error)
+    """
+
+    assert run(service, name, program).stdout == "from the handler\n"
