@@ -71,8 +71,8 @@ internal static partial class HostingLog
     [LoggerMessage(
         20,
         LogLevel.Warning,
-        "Job '{Job}' is not complete for {Occurrence:u}, and may have missed later occurrences. "
-        + "This server does not catch up, because the schedule has changed")]
+        "Job '{Job}' is not complete for {Occurrence:u}, and this server drops that occurrence, because the schedule has changed. "
+        + "It may catch up later ones that both schedules have")]
     public static partial void JobDrops(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
     [LoggerMessage(
@@ -86,8 +86,8 @@ internal static partial class HostingLog
         22,
         LogLevel.Warning,
         "The schedule of job '{Job}' is {Schedule} on this server, and {OtherSchedule} on another. While both are up, each runs its own occurrences, and a "
-        + "run skips the earlier ones of the other that have not begun. This is expected during the deployment of a changed schedule. "
-        + "Otherwise give all servers one schedule, or each job its own name")]
+        + "run skips the earlier ones of the other that have not begun. If the other is unknown, its interrupted runs are skipped too. "
+        + "This is expected during the deployment of a changed schedule. Otherwise give all servers one schedule, or each job its own name")]
     public static partial void JobHasTwoSchedules(this ILogger logger, LockName job, string? schedule, string otherSchedule);
 
     [LoggerMessage(
@@ -118,4 +118,11 @@ internal static partial class HostingLog
         "The expression of job '{Job}' looks like one for Quartz, and has the weekday '{Weekday}'. Here 1 is Monday, but in Quartz it is Sunday. "
         + "Write the weekday by its name, such as MON")]
     public static partial void JobMayHaveQuartzWeekday(this ILogger logger, LockName job, string weekday);
+
+    [LoggerMessage(
+        28,
+        LogLevel.Warning,
+        "Job '{Job}' takes {Occurrence:u} for missed, which is the first occurrence of its changed schedule. "
+        + "If the change was rolled back at that time, a run that catches up is one too many")]
+    public static partial void JobMayRunExtra(this ILogger logger, LockName job, DateTimeOffset occurrence);
 }

@@ -19,6 +19,8 @@ internal sealed class ClaimReporter(LockName job, JobScheduler own, TimeProvider
             logger.JobIsRescheduled(job, former, own.Schedule);
         if (step.Dropped is { } dropped)
             logger.JobDrops(job, dropped);
+        if (step.Doubtful is { } doubtful)
+            logger.JobMayRunExtra(job, doubtful);
         if (step.OtherApplication is { } application && TakeTurn(ref _applicationReported))
             logger.JobHasTwoApplications(job, JobSchedulers.NameOf(own), JobSchedulers.NameOf(application));
         if (step.OtherSchedule is { } schedule && TakeTurn(ref _scheduleReported))

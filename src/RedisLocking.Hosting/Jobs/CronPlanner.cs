@@ -34,7 +34,7 @@ internal sealed class CronPlanner(JobScheduler own, CronSchedule schedule, Misse
             return (first, null);
 
         var latest = schedule.AtOrBefore(status.Now);
-        var isMissed = rule == MissedRuns.Skip && (status.Now - latest > Grace || latest < status.LastSuccess);
+        var isMissed = rule == MissedRuns.Skip && (status.Now - latest > Grace || WasDueDuringRun(latest, status));
         var next = isMissed ? schedule.After(latest) : latest;
         if (next <= first)
             return (first, null);
@@ -44,6 +44,10 @@ internal sealed class CronPlanner(JobScheduler own, CronSchedule schedule, Misse
     }
 
     private static DateTimeOffset? Later(DateTimeOffset? one, DateTimeOffset? other) => one is null || other > one ? other : one;
+
+    /// <summary>A run of a former schedule does not count, because this server may have found it only when it woke up for the occurrence.</summary>
+    private bool WasDueDuringRun(DateTimeOffset occurrence, JobStatus status) =>
+        occurrence < status.LastSuccess && (status is not { StartedBy.Schedule: not null, LastCompleted: { } completed } || schedule.Has(completed));
 
     /// <summary>The deployment that changes a schedule can interrupt a run of the former one, which the application must still complete.</summary>
     private bool IsOwn(DateTimeOffset started, JobScheduler? starter, DateTimeOffset since) =>

@@ -16,6 +16,9 @@ internal sealed record ClaimStep(DateTimeOffset Since, bool MustRecord)
     /// <summary>The first occurrence that is neither complete nor caught up, because the schedule has changed.</summary>
     public DateTimeOffset? Dropped { get; init; }
 
+    /// <summary>The first occurrence of a changed schedule, if it counts as missed although the change may have been rolled back at that time.</summary>
+    public DateTimeOffset? Doubtful { get; init; }
+
     /// <summary>Another schedule by which the job runs while this server is up.</summary>
     public string? OtherSchedule { get; init; }
 }
@@ -73,13 +76,22 @@ internal sealed class ScheduleClaim(JobScheduler own, CronSchedule schedule)
     {
         var from = Earlier(Seconds.Floor(status.ScheduledSince ?? status.LastStarted ?? status.Registered ?? start), start);
         if (formerSchedule is null || schedule.IsSameAs(formerSchedule))
-            return Step(status, from);
+            return Step(status, from) with { Doubtful = FindDoubtful(status, from, start) };
 
         var former = CronSchedule.TryRead(formerSchedule);
         var since = former is null ? start : AgreesSince(former, from, start);
         var dropped = former?.Between(Later(from, status.LastStarted), start).Take(MostCompared)
             .Where(time => time <= since || !schedule.Has(time)).Cast<DateTimeOffset?>().FirstOrDefault();
         return Step(status, since) with { FormerSchedule = formerSchedule, Dropped = dropped ?? FindOwnDropped(status, since) };
+    }
+
+    /// <summary>A rollback looks like an outage until its servers have written the record, which those of version 1 do only for a run.</summary>
+    private DateTimeOffset? FindDoubtful(JobStatus status, DateTimeOffset since, DateTimeOffset start)
+    {
+        if (status is not { LastStarted: { } last, StartedBy: null or { Schedule: not null } } || schedule.Has(last))
+            return null;
+        var first = schedule.After(Later(since, last));
+        return first <= start ? first : null;
     }
 
     /// <summary>The other schedule has never run the job. It may be that of a canary, whose entry the servers of this one had no time to replace.</summary>

@@ -59,6 +59,34 @@ public sealed partial class CronJobTests
         _runs.ShouldBe(run is null ? ["00:01 #1"] : ["00:01 #1", run]);
     }
 
+    [Theory]
+    [InlineData("1 * * * *", "40 * * * *", 1)]
+    [InlineData("1,40 * * * *", "1,40 * * * *", 0)]
+    public async Task A_missed_occurrence_is_warned_of_if_its_schedule_may_have_been_rolled_back(string former, string cron, int warnings)
+    {
+        await RunUntilHalfPastAsync(former);
+        await using (var first = await CronServer.StartAsync(_locks, _time, cron, Succeed))
+            await UntilDueAsync(40, first);
+        _time.Advance(15 * Minute);
+
+        await using var again = await CronServer.StartAsync(_locks, _time, cron, Succeed);
+
+        await Eventually.BecomesTrueAsync(() => _runs.Contains("00:40 #1"), "the server has caught up");
+        again.Log.Count("takes 2030-01-01 00:40:00Z for missed").ShouldBe(warnings);
+    }
+
+    [Theory]
+    [InlineData("1 * * * *", 1)]
+    [InlineData("0,1 * * * *", 60)]
+    public void Skip_drops_an_occurrence_that_was_due_during_a_run_only_if_the_run_was_of_its_schedule(string cron, int next)
+    {
+        var own = new JobScheduler("Shop") { Schedule = $"{cron} (UTC)" };
+        var now = Midnight + Minute + TimeSpan.FromSeconds(1);
+        var status = new JobStatus(now, LastStarted: Midnight, Attempts: 2, LastCompleted: Midnight, LastSuccess: now) { StartedBy = own };
+
+        new CronPlanner(own, CronSchedule.Parse(cron, "UTC"), MissedRuns.Skip).Next(status, since: Midnight).Occurrence.ShouldBe(Midnight + (next * Minute));
+    }
+
     [Fact]
     public async Task A_canary_that_is_gone_does_not_keep_the_last_server_from_catching_up_after_its_restart()
     {
