@@ -41,7 +41,8 @@ internal static class ServiceProblems
         StatusCodes.Status422UnprocessableEntity, ProblemCodes.OtherKind, "The lock is of another kind", message);
 
     public static ProblemHttpResult InProgress(HttpContext context) => Later(
-        context, StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The first request is not done yet", "A request with this Idempotency-Key is in progress. Send it again to get the outcome.");
+        context, StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The first request is not done yet",
+        "A request with this Idempotency-Key is in progress. Repeat your call to get the outcome.");
 
     public static ProblemHttpResult LeaseGone() => Of(
         StatusCodes.Status410Gone, ProblemCodes.LeaseGone, "The lease has ended", "Its TTL has passed, it was released, or an administrator took the lock away. Somebody else may hold the lock now.");
