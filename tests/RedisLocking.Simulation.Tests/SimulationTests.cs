@@ -23,6 +23,7 @@ public sealed class SimulationTests
     public async Task A_seed_with_a_rare_race_keeps_them_too(string seed) => (await OutputOfAsync("play", seed, "1", "40")).Trim().ShouldBe("1 passed, 0 failed");
 
     [Fact]
+    [Tier.System]
     public async Task A_seed_repeats_its_run_in_another_process_and_after_other_seeds()
     {
         var (all, last) = (await OutputOfAsync("trace", "1", "200"), await OutputOfAsync("trace", "51", "150"));
@@ -32,6 +33,7 @@ public sealed class SimulationTests
     }
 
     [Fact]
+    [Tier.System]
     public async Task The_seeds_reach_every_script_fault_and_outcome()
     {
         var trace = await OutputOfAsync("trace", "1", "500");

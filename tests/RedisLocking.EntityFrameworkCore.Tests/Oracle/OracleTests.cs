@@ -10,6 +10,7 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
     private static readonly Fencing[] Ways = [Fencing.FencedAttribute, Fencing.OwnTransactions];
 
     [Fact]
+    [Tier.Campaign]
     public async Task Generated_handlers_behave_as_with_plain_EF_Core_and_write_nothing_behind_a_second_holder()
     {
         var (count, mostFindings) = (Number("ORACLE_HANDLERS", usualHandlers), Number("ORACLE_FINDINGS", 3));

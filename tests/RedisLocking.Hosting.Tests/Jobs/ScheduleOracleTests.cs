@@ -9,6 +9,7 @@ namespace RedisLocking.Hosting.Tests.Jobs;
 public sealed class ScheduleOracleTests
 {
     [Fact]
+    [Tier.Campaign]
     public void Each_schedule_has_the_occurrences_of_a_walk_over_the_minutes()
     {
         var changing = new List<string>();
