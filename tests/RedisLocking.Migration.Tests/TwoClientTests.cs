@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>Synchronous calls use the second client of a provider, and asynchronous ones the first.</summary>
-[Tier.Redis]
+[Tier.Redis, NotOnGarnet]
 public sealed class TwoClientTests
 {
     [Fact]

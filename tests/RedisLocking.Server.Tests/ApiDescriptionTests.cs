@@ -15,7 +15,12 @@ public sealed class ApiDescriptionTests
         var document = (await service.Http.GetAsync("/openapi/v1.json")).Json;
 
         document.GetProperty("paths").EnumerateObject().Select(path => path.Name).Order().ShouldBe(
-            ["/healthz", "/readyz", "/v1/changes", "/v1/contention", "/v1/elections/{name}", "/v1/events", "/v1/history/{name}", "/v1/jobs/{name}", "/v1/kv", "/v1/kv/{key}", "/v1/leases/{lease}", "/v1/leases/{lease}/job/begin", "/v1/leases/{lease}/job/cancel", "/v1/leases/{lease}/job/complete", "/v1/leases/{lease}/value", "/v1/locks", "/v1/locks/{name}", "/v1/overview", "/v1/request", "/v1/sequences/{name}", "/v1/service", "/v1/waits"]);
+        [
+            "/healthz", "/readyz", "/v1/changes", "/v1/contention", "/v1/elections/{name}", "/v1/events", "/v1/history/{name}", "/v1/jobs/{name}",
+            "/v1/kv", "/v1/kv/{key}", "/v1/leases/{lease}", "/v1/leases/{lease}/job/begin", "/v1/leases/{lease}/job/cancel",
+            "/v1/leases/{lease}/job/complete", "/v1/leases/{lease}/value", "/v1/locks", "/v1/locks/{name}", "/v1/overview", "/v1/request",
+            "/v1/sequences/{name}", "/v1/service", "/v1/waits",
+        ]);
         ParametersOf(document, "/v1/locks/{name}", "post").ShouldBe(["name", "Idempotency-Key", "RedisLocking-Name"]);
         ResponsesOf(document, "/v1/locks/{name}", "post").ShouldBe(["201", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503"]);
         ParametersOf(document, "/v1/elections/{name}", "post").ShouldBe(["name", "Idempotency-Key", "RedisLocking-Name"]);

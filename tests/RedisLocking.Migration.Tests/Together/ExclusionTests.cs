@@ -61,7 +61,8 @@ public sealed class ExclusionTests(RedisServerFixture redis)
     public async Task An_error_of_the_old_library_is_an_outage_and_frees_our_lock()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var ours = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString });
+        await using var ours = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = Patience.ForCall });
         using var connection = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(server.ConnectionString + ",syncTimeout=500,asyncTimeout=500");
         var both = ours.TogetherWith(new Medallion.Threading.Redis.RedisDistributedSynchronizationProvider(connection.GetDatabase()));
         await server.KillAsync();

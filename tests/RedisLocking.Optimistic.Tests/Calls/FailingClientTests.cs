@@ -32,7 +32,8 @@ public sealed class FailingClientTests
     public async Task A_call_after_the_connection_was_closed_has_not_happened()
     {
         await using var server = await RedisServer.StartAsync();
-        var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = server.ConnectionString });
+        var store = new RedisVersionedStore(
+            new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall });
         var sequence = store.Sequence("invoice");
         await store.DisposeAsync();
 

@@ -9,8 +9,10 @@ public sealed class OtherDatabaseTests(RedisServerFixture redis) : IClassFixture
     [Fact]
     public async Task A_condition_on_a_lease_in_another_database_is_refused_with_both_numbers()
     {
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = $"{redis.Server.ConnectionString},defaultDatabase=1" });
-        await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString });
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = $"{redis.Server.ConnectionString},defaultDatabase=1", OperationDeadline = Patience.ForCall });
+        await using var store = new RedisVersionedStore(
+            new RedisStoreOptions { ConnectionString = redis.Server.ConnectionString, OperationDeadline = Patience.ForCall });
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(30)).WithPatience();
 
         var refused = await Should.ThrowAsync<ArgumentException>(async () => await store.Txn().If(lease.IsHeld()).Then(Op.Put("a", 1)).CommitAsync());

@@ -18,7 +18,8 @@ public sealed class PermissionTests : IAsyncLifetime
     {
         await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
         await using var store = Open();
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString });
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = Patience.ForCall });
         await using var lease = await locks.Mutex("account").AcquireAsync(TimeSpan.Zero).WithPatience();
 
         await UseAsync(store);
@@ -50,7 +51,8 @@ public sealed class PermissionTests : IAsyncLifetime
         (await store.GetAsync<int>("settings")).ShouldBeNull();
 
         await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("lifetimes of versioned values")]);
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString });
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = Patience.ForCall });
         await using var lease = await locks.Mutex("account").AcquireAsync(TimeSpan.Zero).WithPatience();
         await store.PutAsync("settings", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)));
         await store.PutAsync("address", 1, Lifetime.Of(lease));

@@ -8,24 +8,28 @@ namespace RedisLocking.Optimistic.Tests.Stores;
 /// <summary>The store on the servers of <see cref="VendorProfile.Chosen"/>: private ones for each test class, and a key prefix of its own for each test.</summary>
 public sealed class RedisStoreFixture : StoreFixture
 {
-    private VendorRedis? _server;
+    // A test starts them, because xunit takes a skip in the start of a fixture for a failure.
+    private readonly Servers _servers = new();
     private int _tests;
 
     public override Type StoreType => typeof(RedisVersionedStore);
 
-    public override async ValueTask InitializeAsync() => _server = await VendorRedis.StartAsync(VendorProfile.Chosen);
-
     public override async ValueTask DisposeAsync()
     {
-        if (_server is not null)
-            await _server.DisposeAsync();
+        await _servers.DisposeAsync();
         await base.DisposeAsync();
     }
 
     public override TestedStore Create()
     {
         var test = "test-" + Interlocked.Increment(ref _tests).ToString(CultureInfo.InvariantCulture);
-        return new TestedRedisStore(_server!.ConnectionString, test, partition: _server.Profile.HasSlots ? test : null);
+        var server = _servers.Server;
+        return new TestedRedisStore(server.ConnectionString, test, partition: server.Profile.HasSlots ? test : null);
+    }
+
+    private sealed class Servers() : SharedServerFixture<VendorRedis>(() => VendorRedis.StartAsync(VendorProfile.Chosen))
+    {
+        protected override void CheckRunningTest() => RunningTest.Needs(TestTier.Redis, "uses a Redis");
     }
 }
 

@@ -46,6 +46,7 @@ public sealed class JoinedScriptTests
 
     // Lua 5.1 compiles no function with more than 200 locals or 60 upvalues. The top level of a script is one function.
     [Fact]
+    [NotOnGarnet]
     public async Task Each_script_stays_under_the_limit_of_200_locals()
     {
         await using var server = await RedisServer.StartAsync();

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Changes;
 
 /// <summary>The changes of values, as events and as pages.</summary>
-[Tier.Redis]
+[Tier.Redis, NotOnGarnet]
 public sealed class FollowingTests(RedisServerFixture redis)
 {
     private static readonly (string, string) IsNew = ("If-None-Match", "*");

@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Changes;
 
 /// <summary>Event streams share the reader of the store, and behave like its watches.</summary>
-[Tier.Redis]
+[Tier.Redis, NotOnGarnet]
 public sealed class SharedWatchTests
 {
     private static readonly (string, string) Any = ("If-Match", "*");

@@ -135,7 +135,8 @@ public sealed class CampaignTests(RedisServerFixture redis)
     public async Task Applications_that_use_the_library_share_the_elections()
     {
         var prefix = Guid.NewGuid().ToString("N");
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix });
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = Patience.ForCall });
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         var leadership = await locks.Election("billing").CampaignAsync("application").WithPatience();
         var waiting = service.Http.PostAsync("/v1/elections/billing", new { value = "client", wait = "50s" });

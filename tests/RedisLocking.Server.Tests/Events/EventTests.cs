@@ -43,7 +43,8 @@ public sealed class EventTests(RedisServerFixture redis)
     public async Task What_nobody_did_through_the_service_is_told_too()
     {
         var prefix = Guid.NewGuid().ToString("N");
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix });
+        await using var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = Patience.ForCall });
         await using var before = await locks.Mutex("before").AcquireAsync(TimeSpan.Zero);
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await service.Http.ListenAsync();

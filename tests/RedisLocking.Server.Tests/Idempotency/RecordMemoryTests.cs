@@ -11,7 +11,7 @@ namespace RedisLocking.Server.Tests.Idempotency;
 [Tier.Redis]
 public sealed class RecordMemoryTests : IAsyncLifetime
 {
-    private static readonly string[] Settings = ["Redis:KeyPrefix=locks", .. TestService.LongDeadlines];
+    private static readonly string[] Settings = ["Redis:KeyPrefix=locks"];
     private static readonly (string, string) Key = ("Idempotency-Key", "k");
 
     private RedisServer _server = null!;
@@ -76,6 +76,7 @@ public sealed class RecordMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    [NotOnGarnet]
     public async Task A_release_frees_its_record_in_a_full_Redis_too()
     {
         var granted = await _service.Http.PostAsync("/v1/locks/a", body: null, Key);

@@ -6,7 +6,7 @@ using static RedisLocking.Server.Tests.Reserve.Filling;
 namespace RedisLocking.Server.Tests.Reserve;
 
 /// <summary>Values cannot take locks down.</summary>
-[Tier.Redis]
+[Tier.Redis, NotOnGarnet]
 public sealed class FullRedisTests
 {
     private static readonly object Occurrence = new { occurrence = "2024-01-01T03:00:00Z" };

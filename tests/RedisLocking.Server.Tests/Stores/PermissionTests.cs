@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.Stores;
 
 /// <summary>The service with the permissions that docs/redis.md lists for it.</summary>
-[Tier.Redis]
+[Tier.Redis, NotOnGarnet]
 public sealed class PermissionTests
 {
     private static readonly string[] Rows = ["administration", "elections", "versioned values", "lifetimes of versioned values", "listing versioned values", "history of versioned values", "lock service"];

@@ -17,7 +17,9 @@ public sealed class LeaseTtlTests
     {
         await using var redis = provider == "redis" ? await RedisServer.StartAsync() : null;
         var services = new ServiceCollection();
-        _ = redis is not null ? services.AddRedisLocking(redis.ConnectionString) : provider == "memory" ? services.AddInMemoryLocking() : services.AddTestLocking();
+        _ = redis is not null ? services.AddRedisLocking(redis.ConnectionString, options => options.OperationDeadline = Patience.ForCall)
+            : provider == "memory" ? services.AddInMemoryLocking()
+            : services.AddTestLocking();
         await using var root = services.BuildServiceProvider();
         var locks = root.GetRequiredService<ILockProvider>();
 

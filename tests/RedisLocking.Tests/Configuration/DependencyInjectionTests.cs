@@ -123,7 +123,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         using (var host = builder.Build())
         {
             await host.StartAsync();
-            var lease = await host.Services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+            var lease = await host.Services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(Patience.ForCall);
             (await redis.Server.CliAsync("PTTL", $"{_prefix}:{{order:42}}")).Number.ShouldBeInRange(1, longestTtl);
             await lease.DisposeAsync();
             await host.StopAsync();

@@ -15,7 +15,8 @@ public sealed class SecretTests
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Trace);
         LeaseHandle handle;
-        await using (var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString }, loggerFactory: log))
+        await using (var locks = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall }, loggerFactory: log))
         {
             handle = await (await locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(TimeSpan.FromMinutes(5)).WithPatience();
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1, "the process hears of forced releases");

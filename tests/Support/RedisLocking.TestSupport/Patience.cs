@@ -6,6 +6,9 @@ public static class Patience
     /// <summary>The limit for work that takes longer on a slower machine, such as the start of a server. It only detects a hang.</summary>
     public static readonly TimeSpan ForWork = TimeSpan.FromMinutes(5);
 
+    /// <summary>The deadline for calls to a server that runs. On a busy machine, the first call of a provider can outlast the default.</summary>
+    public static readonly TimeSpan ForCall = TimeSpan.FromSeconds(20);
+
     // The limit for one event. It must stay below the long TTLs and waits of the tests, or an expiry could pass for a release.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 

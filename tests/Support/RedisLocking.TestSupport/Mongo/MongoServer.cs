@@ -55,7 +55,8 @@ internal sealed class MongoServer : IAsyncDisposable
     private static string FindProgram() =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
             .Select(folder => Path.Combine(folder, "mongod")).FirstOrDefault(File.Exists)
-        ?? throw new InvalidOperationException("These tests run against a real MongoDB, and the program mongod is not on the PATH. Run 'tests/run.sh install databases'.");
+        ?? throw new InvalidOperationException(
+            "These tests run against a real MongoDB, and the program mongod is not on the PATH. Run 'tests/run.sh install databases'.");
 
     private async Task ListenAsync(string[] options)
     {

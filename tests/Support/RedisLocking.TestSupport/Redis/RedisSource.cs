@@ -9,6 +9,9 @@ namespace RedisLocking.TestSupport;
 /// </summary>
 internal static class RedisSource
 {
+    public const string NeedsRealRedis =
+        "Garnet lacks what this test uses. Install redis-server ('apt-get install redis-server', 'brew install redis'), or start Docker.";
+
     private const string Program = "redis-server", Docker = "docker", Garnet = "garnet";
 
     // A shell without /usr/local/bin or Homebrew's folder in PATH is common among editors and CI agents.
@@ -26,7 +29,7 @@ internal static class RedisSource
         RunningTest.Needs(TestTier.Redis, "uses a Redis");
         var isPlain = options is { Password: null, AppendOnly: false, ExtraArguments: [], SentinelConfiguration: null };
         if (await Chosen.Value == Garnet && (RunningTest.IsNotForGarnet || !isPlain))
-            Assert.Skip("Garnet lacks what this test uses. Install redis-server ('apt-get install redis-server', 'brew install redis'), or start Docker.");
+            Assert.Skip(NeedsRealRedis);
     }
 
     public static async Task<IServerRun> StartAsync(int port, string directory, IReadOnlyList<string> arguments) => await Chosen.Value switch
@@ -34,7 +37,7 @@ internal static class RedisSource
         Program => ServerProcess.StartRedis(directory, [FindProgram() ?? throw new InvalidOperationException($"PATH has no {Program}."), .. arguments]),
         Docker when RunningTest.IsAtLeast(TestTier.System) => await RedisContainer.StartOnHostNetworkAsync(Image, directory, arguments),
         Docker => await RedisContainer.StartAsync(Image, port, arguments),
-        _ => GarnetProcess.Start(port),
+        _ => await GarnetRun.StartAsync(port),
     };
 
     private static async Task<string> ChooseAsync() => Variable("REDIS_TEST_SOURCE") switch

@@ -1,0 +1,48 @@
+using System.Diagnostics;
+using System.Reflection;
+using Xunit;
+
+namespace RedisLocking.TestSupport;
+
+/// <summary>
+/// One run of a Garnet server. All servers of a test process share one RedisLocking.TestGarnet, because each new process would spend
+/// seconds in the JIT compiler. That program ends by itself when this process closes its input.
+/// </summary>
+internal sealed class GarnetRun(int port, string error) : IServerRun
+{
+    private static readonly string Built =
+        typeof(GarnetRun).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "TestGarnet").Value!;
+
+    private static readonly Lazy<Process> Host =
+        new(() => Process.Start(new ProcessStartInfo("dotnet", [Built]) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
+
+    private static readonly SemaphoreSlim Gate = new(1);
+
+    public int Id => Host.Value.Id;
+
+    public bool HasExited => error.Length > 0 || Host.Value.HasExited;
+
+    public string Log => error;
+
+    public static async Task<GarnetRun> StartAsync(int port) => new(port, await SendAsync($"start {port}"));
+
+    public void Pause() => Assert.Skip(RedisSource.NeedsRealRedis);
+
+    public void Resume() => Assert.Skip(RedisSource.NeedsRealRedis);
+
+    public async ValueTask DisposeAsync() => await SendAsync($"stop {port}");
+
+    private static async Task<string> SendAsync(string command)
+    {
+        await Gate.WaitAsync();
+        try
+        {
+            await Host.Value.StandardInput.WriteLineAsync(command);
+            return await Host.Value.StandardOutput.ReadLineAsync().WaitAsync(Patience.ForWork) ?? "Garnet has ended; see the standard error.";
+        }
+        finally
+        {
+            Gate.Release();
+        }
+    }
+}
