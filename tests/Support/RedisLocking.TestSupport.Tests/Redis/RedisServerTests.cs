@@ -119,6 +119,7 @@ public sealed class RedisServerTests
     }
 
     [Fact]
+    [Tier.System] // In the lower tiers, a container keeps its files to itself.
     public async Task A_disposed_server_leaves_no_files_and_may_be_disposed_again()
     {
         var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true });

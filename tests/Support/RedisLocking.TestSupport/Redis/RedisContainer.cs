@@ -34,9 +34,9 @@ internal sealed partial class RedisContainer : IServerRun
     }
 
     /// <summary>Runs a server whose port is mapped to the same one on the loopback address. That works with every Docker.</summary>
-    public static Task<RedisContainer> StartAsync(string image, int port, IEnumerable<string> arguments) => StartAsync(
-        // Of two values for one setting, the server takes the last.
-        Server(image, [.. arguments, "--bind", "0.0.0.0", "--protected-mode", "no", "--dir", "/data"])
+    public static Task<RedisContainer> StartAsync(string image, int port, string? directory, IEnumerable<string> arguments) => StartAsync(
+        // Of two values for one setting, the server takes the last. But it enters each directory, so that of this machine is replaced.
+        Server(image, [.. arguments.Select(argument => argument == directory ? "/data" : argument), "--bind", "0.0.0.0", "--protected-mode", "no"])
             .WithPortBinding(port, port)
             .WithCreateParameterModifier(parameters =>
             {

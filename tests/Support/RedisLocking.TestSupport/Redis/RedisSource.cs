@@ -36,7 +36,7 @@ internal static class RedisSource
     {
         Program => ServerProcess.StartRedis(directory, [FindProgram() ?? throw new InvalidOperationException($"PATH has no {Program}."), .. arguments]),
         Docker when RunningTest.IsAtLeast(TestTier.System) => await RedisContainer.StartOnHostNetworkAsync(Image, directory, arguments),
-        Docker => await RedisContainer.StartAsync(Image, port, arguments),
+        Docker => await RedisContainer.StartAsync(Image, port, directory, arguments),
         _ => await GarnetRun.StartAsync(port),
     };
 
@@ -57,7 +57,7 @@ internal static class RedisSource
     {
         try
         {
-            await using var trial = await RedisContainer.StartAsync(Image, LoopbackPort.Pick(), []);
+            await using var trial = await RedisContainer.StartAsync(Image, LoopbackPort.Pick(), directory: null, []);
             return true;
         }
         catch (Exception unusable) when (unusable is DockerUnavailableException or global::Docker.DotNet.DockerApiException or HttpRequestException)
