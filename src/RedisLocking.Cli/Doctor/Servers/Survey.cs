@@ -40,7 +40,11 @@ internal sealed record Survey(string Setup, IReadOnlyList<Node> Nodes)
         var nodes = await Task.WhenAll(members.Select(member =>
         {
             var node = new Node(member.EndPoint!, !member.IsReplica) { Slot = member.Slots.Count > 0 ? member.Slots[0].From : null };
-            return Array.Find(servers, server => server.EndPoint.Equals(member.EndPoint)) is { } server ? new NodeReader(server, client).ReadAsync(node) : Task.FromResult(node);
+
+            // The client answers before it has connected to all nodes that it has discovered.
+            return Array.Find(servers, server => server.EndPoint.Equals(member.EndPoint)) is { IsConnected: true } server
+                ? new NodeReader(server, client).ReadAsync(node)
+                : VisitAsync(client, node);
         }));
         return new(Cluster, InOrder(nodes)) { UnservedSlots = Scripting.HashSlot.Count - members.SelectMany(member => member.Slots).Sum(range => range.To - range.From + 1) };
     }
@@ -56,8 +60,8 @@ internal sealed record Survey(string Setup, IReadOnlyList<Node> Nodes)
         return new(Sentinel, InOrder([.. nodes, .. await Task.WhenAll(replicas.Select(replica => VisitAsync(client, new Node(replica, IsPrimary: false))))]));
     }
 
-    private static async Task<Node> VisitAsync(DoctorClient client, Node replica) =>
-        await client.VisitAsync<Node>(ConnectionText.OfPrimary(client.Options, replica.EndPoint), async server => await new NodeReader(server, client).ReadAsync(replica)) ?? replica;
+    private static async Task<Node> VisitAsync(DoctorClient client, Node node) => await client.VisitAsync<Node>(
+        ConnectionText.OfPrimary(client.Options, node.EndPoint), async server => await new NodeReader(server, client).ReadAsync(node)) ?? node;
 
     private static Node[] InOrder(Node[] nodes) => [.. nodes.OrderBy(node => !node.IsPrimary).ThenBy(node => node.Address, StringComparer.Ordinal)];
 }

@@ -216,6 +216,8 @@ public sealed class RedisCluster : IAsyncDisposable
         await UntilWellAsync();
         foreach (var replica in _nodes.Skip(_primaries))
             await Eventually.BecomesTrueAsync(() => replica.IsAsync("slave"), "a replica follows its primary", Patience.ForWork);
+        await EachAsync("every node has heard of every replica", async node =>
+            (await node.CliAsync("CLUSTER", "NODES")).Text!.Split('\n').Count(line => line.Contains("slave")) == _nodes.Count - _primaries);
     }
 
     private async Task PromotedAsync(RedisServer replica)
