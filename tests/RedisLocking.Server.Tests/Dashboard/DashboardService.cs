@@ -32,7 +32,7 @@ internal sealed class DashboardService : IAsyncDisposable
     public ILockProvider Locks => _service.Services.GetRequiredService<ILockProvider>();
 
     /// <summary>In memory, and open to everybody.</summary>
-    public static async Task<DashboardService> StartOpenAsync() => new(await TestService.StartAsync(), key: null);
+    public static async Task<DashboardService> StartOpenAsync() => new(await TestService.StartAsync("Service:MaxWait=10m"), key: null);
 
     /// <summary>In Redis, and open to everybody.</summary>
     public static async Task<DashboardService> StartOpenAsync(RedisServer redis, params string[] settings) => new(await TestService.StartAsync(redis, settings), key: null);

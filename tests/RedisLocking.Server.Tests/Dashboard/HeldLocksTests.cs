@@ -1,4 +1,5 @@
 using Microsoft.Playwright;
+using RedisLocking.TestSupport;
 using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
@@ -49,11 +50,20 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
         await browser.VisitAsync(service, async page =>
         {
             await page.UntilLiveAsync();
-            await service.TakeAsync("short", ttl: "5s");
-            var left = page.Row("short").Locator(".lifetime > span").First;
+            await service.TakeAsync("long");
+            var left = page.Row("long").Locator(".lifetime > span").First;
             var first = await left.TextContentAsync();
             await Expect(left).Not.ToHaveTextAsync(first!);
+
+            // A short lease can end before a busy browser has shown it. So the lock is kept held until it is seen.
+            await Eventually.BecomesTrueAsync(HoldAndLookAsync, "the short lease is shown", Patience.ForWork);
             await Expect(page.Row("short")).ToHaveCountAsync(0);
+
+            async Task<bool> HoldAndLookAsync()
+            {
+                await service.Http.PostAsync("/v1/locks/short", new { ttl = "5s" });
+                return await page.Row("short").IsVisibleAsync();
+            }
         });
     }
 
@@ -92,7 +102,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
         await using var service = await DashboardService.StartOpenAsync();
         for (var i = 0; i < 130; i++)
             await service.TakeAsync($"lock:{i}");
-        var waiting = service.TakeAsync("lock:77", wait: "50s");
+        var waiting = service.TakeAsync("lock:77", wait: "10m"); // It must outlast the start of the browser, and the whole visit.
         await browser.VisitAsync(service, async page =>
         {
             var rows = page.Locks.Locator("tbody tr");

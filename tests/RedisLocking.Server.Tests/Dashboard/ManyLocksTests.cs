@@ -5,8 +5,9 @@ using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Server.Tests.Dashboard;
 
-/// <summary>A service with 100,000 locks that applications hold.</summary>
+/// <summary>A service with 100,000 locks that applications hold. It runs alone, because it would take the processor from the pages of other tests.</summary>
 [Tier.System]
+[Collection(nameof(Crowds))]
 public sealed class ManyLocksTests(DashboardBrowser browser) : IAsyncLifetime
 {
     private const string Hold = "for i = 1, 100000 do redis.call('SET', 'many:{order:' .. i .. '}', 'v1/web-1/12/worker-' .. i % 10 .. '/aaaaaaaaaaaa/' .. i, 'PX', 3600000) end";

@@ -8,7 +8,7 @@ namespace RedisLocking.Server.Tests.Hosting;
 /// <summary>Speaks to the service as any language would: paths and JSON.</summary>
 internal sealed class ServiceClient(Uri address, string? key = null) : IDisposable
 {
-    private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 2_000 }) { BaseAddress = address, Timeout = TimeSpan.FromMinutes(3) };
+    private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 2_000 }) { BaseAddress = address, Timeout = Patience.ForWork };
 
     /// <summary>The same service, with an API key.</summary>
     public ServiceClient With(string apiKey) => new(address, apiKey);
