@@ -183,7 +183,7 @@ local function set_lifetime(entry, microseconds, lock, lease)
   end
   entry.ends_with = lease .. ' ' .. KEYS[lock]
   if not is_held(entry.ends_with) then
-    error({ err = 'ENDED ' .. place_of(lock) })
+    error({ err = string.format('ENDED %d', place_of(lock)) })
   end
 end
 

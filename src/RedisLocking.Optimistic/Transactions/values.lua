@@ -112,5 +112,5 @@ local function compare_value(entry, place, is_text, operator, operand)
   elseif operator == '=' or operator == '!' then
     return operator == '!'
   end
-  error({ err = 'COMPARE ' .. place_of(place) .. ' ' .. kind })
+  error({ err = string.format('COMPARE %d %s', place_of(place), kind) })
 end

@@ -78,7 +78,6 @@ public sealed class TransactionTests(RedisServerFixture redis)
 
     [Theory]
     [MemberData(nameof(Stores))]
-    [NotOnGarnet]
     public async Task Values_that_do_not_compare_are_told_and_nothing_is_changed(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
