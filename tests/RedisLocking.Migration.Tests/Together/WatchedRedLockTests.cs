@@ -67,18 +67,29 @@ public sealed class WatchedRedLockTests : IDisposable
     [Fact]
     public async Task A_lock_whose_properties_block_is_lost_by_the_clock()
     {
-        var unblock = new TaskCompletionSource();
-        await using var lease = await _ours.TogetherWith(_old).Mutex("a", new LeaseOptions { Ttl = TimeSpan.FromSeconds(2) }).AcquireAsync(TimeSpan.Zero);
+        var (blocked, unblock) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource());
+        await using var lease = await _lock.AcquireAsync(TimeSpan.Zero);
         var lost = lease.Lost;
-        _old.OnRead = unblock.Task.Wait;
+        _old.OnRead = () =>
+        {
+            blocked.TrySetResult();
+            unblock.Task.Wait();
+        };
+        var look = Task.Run(() => _time.Advance(Expiry / 10));
 
         try
         {
+            await blocked.Task.WithPatience();
+            _time.Advance((8 * Expiry / 10) - TimeSpan.FromTicks(1));
+            lease.ThrowIfLost();
+
+            _time.Advance(TimeSpan.FromTicks(1));
             await lost.CancelledAsync();
         }
         finally
         {
             unblock.SetResult();
+            await look;
         }
     }
 

@@ -60,20 +60,27 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
         (await KeysAsync()).ShouldBe(["a", "b", "c", "d"]);
     }
 
-    [Fact]
-    public async Task What_the_first_release_writes_while_the_index_is_built_is_listed()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(5)]
+    public async Task What_the_first_release_writes_while_the_index_is_built_is_listed(int beforeStep)
     {
         await _store.ChangeAllAsync([.. Enumerable.Range(0, 1000).Select(number => EntryChange.Put("n" + number.ToString(CultureInfo.InvariantCulture), 0))]);
-        for (var round = 0; round < 5; round++)
+        var steps = 0;
+        await using var network = TcpProxy.StartObserved(fixture.Server.Port, async request =>
         {
-            await FirstRelease.PutAsync(_redis, $"before{round}", "1");
-            var listing = _store.CountAsync(KeyRange.All).AsTask();
-            await FirstRelease.PutAsync(_redis, $"while{round}", "1");
-            await listing;
-        }
+            if (!request.Contains("store:build:", StringComparison.Ordinal) || ++steps != beforeStep)
+                return;
 
-        (await _store.CountAsync(KeyRange.All)).ShouldBe(1010);
-        (await _store.CountAsync(KeyRange.Prefix("while"))).ShouldBe(5);
+            // So many that some lie in the part that the scan has passed.
+            for (var number = 0; number < 50; number++)
+                await FirstRelease.PutAsync(_redis, $"while{number}", "1");
+        });
+        await using var builder = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = network.Endpoint, OperationDeadline = Patience.ForWork });
+
+        (await builder.CountAsync(KeyRange.All)).ShouldBe(1050);
+        (await _store.CountAsync(KeyRange.Prefix("while"))).ShouldBe(50);
     }
 
     [Fact]

@@ -20,9 +20,9 @@ public sealed class LoseTests : IAsyncDisposable
 
         _locks.Lose("order:42");
 
-        await lost.CancelledAsync();
         lease.Lost.IsCancellationRequested.ShouldBeTrue();
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldBe("The lease of lock 'order:42' is lost: the test took it away. Somebody else may hold it now.");
+        await lost.CancelledAsync(); // For several locks, a token that was read before is cancelled by a callback.
         (await lease.ReleaseAsync()).ShouldBeFalse();
         _locks.Held.ShouldBeEmpty();
     }

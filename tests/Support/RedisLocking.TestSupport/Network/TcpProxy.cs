@@ -83,6 +83,9 @@ public sealed class TcpProxy : IAsyncDisposable
     /// <param name="rewriter">What changes commands on their way. Default: null, nothing.</param>
     public static TcpProxy Start(int serverPort, RequestRewriter? rewriter = null) => Start(serverPort, () => rewriter);
 
+    /// <summary>Starts a proxy that passes each command on when the test has seen it.</summary>
+    public static TcpProxy StartObserved(int serverPort, Func<string, Task> beforeRequest) => Start(serverPort, () => new RequestObserver(beforeRequest));
+
     /// <summary>Starts a proxy that imitates a newer server's compare-and-delete.</summary>
     public static TcpProxy Start(int serverPort, ImitatedDelete imitation) => Start(serverPort, () => imitation);
 
