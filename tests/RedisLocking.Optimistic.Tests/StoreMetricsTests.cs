@@ -17,7 +17,7 @@ public sealed class StoreMetricsTests : IAsyncLifetime
     {
         _server = await RedisServer.StartAsync();
         _services = new ServiceCollection().AddSingleton<IMeterFactory>(_measured)
-            .AddRedisOptimisticStore(_server.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(20)).BuildServiceProvider();
+            .AddRedisOptimisticStore(_server.ConnectionString, options => options.OperationDeadline = Patience.ForCall).BuildServiceProvider();
     }
 
     public async ValueTask DisposeAsync()

@@ -9,7 +9,7 @@ namespace RedisLocking.Optimistic.Tests.Connections;
 [Tier.System]
 public sealed class StoreConnectionTests
 {
-    private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan LongDeadline = Patience.ForCall;
 
     [Fact]
     public async Task Writers_and_watches_leave_a_former_primary_behind_one_name()

@@ -92,7 +92,7 @@ public sealed class OwnClientTests : IAsyncLifetime
             app => app.Services.GetRequiredService<ILockProvider>()));
     }
 
-    private static void Patient(RedisLockOptions options) => options.OperationDeadline = TimeSpan.FromSeconds(20);
+    private static void Patient(RedisLockOptions options) => options.OperationDeadline = Patience.ForCall;
 
     private static void MapEndpoints(WebApplication app)
     {

@@ -11,7 +11,7 @@ namespace RedisLocking.Tests.Connections;
 internal static class Clients
 {
     /// <summary>Longer than a replacement takes on a busy machine, so that a call that fails shows a fault.</summary>
-    public static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan LongDeadline = Patience.ForCall;
 
     public static RedisConnection Connect(string connectionString, ClientCredentials credentials = default) =>
         RedisConnection.To(connectionString, new MonotonicClock(TimeProvider.System), NullLogger.Instance, credentials);

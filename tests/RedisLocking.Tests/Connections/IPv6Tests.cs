@@ -22,5 +22,5 @@ public sealed class IPv6Tests
         next.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
     }
 
-    private static RedisLockProvider Open(int port) => Providers.Open($"[::1]:{port}", options => options.OperationDeadline = TimeSpan.FromSeconds(20));
+    private static RedisLockProvider Open(int port) => Providers.Open($"[::1]:{port}", options => options.OperationDeadline = Patience.ForCall);
 }

@@ -154,7 +154,7 @@ public sealed class DeadlockSearchTests
     }
 
     private static RedisLockOptions Options(string? connectionString) =>
-        new() { ConnectionString = connectionString, OperationDeadline = TimeSpan.FromSeconds(20), Deadlocks = { SearchAfter = SearchAfter } };
+        new() { ConnectionString = connectionString, OperationDeadline = Patience.ForCall, Deadlocks = { SearchAfter = SearchAfter } };
 
     private static async Task ShouldHaveOneVictimAsync<TProvider>(Func<TProvider> open)
         where TProvider : ILockProvider, IAsyncDisposable

@@ -55,7 +55,7 @@ public sealed class LateVictimTests
         await Should.ThrowAsync<LockDeadlockException>(wait.WithPatience());
     }
 
-    private static RedisLockOptions Options(RedisServer server) => new() { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(20) };
+    private static RedisLockOptions Options(RedisServer server) => new() { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall };
 
     private static async Task<(Task<ILockLease> Wait, ILockLease Blocker)> CloseCycleAsync(RedisServer server, RedisLockProvider locks, string rule, TimeSpan wait)
     {

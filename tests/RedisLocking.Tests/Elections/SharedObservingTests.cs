@@ -21,7 +21,7 @@ public sealed class SharedObservingTests : IAsyncLifetime
     {
         _server = await RedisServer.StartAsync();
         _proxy = TcpProxy.Start(_server.Port);
-        _locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _proxy.Endpoint, OperationDeadline = TimeSpan.FromSeconds(20) }, _time, _log);
+        _locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _proxy.Endpoint, OperationDeadline = Patience.ForCall }, _time, _log);
         await LeadSilentlyAsync("a");
         await _locks.Election("billing").GetLeaderAsync().WithPatience();
     }

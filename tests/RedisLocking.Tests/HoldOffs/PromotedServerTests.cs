@@ -32,6 +32,6 @@ public sealed class PromotedServerTests
     private static RedisLockProvider Open(RedisWithSentinels servers, int replicaAcks) => Providers.Open(servers.SentinelConnectionString, options =>
     {
         (options.RestartHoldOff, options.Ttl) = (TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(1));
-        (options.ReplicaAcks, options.ReplicaTimeout, options.OperationDeadline) = (replicaAcks, TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(20));
+        (options.ReplicaAcks, options.ReplicaTimeout, options.OperationDeadline) = (replicaAcks, TimeSpan.FromSeconds(3), Patience.ForCall);
     });
 }

@@ -207,7 +207,7 @@ public sealed class RestartHoldOffTests
             var answer = await call;
             return Interlocked.Decrement(ref failuresLeft) < 0 ? answer : throw new RedisConnectionException(failure, "Failed");
         });
-        await using var locks = new RedisLockProvider(failing, new RedisLockOptions { RestartHoldOff = Long, OperationDeadline = TimeSpan.FromSeconds(20) });
+        await using var locks = new RedisLockProvider(failing, new RedisLockOptions { RestartHoldOff = Long, OperationDeadline = Patience.ForCall });
         await locks.InitializeAsync().WithPatience();
 
         failuresLeft = 1;

@@ -13,7 +13,7 @@ namespace RedisLocking.Tests.HoldOffs;
 public sealed class ServerIdentityTests : IAsyncLifetime
 {
     private static readonly TimeSpan Length = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan AnswerTimeout = Patience.ForCall;
 
     private VendorRedis _redis = null!;
     private RedisLockProvider _locks = null!;

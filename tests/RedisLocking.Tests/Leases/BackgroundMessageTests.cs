@@ -16,7 +16,7 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     public async Task A_message_ends_before_Redis_has_its_release()
     {
         await using var network = TcpProxy.Start(redis.Server.Port);
-        await using var locks = Providers.Open(network.Endpoint, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, TimeSpan.FromSeconds(20)));
+        await using var locks = Providers.Open(network.Endpoint, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, Patience.ForCall));
 
         await RunAsync(locks, WhenLost.Signal, () => Task.Run(network.HoldRequests)).WithPatience();
 

@@ -71,7 +71,7 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
     [InlineData(true, false, false)]
     public async Task The_option_is_off_by_default_and_a_lock_overrides_its_provider(bool ofProvider, bool? ofLock, bool expected)
     {
-        await using var locks = ofProvider ? Open(inBackground: true) : Providers.Open(_network.Endpoint, options => options.OperationDeadline = TimeSpan.FromSeconds(20));
+        await using var locks = ofProvider ? Open(inBackground: true) : Providers.Open(_network.Endpoint, options => options.OperationDeadline = Patience.ForCall);
         var lease = await locks.Mutex(Name, new LeaseOptions { ReleaseInBackground = ofLock }).AcquireAsync(TimeSpan.Zero);
         _network.HoldRequests();
 
@@ -308,7 +308,7 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
     private double Releases(string result) => _measured.Sum("redislocking.releases", $"redislocking.lock.kind=mutex redislocking.result={result}");
 
     private RedisLockProvider Open(bool inBackground) => new(
-        new RedisLockOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromSeconds(20), ReleaseInBackground = inBackground },
+        new RedisLockOptions { ConnectionString = _network.Endpoint, OperationDeadline = Patience.ForCall, ReleaseInBackground = inBackground },
         loggerFactory: _log,
         meterFactory: _measured);
 }

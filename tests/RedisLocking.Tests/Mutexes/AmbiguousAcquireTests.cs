@@ -34,7 +34,7 @@ public sealed class AmbiguousAcquireTests : IAsyncLifetime
 
         await using var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
 
-        await cut.WaitAsync(TimeSpan.FromSeconds(5));
+        await cut.WithPatience();
         (await _server.CliAsync("GET", "locks:{order:42}")).Text.ShouldBe(lease.LeaseId);
         (await _server.CliAsync("GET", "locks:token")).Text.ShouldBe(lease.FencingToken.ToString());
         (await lease.ReleaseAsync()).ShouldBeTrue();
@@ -47,7 +47,7 @@ public sealed class AmbiguousAcquireTests : IAsyncLifetime
         await _proxy.RefuseConnectionsAsync();
         var cut = _proxy.CutAfterNextRequestContaining("{order:42}");
         var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await _locks.Mutex("order:42").TryAcquireAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
-        await cut.WaitAsync(TimeSpan.FromSeconds(5));
+        await cut.WithPatience();
         failure.Message.ShouldContain("it is unknown whether it is free");
         (await _server.KeysAsync()).ShouldContain("locks:{order:42}");
 
@@ -98,7 +98,7 @@ public sealed class AmbiguousAcquireTests : IAsyncLifetime
         var cut = _proxy.CutAfterNextRequestContaining("{order:42}");
 
         var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await lease.ReleaseAsync());
-        await cut.WaitAsync(TimeSpan.FromSeconds(5));
+        await cut.WithPatience();
         await lease.DisposeAsync();
 
         failure.Message.ShouldContain("order:42");

@@ -16,7 +16,7 @@ namespace RedisLocking.Tests.Permits;
 /// <summary>The scripts of <c>Permits/</c> at their contract, for lease ids of processes that exist only as ids.</summary>
 internal sealed class PermitStore : IAsyncDisposable
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Deadline = Patience.ForCall;
 
     private readonly RedisConnection _connection;
     private readonly LockMetrics _metrics = new(null);

@@ -29,5 +29,5 @@ public sealed class SemaphoreSizeTests(RedisServerFixture redis)
     }
 
     private RedisLockProvider Open(string prefix, ILoggerFactory log) =>
-        new(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = TimeSpan.FromSeconds(20) }, loggerFactory: log);
+        new(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = Patience.ForCall }, loggerFactory: log);
 }

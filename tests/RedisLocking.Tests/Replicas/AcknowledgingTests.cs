@@ -206,6 +206,6 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         ConnectionString = acknowledging,
         ReplicaAcks = 2,
         ReplicaTimeout = patience ?? TimeSpan.FromSeconds(3),
-        OperationDeadline = deadline ?? TimeSpan.FromSeconds(20),
+        OperationDeadline = deadline ?? Patience.ForCall,
     });
 }

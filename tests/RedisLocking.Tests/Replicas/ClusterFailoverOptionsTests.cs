@@ -111,7 +111,7 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Calm
     private RedisLockProvider Open(Action<RedisLockOptions> configure)
     {
         // A managed service gives one address, so the client has to find a promoted node by itself.
-        var options = new RedisLockOptions { ConnectionString = Cluster.Nodes[0].Endpoint, KeyPrefix = _prefix, OperationDeadline = TimeSpan.FromSeconds(20) };
+        var options = new RedisLockOptions { ConnectionString = Cluster.Nodes[0].Endpoint, KeyPrefix = _prefix, OperationDeadline = Patience.ForCall };
         configure(options);
         return new RedisLockProvider(options);
     }

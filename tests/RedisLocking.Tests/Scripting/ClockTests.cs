@@ -15,7 +15,7 @@ public sealed class ClockTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _redis = await VendorRedis.StartAsync(VendorRule.RefuseInScripts("TIME"), VendorRule.OneSlotForEachCall, VendorRule.OtherSlotsAreRefusedInScripts);
-        _locks = Providers.Open(_redis.ConnectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(20));
+        _locks = Providers.Open(_redis.ConnectionString, options => options.OperationDeadline = Patience.ForCall);
     }
 
     public async ValueTask DisposeAsync()

@@ -287,7 +287,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
             Network.Endpoint,
             options =>
             {
-                (options.KeyPrefix, options.OperationDeadline) = (_prefix, TimeSpan.FromSeconds(20));
+                (options.KeyPrefix, options.OperationDeadline) = (_prefix, Patience.ForCall);
                 configure?.Invoke(options);
             },
             time ?? _time));

@@ -22,7 +22,7 @@ public sealed class SlotProbeTests
         await using var redis = await VendorRedis.StartAsync(VendorRule.OneSlotForEachCall);
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString);
         await using var own = Open(redis.ConnectionString);
-        await using var applications = new RedisLockProvider(client, new RedisLockOptions { OperationDeadline = TimeSpan.FromSeconds(20) });
+        await using var applications = new RedisLockProvider(client, new RedisLockOptions { OperationDeadline = Patience.ForCall });
 
         await TakeAsync(own, NameInSlotOfCounter);
         await TakeAsync(applications, NameInSlotOfCounter);
@@ -131,7 +131,7 @@ public sealed class SlotProbeTests
         await using var locks = new RedisQuorumLockProvider(new RedisLockOptions
         {
             Quorum = [redis.ConnectionString, second.ConnectionString, third.ConnectionString],
-            OperationDeadline = TimeSpan.FromSeconds(20),
+            OperationDeadline = Patience.ForCall,
         });
 
         (await Should.ThrowAsync<LockUnavailableException>(() => locks.InitializeAsync().WithPatience())).Message.ShouldContain("a quorum needs servers without hash slots");
@@ -143,5 +143,5 @@ public sealed class SlotProbeTests
         return lease.FencingToken;
     }
 
-    private static RedisLockProvider Open(string connectionString) => Providers.Open(connectionString, options => options.OperationDeadline = TimeSpan.FromSeconds(20));
+    private static RedisLockProvider Open(string connectionString) => Providers.Open(connectionString, options => options.OperationDeadline = Patience.ForCall);
 }

@@ -38,8 +38,8 @@ public sealed class SessionScriptTests : IAsyncLifetime
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         var keySpace = new KeySpace(_prefix);
         _runner = new ScriptRunner(_connection, keySpace, _clock);
-        _ordinary = new LockStore(MutexScripts.All, _runner, _host, TimeSpan.FromSeconds(20));
-        _ofMine = new LockStore(SessionScripts.All, _runner, _host, TimeSpan.FromSeconds(20), session: KeyOf(Mine));
+        _ordinary = new LockStore(MutexScripts.All, _runner, _host, Patience.ForCall);
+        _ofMine = new LockStore(SessionScripts.All, _runner, _host, Patience.ForCall, session: KeyOf(Mine));
         _keys = keySpace.Of("order:42");
     }
 
@@ -169,7 +169,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
     private Task<RedisReply> HoldAsync(string value, TimeSpan? ttl = null) => Server.CliAsync("SET", _keys.Lock, value, "PX", $"{(ttl ?? Ttl).TotalMilliseconds:0}");
 
     private Task<AskReply> AskAsync(LockStore store, string id, bool joins = true) =>
-        store.AskAsync(_keys, id, Ttl, tokens: 1, joins, _clock.Now + TimeSpan.FromSeconds(20));
+        store.AskAsync(_keys, id, Ttl, tokens: 1, joins, _clock.Now + Patience.ForCall);
 
-    private async Task<long> ExtendAsync() => (await _ofMine.ExtendAsync(_keys, Mine, Ttl, tokens: 1, _clock.Now + TimeSpan.FromSeconds(20))).Token;
+    private async Task<long> ExtendAsync() => (await _ofMine.ExtendAsync(_keys, Mine, Ttl, tokens: 1, _clock.Now + Patience.ForCall)).Token;
 }

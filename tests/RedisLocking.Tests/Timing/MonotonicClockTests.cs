@@ -39,7 +39,7 @@ public sealed class MonotonicClockTests(RedisServerFixture redis)
     {
         var time = new Calendar(TimeProvider.System);
         var options = new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = Providers.NewPrefix() };
-        options.OperationDeadline = TimeSpan.FromSeconds(20);
+        options.OperationDeadline = Patience.ForCall;
         await using var locks = new RedisLockProvider(options, time);
         var lease = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithPatience();
 

@@ -31,7 +31,7 @@ public sealed class AskScriptTests : IAsyncLifetime
         _connection = RedisConnection.To(redis.Server.ConnectionString, _clock, NullLogger.Instance);
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         var keySpace = new KeySpace(_prefix);
-        _store = new LockStore(MutexScripts.All, new ScriptRunner(_connection, keySpace, _clock), _host, TimeSpan.FromSeconds(20));
+        _store = new LockStore(MutexScripts.All, new ScriptRunner(_connection, keySpace, _clock), _host, Patience.ForCall);
         _keys = keySpace.Of("order:42");
     }
 
@@ -317,7 +317,7 @@ public sealed class AskScriptTests : IAsyncLifetime
     private static string Id(string process, int sequence) => $"v1/host/1/{process}/{sequence}";
 
     private Task<AskReply> AskAsync(string id, bool joins, int tokens = 1) =>
-        _store.AskAsync(_keys, id, Ttl, tokens, joins, _clock.Now + TimeSpan.FromSeconds(20));
+        _store.AskAsync(_keys, id, Ttl, tokens, joins, _clock.Now + Patience.ForCall);
 
     private Task<RedisReply> HoldAsync() => Server.CliAsync("SET", _keys.Lock, "v1/other/1/zzz/1", "PX", "60000");
 

@@ -10,7 +10,7 @@ namespace RedisLocking.Tests.Waiting;
 /// <summary>One process among several that want the same locks: a provider of its own, its metrics, and its own way to the server.</summary>
 internal sealed class Peer : IAsyncDisposable
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Deadline = Patience.ForCall;
 
     private static readonly RedisScript[] Scripts =
     [

@@ -238,5 +238,5 @@ public sealed class PermissionTests : IAsyncLifetime
         $"{count} processes wait");
 
     private RedisLockProvider Open() =>
-        Providers.Open(Server, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(20)));
+        Providers.Open(Server, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromSeconds(5), Patience.ForCall));
 }

@@ -111,7 +111,7 @@ internal sealed class SeededRun : IAsyncDisposable
     }
 
     private static RedisLockProvider Open(string endpoint) =>
-        new(new RedisLockOptions { ConnectionString = endpoint, OperationDeadline = TimeSpan.FromSeconds(20) });
+        new(new RedisLockOptions { ConnectionString = endpoint, OperationDeadline = Patience.ForCall });
 
     private static bool IsHeld(ILockLease lease)
     {

@@ -30,7 +30,7 @@ internal sealed class GuardedPair : CampaignServers
         {
             ConnectionString = servers._primary.ConnectionString,
             RestartHoldOff = TimeSpan.FromMinutes(1),
-            OperationDeadline = TimeSpan.FromSeconds(20),
+            OperationDeadline = Patience.ForCall,
         });
         await first.InitializeAsync();
         return servers;
