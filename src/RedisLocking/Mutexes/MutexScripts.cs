@@ -15,8 +15,8 @@ internal static class MutexScripts
 
     private static LockScripts Load(TimeSpan? holdOff) => new(
         AcquireArguments: 2,
-        LoadWithSingle(holdOff, "Mutexes/acquire.lua", "Mutexes/acquire-single.lua"),
-        LoadWithSingle(holdOff, "Mutexes/release.lua", "Mutexes/release-single.lua").AsDeleteIfEqual(),
+        RedisScript.LoadWithSingle(holdOff, "Mutexes/acquire.lua", "Mutexes/acquire-single.lua"),
+        RedisScript.LoadWithSingle(holdOff, "Mutexes/release.lua", "Mutexes/release-single.lua").AsDeleteIfEqual(),
         RedisScript.Load("Mutexes/renew.lua"),
         RedisScript.Load("Mutexes/extend.lua"),
         RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua"),
@@ -26,9 +26,4 @@ internal static class MutexScripts
         RedisScript.Load("Mutexes/detach.lua"),
         RedisScript.Load("Mutexes/check.lua"),
         RedisScript.LoadGranting(holdOff, "Mutexes/force.lua"));
-
-    // With a hold-off, each script first checks whether the server may grant locks, so the short scripts would save nothing. Without
-    // one, only a lease of a session or a waiter leads to an undeclared key.
-    private static RedisScript LoadWithSingle(TimeSpan? holdOff, string file, string single) =>
-        holdOff is null ? RedisScript.Load(file, single).Unflagged() : RedisScript.LoadGranting(holdOff, file);
 }

@@ -18,9 +18,9 @@ internal static class PermitScripts
 
     private static LockScripts Load(TimeSpan? holdOff) => new(
         AcquireArguments: 6,
-        LoadFrequent(holdOff, "Permits/acquire.lua"),
-        LoadFrequent(holdOff, "Permits/release.lua"),
-        LoadFrequent(holdOff: null, "Permits/renew.lua"),
+        RedisScript.LoadWithSingle(holdOff, "Permits/acquire.lua", "Permits/acquire-single.lua"),
+        RedisScript.LoadWithSingle(holdOff, "Permits/release.lua", "Permits/release-single.lua"),
+        RedisScript.Load("Permits/renew.lua").Unflagged(),
         RedisScript.Load("Permits/extend.lua"),
         RedisScript.LoadGranting(holdOff, "Permits/ask.lua"),
         RedisScript.Load("Permits/stay.lua"),
@@ -29,10 +29,6 @@ internal static class PermitScripts
         RedisScript.Load("Permits/detach.lua"),
         RedisScript.Load("Permits/check.lua"),
         RedisScript.LoadGranting(holdOff, "Permits/force.lua"));
-
-    // Without a hold-off, only a lease of a session or a waiter leads to an undeclared key.
-    private static RedisScript LoadFrequent(TimeSpan? holdOff, string file) =>
-        holdOff is null ? RedisScript.Load(file).Unflagged() : RedisScript.LoadGranting(holdOff, file);
 
     private static RedisScript LoadDowngrade(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "Permits/downgrade.lua");
 }

@@ -106,6 +106,14 @@ internal sealed class RedisScript
     public static RedisScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants) =>
         Loaded.GetOrAdd((holdOff, string.Join(' ', [.. variants, file])), static wanted => Join(wanted.HoldOff, wanted.Files.Split(' ')));
 
+    /// <summary>Loads a frequent script, with a short one for a single lock before it.</summary>
+    /// <remarks>
+    /// With a hold-off, each script first checks whether the server may grant locks, so the short script would save nothing. Without
+    /// one, only a lease of a session or a waiter leads to an undeclared key.
+    /// </remarks>
+    public static RedisScript LoadWithSingle(TimeSpan? holdOff, string file, string single) =>
+        holdOff is null ? Load(file, single).Unflagged() : LoadGranting(holdOff, file);
+
     private static RedisScript Join(TimeSpan? holdOff, string[] files) => holdOff is not { } longest
         ? new(Resolve(typeof(RedisScript).Assembly, files))
         : new([
