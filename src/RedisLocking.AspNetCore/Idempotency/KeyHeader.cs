@@ -18,6 +18,6 @@ internal static class KeyHeader
         // The draft defines a string of RFC 9651, with quotes. Many clients send it without them, and it is the same key then.
         var values = request.Headers[Name];
         var key = values.ToString() is ['"', .., '"'] quoted ? quoted[1..^1] : values.ToString();
-        return values.Count == 1 && key.Length is > 0 and <= MaxLength && key.All(static character => character is > ' ' and <= '~') ? key : null;
+        return values.Count == 1 && key.Length is > 0 and <= MaxLength && !key.AsSpan().ContainsAnyExceptInRange('!', '~') ? key : null;
     }
 }

@@ -64,6 +64,9 @@ internal sealed class ContentDigest
 
     private void AddPairs(char kind, string? text, string? except)
     {
+        if (string.IsNullOrEmpty(text))
+            return;
+
         var pairs = new List<(string Name, string Value)>();
         foreach (var pair in new QueryStringEnumerable(text))
             pairs.Add((pair.DecodeName().ToString(), pair.DecodeValue().ToString()));
