@@ -20,6 +20,7 @@ internal static class RunDescription
             $"{Environment.ProcessorCount} × {Processor()}, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}.",
             server.TryGetValue("valkey_version", out var valkey) ? $"Valkey {valkey}," : $"Redis {server["redis_version"]},",
             $"{Package<ConnectionMultiplexer>("StackExchange.Redis")},",
+            $"{Package<IdempotentAPI.Core.Idempotency>("IdempotentAPI")},",
             $"{Package<RedisDistributedLock>("DistributedLock.Redis")}, {Package<RedLockFactory>("RedLock.net")}{etcd}.",
             $"Rounds: {run.Options.Rounds}, {(run.Options.Quick ? "too short for figures" : "after the warm-up")}.",
             $"A `PING` takes {await PingAsync(run, run.Endpoint, callers: 1):0.00} ms{await ThroughNetworkAsync(run)}.");

@@ -1,21 +1,13 @@
 using System.Diagnostics;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using RedisLocking.Benchmarks.Baselines;
 using RedisLocking.Benchmarks.Harness;
 using RedisLocking.Benchmarks.Reporting;
-using StackExchange.Redis;
+using RedisLocking.Benchmarks.Requests;
 
 namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
-/// What a lock adds to a request: the same endpoint on Kestrel over loopback, with a lock, without, with nothing but two round trips
-/// (PING), and with the two commands that a lock is at least (SET NX PX, compare-and-delete), without a token. An idempotent request is a POST with a new key. The answer is
-/// JSON, which ASP.NET Core sends in chunks. A round is many short turns: how fast this machine wakes a
-/// thread changes by the second, and must meet all alike.
+/// What a lock or an idempotency key adds to a request. Each request is a POST with a new key. A round is many short turns, because
+/// the time in which a machine wakes a thread changes by the second.
 /// </summary>
 internal sealed class RequestScenario : IScenario
 {
@@ -23,35 +15,43 @@ internal sealed class RequestScenario : IScenario
 
     private static readonly int[] UsualWorkers = [1, 64];
 
-    private static readonly IResult Answer = Results.Json("done");
-
-    private const string WithoutLock = "freely", Idempotent = "once";
-
-    private static readonly (string Path, string Title)[] Endpoints =
-        [("locked", "with a lock"), (Idempotent, "idempotent"), (WithoutLock, "without"), ("pinged", "with two PINGs"), ("by-raw", "with the raw commands")];
-
     public string Name => "request";
 
-    public string Summary => "what a lock adds to a request of ASP.NET Core";
+    public string Summary => "what a lock or an idempotency key adds to a request of ASP.NET Core";
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(55);
+    public TimeSpan Takes => TimeSpan.FromSeconds(190);
 
-    public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
+    public IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run) =>
+        run.Network is { Endpoint: var far } ? RunAsync(run, run.Endpoint, "").Concat(RunAsync(run, far, "network, ")) : RunAsync(run, run.Endpoint, "");
+
+    private async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run, string server, string way)
     {
-        await using var redis = await run.ConnectAsync();
+        await using var redis = await RedisClient.OpenAsync(server);
         await using var locks = redis.Provide(run.KeyPrefix);
-        await using var app = await StartAsync(locks, redis, await RawLock.LoadAsync(redis), run.KeyPrefix);
+        await using var app = await RequestApp.StartAsync(locks, redis, run.KeyPrefix);
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
 
-        var turn = run.Turn(seconds: 0.2, quickSeconds: 0.05);
+        foreach (var workers in run.Options.Workers ?? UsualWorkers)
+            yield return await MeasureAsync(run, http, way, workers, RequestApp.Minimal);
+
+        // IdempotentAPI blocks a thread for each release. A starved pool would be measured in its place.
+        ThreadPool.GetMinThreads(out var usual, out var ofPorts);
         foreach (var workers in run.Options.Workers ?? UsualWorkers)
         {
-            var rounds = await run.AlternateAsync(
-                TurnsInRound, [.. Endpoints.Select(endpoint => (Func<Task<TurnResult>>)(() => TurnAsync(workers, turn, worker => SendAsync(endpoint.Path, worker), run.Stop)))]);
-            yield return Compare(workers == 1 ? "1 client" : $"{workers} clients", rounds);
+            ThreadPool.SetMinThreads(usual + workers, ofPorts);
+            yield return await MeasureAsync(run, http, "controller, " + way, workers, RequestApp.Actions);
         }
 
-        Task SendAsync(string path, int worker) => path == Idempotent ? PostAsync(http, $"{path}/{worker}") : http.GetStringAsync($"{path}/{worker}");
+        ThreadPool.SetMinThreads(usual, ofPorts);
+    }
+
+    private async Task<Measurement> MeasureAsync(BenchmarkRun run, HttpClient http, string title, int workers, (string Path, string Title)[] endpoints)
+    {
+        var turn = run.Turn(seconds: 0.2, quickSeconds: 0.05);
+        var rounds = await run.AlternateAsync(TurnsInRound, [.. endpoints.Select(endpoint => TurnOn(endpoint.Path))]);
+        return Compare(title + (workers == 1 ? "1 client" : $"{workers} clients"), [.. endpoints.Select(endpoint => endpoint.Title)], rounds);
+
+        Func<Task<TurnResult>> TurnOn(string path) => () => TurnAsync(workers, turn, worker => PostAsync(http, $"{path}/{worker}"), run.Stop);
     }
 
     private static async Task PostAsync(HttpClient http, string address)
@@ -61,18 +61,18 @@ internal sealed class RequestScenario : IScenario
         response.EnsureSuccessStatusCode();
     }
 
-    private Measurement Compare(string title, IReadOnlyList<TurnResult>[] rounds)
+    private Measurement Compare(string title, string[] endpoints, IReadOnlyList<TurnResult>[] rounds)
     {
         var measurement = new Measurement(Name, title, "µs");
-        var free = rounds[Array.FindIndex(Endpoints, endpoint => endpoint.Path == WithoutLock)];
-        foreach (var (endpoint, turns) in Endpoints.Zip(rounds))
+        var free = rounds[Array.IndexOf(endpoints, RequestApp.Without)];
+        foreach (var (endpoint, turns) in endpoints.Zip(rounds))
         {
             measurement.Add(
-                endpoint.Title,
+                endpoint,
                 turns.Select(turn => turn.LatencyUs),
                 ("added µs", Added(turns, turn => turn.LatencyUs)),
                 ("added CPU µs", Added(turns, turn => turn.CpuUs)),
-                ("bytes", turns.Median(turn => turn.Bytes)));
+                ("added bytes", Added(turns, turn => turn.Bytes)));
         }
 
         return measurement;
@@ -102,42 +102,6 @@ internal sealed class RequestScenario : IScenario
                 latencies.Add(mine);
             return mine.Count;
         }
-    }
-
-    private static async Task<WebApplication> StartAsync(RedisLockProvider locks, RedisClient redis, RawLock raw, string keyPrefix)
-    {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddSingleton<ILockProvider>(locks).AddSingleton(locks.Answers);
-        builder.Services.AddIdempotency();
-        var app = builder.Build();
-        app.UseIdempotency();
-        app.UseLocking();
-        Map(app, redis, raw, keyPrefix);
-        await app.StartAsync();
-        return app;
-    }
-
-    // All of the same shape: what is compared is the lock, not a placeholder of the route.
-    private static void Map(WebApplication app, RedisClient redis, RawLock raw, string keyPrefix)
-    {
-        app.MapGet("/freely/{id}", () => Answer);
-        app.MapGet("/pinged/{id}", async () =>
-        {
-            await redis.Database.PingAsync();
-            await redis.Database.PingAsync();
-            return Answer;
-        });
-        app.MapGet("/by-raw/{id}", async (string id) =>
-        {
-            var (key, leaseId) = ((RedisKey)$"{keyPrefix}:raw:{{request:{id}}}", raw.NextId());
-            if (await raw.TakeAsync(key, leaseId))
-                await raw.ReleaseAsync(key, leaseId);
-            return Answer;
-        });
-        app.MapGet("/locked/{id}", () => Answer).RequireLock("request:{id}");
-        app.MapPost($"/{Idempotent}/{{id}}", () => Answer).RequireIdempotency(new IdempotencyPolicy { KeepFor = TimeSpan.FromSeconds(10) });
     }
 
     private sealed record TurnResult(double LatencyUs, double CpuUs, double Bytes);
