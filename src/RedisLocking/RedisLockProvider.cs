@@ -146,7 +146,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         };
         Administration = new RedisLockAdministration(runner, [mutexes, _permits], _host.Background, options.OperationDeadline);
         _jobs = new RedisJobRecords(runner, _acks, options.OperationDeadline);
-        Answers = new RedisAnswerStore(runner, options.OperationDeadline);
+        Answers = new RedisAnswerStore(runner, _mutex, options.RestartHoldOff);
         Scripts = new ScriptResender(runner, options.OperationDeadline);
     }
 

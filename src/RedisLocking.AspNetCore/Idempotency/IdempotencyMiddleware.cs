@@ -123,13 +123,14 @@ internal sealed class IdempotencyMiddleware(
     private async Task<(ILockLease? Lease, Verdict Verdict)> BeginAsync(IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
     {
         var records = new RequestRecords(answers, request, endpoint.Policy.KeepFor);
-        var lease = await locks.Mutex(request.Shared.Name, endpoint.Policy.Lock.Lease).TryAcquireAsync(endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
+        var mutex = locks.Mutex(request.Shared.Name, endpoint.Policy.Lock.Lease);
+        var (lease, found) = await records.TryAcquireAsync(mutex, endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
         if (lease is null)
-            return (null, await records.FindAsync(cancellationToken).ConfigureAwait(false));
+            return (null, await records.FindAsync(found, cancellationToken).ConfigureAwait(false));
 
         try
         {
-            return (lease, await records.BeginAsync(lease.FencingToken, cancellationToken).ConfigureAwait(false));
+            return (lease, await records.BeginAsync(lease.FencingToken, found, cancellationToken).ConfigureAwait(false));
         }
         catch
         {

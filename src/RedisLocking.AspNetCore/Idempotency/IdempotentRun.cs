@@ -16,6 +16,8 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         if (isInnermost)
             lifetime.FollowTimeout();
         var captured = CapturedResponse.Begin(context, policy.MaxAnswerBytes, lifetime.FollowClient);
+        var inner = new OpenRelease(captured);
+        pending.OpenRelease = isInnermost ? inner : null;
         var commits = MessageCommits.Enter();
         KeptAnswer? answer;
         var reply = StoreReply.NotAsked;
@@ -30,6 +32,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         catch
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Executed);
+            await inner.Answered.ConfigureAwait(false);
             await ReleaseAsync(lease, tags).ConfigureAwait(false);
             throw;
         }
@@ -48,6 +51,8 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         if (delivery.IsBesideCommit && endpoint.AnswerBesideCommit.TryTake())
             logger.AnswerBesideCommit(tags.Route, commits.First!.Name);
 
+        // The key is released last, so that a repeated request does not meet the lock of this one.
+        await inner.Answered.ConfigureAwait(false);
         var release = ReleaseAsync(lease, tags);
         if (delivery.AwaitsRelease)
             await release.ConfigureAwait(false);

@@ -14,6 +14,9 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
     /// <summary>The lease of the request's key.</summary>
     public ILockLease Lease => lease;
 
+    /// <inheritdoc cref="Idempotency.OpenRelease"/>
+    public OpenRelease? OpenRelease { get; set; }
+
     public AnswerState State { get; private set; }
 
     /// <summary>The failure behind <see cref="DiscardReason.Outage"/>, for the log.</summary>
@@ -48,7 +51,7 @@ internal sealed class PendingAnswer(IAnswerStore answers, IdempotencyPolicy poli
 
     /// <summary>Returns false if a later request with the key has begun, whose answer counts.</summary>
     public ValueTask<bool> KeepAsync(KeptAnswer answer) =>
-        _inTransaction is { } written && written.Write().AsSpan().SequenceEqual(answer.Write()) ? new(true) : answers.KeepAsync(ToKeep(answer), CancellationToken.None);
+        _inTransaction is { } written && written.Write().SequenceEqual(answer.Write()) ? new(true) : answers.KeepAsync(ToKeep(answer), CancellationToken.None);
 
     /// <summary>Returns what the fenced transaction writes before its commit, or null if the answer is not kept.</summary>
     public AnswerToKeep? ForTransaction(KeptAnswer answer)

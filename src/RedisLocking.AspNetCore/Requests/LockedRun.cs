@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Responses;
 using RedisLocking.AspNetCore.Transactions;
@@ -46,23 +47,29 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
             response.OnEndpointReturned();
             if (abort is not null)
                 await abort.DisposeAsync().ConfigureAwait(false);
-            await EndAsync(request.End()!, endpointLock.Tags).ConfigureAwait(false);
+            var release = EndAsync(request.End()!, endpointLock.Tags, grantedAt);
+            if (OpenRelease.Of(context) is { } open)
+                open.Answered = release;
+            else
+                await release.ConfigureAwait(false);
             context.Features.Set<ILockLeaseFeature>(null); // An error page that runs the pipeline again holds no lock.
-            metrics.Released(endpointLock.Tags, grantedAt);
             await response.LetGoAsync().ConfigureAwait(false);
         }
     }
 
-    private async ValueTask EndAsync(ILockLease lease, RequestTags tags)
+    private async Task EndAsync(ILockLease lease, RequestTags tags, long grantedAt)
     {
-        if (lease is not IBackgroundReleasable { ReleasesInBackground: true })
+        if (lease is IBackgroundReleasable { ReleasesInBackground: true })
+        {
+            await lease.DisposeAsync().ConfigureAwait(false);
+            _ = ReleaseAsync(lease, tags); // Gets the answer to the release that was sent, and logs it.
+        }
+        else
         {
             await ReleaseAsync(lease, tags).ConfigureAwait(false);
-            return;
         }
 
-        await lease.DisposeAsync().ConfigureAwait(false);
-        _ = ReleaseAsync(lease, tags); // Gets the answer to the release that was sent, and logs it.
+        metrics.Released(tags, grantedAt);
     }
 
     // The provider's operation deadline limits the time. If the release fails, the result of the endpoint does not change.

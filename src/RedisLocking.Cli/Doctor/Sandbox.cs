@@ -71,7 +71,7 @@ internal sealed class Sandbox : IAsyncDisposable
         var keys = Keys.Of(name);
         string[] counters = [Keys.Token(name, cluster: false)!, Keys.Token(name, cluster: true)!, Keys.TokenOfLock(name)!];
         string[] acks = [Keys.Acks(tag: null)!, Keys.Acks(HashSlot.TagOf(KeySpace.SlotOf(name)))!, Keys.Acks(name)!];
-        _keys.UnionWith([keys.Lock, keys.Queue, keys.Leader, keys.Answer, Keys.Waits!, .. acks]);
+        _keys.UnionWith([keys.Lock, keys.Queue, keys.Leader, keys.Answer!, Keys.Waits!, .. acks]);
         _keys.UnionWith(counters.SelectMany(counter => BesideCounter.Select(suffix => counter + suffix)));
         return name;
     }

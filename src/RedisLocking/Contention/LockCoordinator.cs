@@ -74,6 +74,9 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     public TimingWheel Wheel => Host.Wheel;
 
+    /// <summary>Sends the first attempt in place of the store. Null afterwards.</summary>
+    public IFirstAttempt? FirstAttempt { get; set; }
+
     protected LockKind LockKind => _kind;
 
     protected LockTable.Stripe Stripe => _stripe;
@@ -127,7 +130,11 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     {
         _sent = Now;
         _reserved = TokensWanted();
-        _kind.Store.Acquires.Send(this);
+        (var first, FirstAttempt) = (FirstAttempt, null);
+        if (first is null)
+            _kind.Store.Acquires.Send(this);
+        else
+            first.Send(this);
     }
 
     // Opening the connection may take longer than a short TTL, so the lease counts from the time at which the connection

@@ -25,7 +25,8 @@ internal sealed partial class LockTable
 
     /// <summary>Acquires a lock. If it is also passed as <paramref name="addToFlow"/>, the caller's flow will know the lease.</summary>
     public ValueTask<ILockLease?> AcquireAsync(
-        LockKind kind, LockKeys keys, LeaseTerms terms, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken, DistributedLock? addToFlow = null)
+        LockKind kind, LockKeys keys, LeaseTerms terms, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken,
+        IFirstAttempt? firstAttempt = null, DistributedLock? addToFlow = null)
     {
         var now = _services.Host.Clock.Now;
         LockCoordinator? coordinator;
@@ -39,6 +40,8 @@ internal sealed partial class LockTable
                 return LockAttempt.Conflict(expiresIn).ToResult(keys.Name, wait, onConflict);
             caller = new Caller(wait, onConflict, cancellationToken);
             begin = Join_NeedsGate(stripe, kind, keys, terms, caller, asksOnce: wait == TimeSpan.Zero, ref coordinator);
+            if (begin.What == Step.Kind.Attempt)
+                coordinator.FirstAttempt = firstAttempt;
         }
 
         caller.Entry = addToFlow?.Rules.AddEntry(addToFlow, wait);

@@ -13,6 +13,11 @@ namespace RedisLocking.Contention;
 /// <summary>A lock in Redis of any kind. Adds metrics and traces to its operations.</summary>
 internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTable table) : DistributedLock(keys.Name)
 {
+    protected RedisLock(RedisLock original)
+        : this(original.Kind, original.Keys, original.Terms, original.Table)
+    {
+    }
+
     public LockKind Kind => kind;
 
     public LockKeys Keys => keys;
@@ -29,7 +34,12 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     /// <inheritdoc cref="LeaseHost.CleanedUpAsync"/>
     public Task OpenReleases => Host.CleanedUpAsync(Name);
 
+    /// <summary>Used only if this process neither holds, requests nor releases the lock.</summary>
+    protected virtual IFirstAttempt? FirstAttempt => null;
+
     private LeaseHost Host => kind.Host;
+
+    private LockTable Table => table;
 
     /// <summary>Whether the lock belongs to this table.</summary>
     public bool IsOf(LockTable locks) => locks == table;
@@ -44,7 +54,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         IsObserved || IsOfSession || !OpenReleases.IsCompleted
             ? base.AcquireInFlowAsync(wait, onConflict, cancellationToken)
-            : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken, addToFlow: this);
+            : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken, FirstAttempt, addToFlow: this);
 
     protected override ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         IsObserved ? ObservedAsync(wait, onConflict, cancellationToken) : AskAsync(wait, onConflict, cancellationToken);
@@ -65,7 +75,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     private ValueTask<ILockLease?> AskAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) => OpenReleases is { IsCompleted: false } releases
         ? AskBehindAsync(releases, wait, onConflict, cancellationToken)
-        : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken);
+        : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken, FirstAttempt);
 
     /// <summary>
     /// Asks without waiting for the open releases, because Redis mostly gets them first. That is not certain: a release may be sent

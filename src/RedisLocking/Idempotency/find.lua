@@ -2,7 +2,8 @@
 --
 -- A repeated or late copy is harmless, because the script only reads.
 --
--- KEYS[1]  the record, as in Idempotency/begin.lua
+-- KEYS[1]  the record
 -- ARGV     none
 -- Returns  the record's token, request and answer; each is nil if there is none
-return redis.call('HMGET', KEYS[1], 'token', 'request', 'answer')
+-- Needs    Idempotency/record.lua
+return read_record(KEYS[1])

@@ -66,7 +66,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         catch (Exception error) when (!cluster && ServerErrors.IsCrossSlot(error))
         {
             runner.Connection.Cluster.Learn(isCluster: true);
-            throw OtherLayout();
+            throw StoreFailure.OfChangedSlots();
         }
     }
 
@@ -75,11 +75,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     private Task<RedisResult> ThroughRunnerAsync(ScriptBatch batch, bool cluster)
     {
         var (keys, arguments) = (batch.Keys.ToArray(), batch.Arguments.ToArray());
-        return runner.RunAsync(script.Script, isCluster => isCluster == cluster ? keys : throw OtherLayout(), arguments, batch.Deadline);
+        return runner.RunAsync(script.Script, isCluster => isCluster == cluster ? keys : throw StoreFailure.OfChangedSlots(), arguments, batch.Deadline);
     }
-
-    // A batch cannot be filled again, because a Cluster needs a call for each lock.
-    private static StoreFailure OtherLayout() => new("the server has just gained or lost its hash slots", mayHaveRun: false, innerException: null);
 
     private Task<RedisResult> Evaluate(IDatabase database, RedisKey[] keys, RedisValue[] arguments) =>
         database.ScriptEvaluateAsync(script.Script.Hash, keys, arguments, ScriptRunner.OnPrimary);

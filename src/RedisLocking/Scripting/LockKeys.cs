@@ -11,6 +11,7 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
     public const string QueueSuffix = ":queue";
 
     private static readonly RedisKey QueueEnd = Encoding.UTF8.GetBytes(QueueSuffix);
+    private static readonly RedisKey AnswerEnd = ":answer"u8.ToArray();
 
     private byte[]? _lock;
 
@@ -38,7 +39,7 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
     public string Leader => Lock + ":leader";
 
     /// <summary>The answer of a request with an idempotency key, whose lock this is.</summary>
-    public string Answer => Lock + ":answer";
+    public RedisKey Answer => AnswerEnd.Prepend(LockBytes);
 
     /// <summary>The channel that tells the observers of an election to read the leader again.</summary>
     public string LeaderChannel => keySpace.LeaderChannels + Lock;

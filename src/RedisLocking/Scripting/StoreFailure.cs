@@ -20,4 +20,7 @@ internal sealed class StoreFailure : Exception
 
     /// <summary>Whether the script may have run, or may still run if a packet arrives late.</summary>
     public bool MayHaveRun { get; }
+
+    /// <summary>For a call with the keys of several locks. It cannot be filled again, because a Cluster needs a call for each lock.</summary>
+    public static StoreFailure OfChangedSlots() => new("the server has just gained or lost its hash slots", mayHaveRun: false, innerException: null);
 }

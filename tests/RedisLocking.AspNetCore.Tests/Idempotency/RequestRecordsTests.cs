@@ -72,7 +72,7 @@ public sealed class RequestRecordsTests : IDisposable
         new RecordAddress(new RecordKey(application), Encoding.UTF8.GetBytes(content)));
 
     private Task<Verdict> BeginAsync(IdempotentRequest request, long token) =>
-        new RequestRecords(_locks.Answers, request, KeepFor).BeginAsync(new FencingToken(token), CancellationToken.None);
+        new RequestRecords(_locks.Answers, request, KeepFor).BeginAsync(new FencingToken(token), records: null, CancellationToken.None);
 
     private ValueTask<bool> KeepAsync(IdempotentRequest request, Verdict verdict, long token) =>
         new PendingAnswer(_locks.Answers, new IdempotencyPolicy(), request, verdict.ShouldBeOfType<Verdict.Run>().Record, new Lease(new FencingToken(token)))

@@ -13,6 +13,8 @@ internal sealed class Referee(Run run)
     private readonly IdleWatch _idle = new(run);
     private readonly MinHoldWatch _minHolds = new(run);
 
+    public KeptAnswers Answers { get; } = new(run);
+
     /// <summary>All calls so far, in their order.</summary>
     public List<Attempt> Attempts { get; } = [];
 

@@ -1,12 +1,16 @@
+using System.Collections.Immutable;
+
 namespace RedisLocking.Simulation.Tests.Store;
 
-/// <summary>The value of a key: a string or a sorted set. It never changes, so a copy of the keys is a snapshot.</summary>
-/// <param name="Text">Null for a sorted set.</param>
+/// <summary>The value of a key: a string, a sorted set or a hash. It never changes, so a copy of the keys is a snapshot.</summary>
+/// <param name="Text">Null for a sorted set or a hash.</param>
 /// <param name="Members">In the order of their scores.</param>
 /// <param name="Ends">The last millisecond in which the key exists.</param>
 internal sealed record Entry(string? Text, Member[] Members, long Ends)
 {
     public const long Never = long.MaxValue;
+
+    public ImmutableDictionary<string, string> Fields { get; init; } = [];
 
     /// <summary>The lease ids in the value of a lock or of its queue, each with the first millisecond in which it no longer counts.</summary>
     public IEnumerable<(string Id, long Ends)> Holders => Text is not null

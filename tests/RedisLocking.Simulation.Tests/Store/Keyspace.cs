@@ -52,7 +52,7 @@ internal sealed partial class Keyspace(IHost host)
 
     public object? Run(string command, string[] words)
     {
-        var addsData = command is "SET" or "APPEND" or "ZADD";
+        var addsData = command is "SET" or "APPEND" or "ZADD" or "HMSET";
         if (!addsData && command is not ("DEL" or "DELIFEQ" or "PEXPIRE" or "ZREM" or "ZPOPMIN" or "ZREMRANGEBYSCORE"))
             return command[0] == 'Z' ? OnSet(command, words) : Read(command, words);
         if (LacksReplicas)
@@ -65,10 +65,14 @@ internal sealed partial class Keyspace(IHost host)
 
     private static long Whole(string word) => long.Parse(word, CultureInfo.InvariantCulture);
 
+    private static Entry WithFields(Entry hash, string[] pairs) =>
+        hash with { Fields = hash.Fields.SetItems(pairs.Chunk(2).Select(pair => KeyValuePair.Create(pair[0], pair[1]))) };
+
     private object? Read(string command, string[] words) => command switch
     {
         "GET" => this[words[0]] is { } entry ? entry.Text ?? (object)WrongType : null,
         "MGET" => Array.ConvertAll(words, key => (object?)this[key]?.Text),
+        "HMGET" => Array.ConvertAll(words[1..], name => (object?)this[words[0]]?.Fields.GetValueOrDefault(name)),
         "EXISTS" => (long)words.Count(key => this[key] is not null),
         "PTTL" => this[words[0]] is not { } entry ? -2 : entry.Ends == Entry.Never ? -1 : entry.Ends - Now,
         "TYPE" => new Status(this[words[0]] is not { } entry ? "none" : entry.Text is null ? "zset" : "string"),
@@ -86,6 +90,7 @@ internal sealed partial class Keyspace(IHost host)
         ("SET", not null) when words.AsSpan(2).Contains("NX") => null,
         ("SET", _) => Put(words[0], new Entry(words[1], [], words is [_, _, .., "PX", var ttl] ? Now + Whole(ttl) : Entry.Never), Ok),
         ("APPEND", { Text: { } text } entry) => Put(words[0], entry with { Text = text + words[1] }, (long)text.Length + words[1].Length),
+        ("HMSET", var entry) => Put(words[0], WithFields(entry ?? new Entry(null, [], Entry.Never), words[1..]), Ok),
         ("PEXPIRE", null) => 0L,
         ("PEXPIRE", var entry) => Put(words[0], Whole(words[1]) > 0 ? entry with { Ends = Now + Whole(words[1]) } : null, 1L),
         _ => throw new NotSupportedException($"The simulated Redis does not know {command} {string.Join(' ', words)}."),

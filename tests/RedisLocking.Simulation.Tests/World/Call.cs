@@ -12,9 +12,12 @@ internal sealed record Call(RedisScript? Script, string[] Keys, string[] Argumen
     public string Name => Script?.Name[..^".lua".Length] ?? "DELIFEQ";
 
     /// <summary>Whether the header of the script allows a second copy.</summary>
-    public bool MayRepeat => Script?.Operation is "renew" or "leave" or "extend" or "stay" or "release";
+    public bool MayRepeat => Script?.Operation is "renew" or "leave" or "extend" or "stay" or "release" or "begin" or "keep";
 
     public IEnumerable<string> Ids => Arguments.Where(argument => argument.StartsWith("v1/", StringComparison.Ordinal));
 
-    public override string ToString() => $"{Name} {string.Join(' ', Arguments.Where(argument => !argument.StartsWith("locks:", StringComparison.Ordinal)))}";
+    // The id of an answer's writer is random, and a seed must repeat its trace.
+    private string[] Traced => Script?.Operation == "keep" ? Arguments[..4] : Arguments;
+
+    public override string ToString() => $"{Name} {string.Join(' ', Traced.Where(argument => !argument.StartsWith("locks:", StringComparison.Ordinal)))}";
 }

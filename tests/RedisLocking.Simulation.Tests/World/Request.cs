@@ -14,6 +14,8 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
 
     public ILockSession? Session { get; init; }
 
+    public IdempotentWork? Idempotent { get; init; }
+
     /// <summary>The reader's lease that it upgrades.</summary>
     public ILockLease? Upgraded { get; init; }
 
@@ -23,6 +25,8 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
     {
         if (Upgraded is not null)
             return Upgraded.TryUpgradeAsync(Wait, cancellationToken);
+        if (Idempotent is not null)
+            return Idempotent.TryAcquireAsync(locks.Mutex(Main, Options), Wait, cancellationToken);
         var parts = Array.ConvertAll(Names, name =>
             Session is not null ? Session.Mutex(name)
             : name != Main || scenario.Permits is not { } permits ? locks.Mutex(name, Options)

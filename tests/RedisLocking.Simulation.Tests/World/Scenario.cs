@@ -26,6 +26,7 @@ internal sealed class Scenario
         HasExchanges = upgrades || (HasReaders && dice.Chance(0.5));
         HasAllOf = Load is Load.Few or Load.Crowded or Load.Impatient && dice.Chance(0.2);
         HasSessions = Permits is null && !IsQuorum && Load != Load.Herd && dice.Chance(0.3);
+        HasIdempotentRequests = seed % 10 == 6 && Permits is null && !IsQuorum && !HasSessions;
         HasMixedTtls = dice.Chance(0.2);
         Ttl = TimeSpan.FromMilliseconds(Load switch { Load.Patient or Load.Upgrading => 30_000, Load.Herd => 300, _ => dice.OneOf(300, 3000, 30_000) });
         MaxHold = Load != Load.Herd && dice.Chance(0.3) ? Ttl + dice.UpTo(Ttl) : null;
@@ -82,6 +83,9 @@ internal sealed class Scenario
     public bool HasAllOf { get; }
 
     public bool HasSessions { get; }
+
+    /// <summary>Whether the first lock is that of an idempotency key.</summary>
+    public bool HasIdempotentRequests { get; }
 
     public bool HasMixedTtls { get; }
 

@@ -50,12 +50,14 @@ internal sealed class Worker(Run run, Process process, int number)
         var request = _habits.Request();
         if (_habits.UsesSession())
             request = request with { Session = await process.SessionAsync(), Options = new LeaseOptions() };
+        if (run.Scenario.HasIdempotentRequests && request.Names is [Request.Main])
+            request = request with { Idempotent = new IdempotentWork(run, process) };
         if (await AcquireAsync(request) is not { } tenure)
             return;
 
         try
         {
-            await WorkAsync();
+            await (request.Idempotent?.RunAsync(tenure, WorkAsync) ?? WorkAsync());
             while (request is { Names: [Request.Main], Options.MinHold: null } && _habits.Exchanges())
             {
                 tenure = await ExchangeAsync(tenure);

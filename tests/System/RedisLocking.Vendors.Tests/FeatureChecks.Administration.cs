@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks.Idempotency;
 using RedisLocking.Jobs;
 using RedisLocking.TestSupport;
 
@@ -47,9 +48,12 @@ public abstract partial class FeatureChecks
     public async Task The_answer_to_an_idempotent_request_is_kept()
     {
         var (locks, others) = (OpenLocks(), OpenLocks());
-        var lease = await locks.Mutex("payment:7").AcquireAsync(TimeSpan.Zero);
         byte[] request = [1], answer = [0, 200, 255];
+        RecordToBegin[] records = [new("payment:7", request, Long), new("payment:8", request, Long)];
+        (await locks.Answers.FindAsync("payment:7")).ShouldBeNull();
 
+        var attempt = await ((IAnswersBesideLocks)locks.Answers).TryAcquireAsync(locks.Mutex("payment:7"), records, TimeSpan.Zero, CancellationToken.None);
+        var lease = attempt.Lease.ShouldNotBeNull();
         (await locks.Answers.BeginAsync(lease.Name, lease.FencingToken, request, Long)).Answer.ShouldBeNull();
         (await locks.Answers.KeepAsync(new AnswerToKeep(lease.Name, lease.FencingToken, request, answer, Long))).ShouldBeTrue();
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks the models of the protocols with spin: handoff.pml of the mutex's wait and hand-off, alerts.pml of quiet waiters,
-# quorum.pml of the mutex on several servers, deadlock.pml of the choice of a victim. Each model must hold as it is, and must fail if
-# any one rule is taken away.
+# quorum.pml of the mutex on several servers, deadlock.pml of the choice of a victim, answers.pml of idempotent requests. Each
+# model must hold as it is, and must fail if any one rule is taken away.
 #
 # "tests/run.sh models" starts this, and counts its lines. The argument says how many things may go wrong in one hand-off.
 set -uo pipefail
@@ -53,6 +53,8 @@ broken_property() {
   case $(sed -nE 's/^pan:1: //p' "$work/log") in
     *'acceptance cycle'*) echo b ;;
     *'waits&&'*) echo d ;;
+    *'first_answer'*) echo a ;;
+    *'(holder!=me)'*) echo b ;;
     *'existed['*) echo a ;;
     *'has_victim['*) echo b ;;
     *'began['*) echo c ;;
@@ -140,5 +142,12 @@ is_caught TIES_LOSE_BOTH b ""
 is_caught TIES_WIN_BOTH c ""
 is_caught RANK_CHANGES b ""
 is_caught IGNORES_OLD_RELEASE b ""
+
+model=answers
+holds "an idempotency key has one answer, and its holder can store it" ""
+
+is_caught BEGINS_WHEN_REFUSED b ""
+is_caught TRUSTS_OLD_READ a ""
+is_caught KEEPS_ANY_TOKEN a ""
 
 [ "$failed" -eq 0 ]

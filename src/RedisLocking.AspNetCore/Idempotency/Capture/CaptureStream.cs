@@ -16,6 +16,9 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
     /// <summary>Whether the parts of the answer reach the client as they come.</summary>
     public bool IsStream { get; private set; }
 
+    /// <summary>Whether no write can complete the response for the client. Without a length, the server sends the end after all middleware.</summary>
+    public bool HoldsEnd => !MustPassOn && !(response.ContentLength > maxBytes);
+
     public ReadOnlyMemory<byte> Held => _held.GetBuffer().AsMemory(0, (int)_held.Length);
 
     public override bool CanRead => false;

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -21,7 +22,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
     private readonly IHttpResponseFeature _innerHead;
     private readonly CapturedHead _head;
     private readonly CaptureStream _stream;
-    private readonly Dictionary<string, StringValues> _headersBefore;
+    private readonly IReadOnlyDictionary<string, StringValues> _headersBefore;
     private readonly int _statusBefore;
 
     private CapturedResponse(HttpContext context, IHttpResponseBodyFeature innerBody, IHttpResponseFeature innerHead, CapturedHead head, CaptureStream stream)
@@ -33,7 +34,9 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         _head = head;
         _stream = stream;
         _statusBefore = innerHead.StatusCode;
-        _headersBefore = new(innerHead.Headers, StringComparer.OrdinalIgnoreCase);
+        _headersBefore = innerHead.Headers.Count == 0
+            ? ReadOnlyDictionary<string, StringValues>.Empty
+            : new Dictionary<string, StringValues>(innerHead.Headers, StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>Whether the client already has a part of the answer.</summary>
@@ -41,6 +44,9 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
 
     /// <summary>Whether the parts of the answer reach the client as they come.</summary>
     public bool IsStream => _stream.IsStream;
+
+    /// <inheritdoc cref="CaptureStream.HoldsEnd"/>
+    public bool HoldsEnd => _stream.HoldsEnd;
 
     /// <summary>What is kept of an answer that was passed on.</summary>
     public KeptAnswer WithoutBody => new(_innerHead.StatusCode, [], Body: null);

@@ -11,6 +11,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string, StringValues>> Headers, ReadOnlyMemory<byte>? Body)
 {
     private const byte Version = 1;
+    private const int UsualHeadBytes = 256;
 
     /// <summary>Marks an answer that was stored.</summary>
     public const string ReplayHeader = "Idempotent-Replayed";
@@ -29,15 +30,25 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
         status is not (< StatusCodes.Status200OK or StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent or StatusCodes.Status304NotModified);
 
     /// <summary>Returns null if the answer has no such header.</summary>
-    public string? Header(string name) => Headers.FirstOrDefault(header => header.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Value;
+    public string? Header(string name)
+    {
+        for (var index = 0; index < Headers.Count; index++)
+        {
+            if (Headers[index].Key.Equals(name, StringComparison.OrdinalIgnoreCase))
+                return Headers[index].Value.ToString();
+        }
+
+        return null;
+    }
 
     /// <summary>The answer without these headers.</summary>
-    public KeptAnswer Without(IReadOnlyCollection<string> excludedHeaders) =>
-        this with { Headers = [.. Headers.Where(header => !excludedHeaders.Contains(header.Key, StringComparer.OrdinalIgnoreCase))] };
+    public KeptAnswer Without(IReadOnlyCollection<string> excludedHeaders) => excludedHeaders.Any(name => Header(name) is not null)
+        ? this with { Headers = [.. Headers.Where(header => !excludedHeaders.Contains(header.Key, StringComparer.OrdinalIgnoreCase))] }
+        : this;
 
-    public byte[] Write()
+    public ReadOnlySpan<byte> Write()
     {
-        using var stream = new MemoryStream();
+        using var stream = new MemoryStream(UsualHeadBytes + (Body?.Length ?? 0));
         using (var writer = new BinaryWriter(stream, Encoding.UTF8, leaveOpen: true))
         {
             writer.Write(Version);
@@ -57,7 +68,7 @@ internal sealed record KeptAnswer(int Status, IReadOnlyList<KeyValuePair<string,
 
         if (Body is { } body)
             stream.Write(body.Span);
-        return stream.ToArray();
+        return stream.GetBuffer().AsSpan(0, (int)stream.Length);
     }
 
     /// <exception cref="InvalidDataException">The format is another one, perhaps of a later version.</exception>

@@ -1,3 +1,5 @@
+using RedisLocking.Core.Locks.Idempotency;
+
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Decides by the two records of a request whether it runs.</summary>
@@ -8,11 +10,17 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// </remarks>
 internal sealed class RequestRecords(IAnswerStore answers, IdempotentRequest request, TimeSpan keepFor)
 {
+    /// <summary>Requests the lock of the key. Pass the records of the result to the next call.</summary>
+    public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken) =>
+        answers is IAnswersBesideLocks beside
+            ? await beside.TryAcquireAsync(mutex, [ToBegin(request.Shared), ToBegin(request.Own)], wait, cancellationToken).ConfigureAwait(false)
+            : new KeyAttempt(await mutex.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false), Records: null);
+
     /// <summary>For a request that did not get the lock. It never runs.</summary>
     /// <exception cref="InvalidDataException">An answer cannot be read.</exception>
-    public async Task<Verdict> FindAsync(CancellationToken cancellationToken)
+    public async Task<Verdict> FindAsync(AnswerRecord?[]? records, CancellationToken cancellationToken)
     {
-        var records = await Task.WhenAll(FindAsync(request.Shared, cancellationToken), FindAsync(request.Own, cancellationToken)).ConfigureAwait(false);
+        records ??= await Task.WhenAll(FindAsync(request.Shared, cancellationToken), FindAsync(request.Own, cancellationToken)).ConfigureAwait(false);
         return Judge(records[0], records[1]) switch
         {
             null or Verdict.Replay { Answer.IsOutcomeUnknown: true } => new Verdict.Busy(),
@@ -22,10 +30,10 @@ internal sealed class RequestRecords(IAnswerStore answers, IdempotentRequest req
 
     /// <summary>For a request that holds the lock. If it may run, no earlier request can store an answer any more.</summary>
     /// <exception cref="InvalidDataException">An answer cannot be read.</exception>
-    public async Task<Verdict> BeginAsync(FencingToken token, CancellationToken cancellationToken)
+    public async Task<Verdict> BeginAsync(FencingToken token, AnswerRecord?[]? records, CancellationToken cancellationToken)
     {
-        var records = await Task.WhenAll(BeginAsync(request.Shared, request.Shared.Content), BeginAsync(request.Own, request.Own.Content)).ConfigureAwait(false);
-        var (shared, own) = (records[0], records[1]);
+        records ??= await Task.WhenAll(BeginAsync(request.Shared, request.Shared.Content), BeginAsync(request.Own, request.Own.Content)).ConfigureAwait(false);
+        var (shared, own) = (records[0]!, records[1]!);
         var verdict = Judge(shared, own);
         if (verdict is null && shared.Answer is null && !shared.IsOf(request.Shared.Content))
         {
@@ -55,6 +63,8 @@ internal sealed class RequestRecords(IAnswerStore answers, IdempotentRequest req
         // Each replay renews the own record. So it can outlive the answer, and must not refuse the next use of the key.
         return isSameContent || (isSameBytes && shared!.Answer is null) ? null : new Verdict.Reused();
     }
+
+    private RecordToBegin ToBegin(RecordAddress at) => new(at.Name, at.Content, keepFor);
 
     private async Task<AnswerRecord?> FindAsync(RecordAddress at, CancellationToken cancellationToken) =>
         await answers.FindAsync(at.Name, cancellationToken).ConfigureAwait(false);

@@ -1,0 +1,82 @@
+using RedisLocking.Contention;
+using RedisLocking.Core.Locks.Idempotency;
+using RedisLocking.Scripting;
+using StackExchange.Redis;
+
+namespace RedisLocking.Idempotency;
+
+/// <summary>
+/// The mutex of one idempotent request. Its first attempt also begins the records. Everything else is as for any mutex: the wait, the
+/// question after a lost answer, the renewals and the release.
+/// </summary>
+internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, RedisScript acquire, ScriptRunner runner) : RedisLock(mutex), IFirstAttempt
+{
+    /// <summary>The token of the first attempt. Zero or less if it was refused, or has no answer.</summary>
+    private long _number;
+    private AnswerRecord?[]? _found;
+
+    protected override IFirstAttempt FirstAttempt => this;
+
+    public void Send(BatchedCall call) => _ = SendAsync(call);
+
+    /// <summary>The records as the first attempt has left them. Null if another call has decided about the lock.</summary>
+    public AnswerRecord?[]? FindRecords(ILockLease? lease, TimeSpan wait)
+    {
+        var hasDecided = lease is null ? _number <= 0 && wait == TimeSpan.Zero : _number == lease.FencingToken.Value;
+        return hasDecided ? _found : null;
+    }
+
+    private AnswerRecord?[] ReadRecords(RedisResult reply)
+    {
+        var found = new AnswerRecord?[records.Length];
+        for (var index = 0; index < found.Length; index++)
+        {
+            found[index] = reply[1 + index] is { IsNull: false } unchanged
+                ? RecordFormat.Read(records[index].Name, unchanged)
+                : new AnswerRecord(new FencingToken(_number), records[index].Request, Answer: null);
+        }
+
+        return found;
+    }
+
+    private async Task SendAsync(BatchedCall call)
+    {
+        call.Deadline = runner.Clock.Now + Kind.Store.OperationDeadline;
+        try
+        {
+            var reply = await runner.RunAsync(acquire, cluster => OnSending(call, cluster), ArgumentsOf(call), call.Deadline).ConfigureAwait(false);
+            _number = (long)reply[0];
+            _found = ReadRecords(reply);
+        }
+        catch (Exception error)
+        {
+            call.OnFailure(ServerErrors.ToFailure(error));
+            return;
+        }
+
+        call.OnFewerTokens(1);
+        call.OnReply(_number);
+    }
+
+    private RedisKey[] OnSending(BatchedCall call, bool cluster)
+    {
+        if (cluster)
+            throw StoreFailure.OfChangedSlots();
+
+        var keys = new RedisKey[2 + records.Length];
+        (keys[0], keys[1]) = (runner.CounterOf(Name, cluster: false), Keys.LockBytes);
+        for (var index = 0; index < records.Length; index++)
+            keys[2 + index] = runner.Keys.Of(records[index].Name).Answer;
+        call.OnSending(runner.Clock.Now);
+        return keys;
+    }
+
+    private RedisValue[] ArgumentsOf(BatchedCall call)
+    {
+        var arguments = new RedisValue[2 + (2 * records.Length)];
+        (arguments[0], arguments[1]) = (call.Terms.Milliseconds, call.Id);
+        for (var index = 0; index < records.Length; index++)
+            (arguments[2 + (2 * index)], arguments[3 + (2 * index)]) = (records[index].Request, RecordFormat.Milliseconds(records[index].KeepFor));
+        return arguments;
+    }
+}

@@ -1,0 +1,84 @@
+using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Idempotency;
+
+/// <summary>Requests whose answers are in the Redis of their locks, so that one call takes the key and begins.</summary>
+[Tier.Redis]
+public sealed class AnswersInRedisTests(RedisServerFixture redis)
+{
+    private readonly string _prefix = $"t{Guid.NewGuid():N}";
+    private readonly ConcurrentDictionary<int, int> _runs = new();
+
+    [Fact]
+    public async Task A_request_begins_in_the_call_for_its_lock_and_a_replay_needs_no_other()
+    {
+        // A call that is sent again has the same end, with the text of its script or without.
+        var calls = new ConcurrentDictionary<string, bool>();
+        await using var network = TcpProxy.StartObserved(redis.Server.Port, request => Task.FromResult(
+            request.IndexOf("}:answer", StringComparison.Ordinal) is >= 0 and var record && calls.TryAdd(request[(record - 32)..], true)));
+        await using var app = await StartAsync(network.Endpoint);
+        await using var other = await StartAsync(network.Endpoint);
+        calls.Clear();
+
+        var answer = await app.Http.PostAsync("orders/1", ["a"]).TextAsync();
+        calls.Count.ShouldBe(2);
+
+        (await other.Http.PostAsync("orders/1", ["a"]).TextAsync()).ShouldBe(answer);
+        calls.Count.ShouldBe(3);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(60)]
+    public async Task Each_key_runs_once_also_beside_a_server_that_begins_in_calls_of_its_own(int waitSeconds)
+    {
+        const int keys = 30;
+        var wait = TimeSpan.FromSeconds(waitSeconds);
+        await using var separate = new RedisLockProvider(Configure(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString }));
+        await using var one = await StartAsync(redis.Server.ConnectionString, wait);
+        await using var two = await StartAsync(redis.Server.ConnectionString, wait);
+        await using var three = await StartAsync(redis.Server.ConnectionString, wait, separate.Answers);
+        var (servers, random) = (new[] { one, one, two, two, three }, new Random(waitSeconds));
+
+        for (var key = 0; key < keys; key++)
+        {
+            random.Shuffle(servers);
+            var statuses = await Task.WhenAll(servers.Select(server => server.Http.PostAsync($"orders/{key}", [$"{key}"]).StatusAsync()));
+
+            statuses.ShouldContain(200);
+            statuses.Distinct().ShouldBeSubsetOf(waitSeconds == 0 ? [200, 409] : [200]);
+            (await servers[0].Http.PostAsync($"orders/{key}", [$"{key}"]).TextAsync()).ShouldBe("Run 1");
+            (await servers[1].Http.PostAsync($"orders/{key}", [$"{key}"], """{"other":1}""").StatusAsync()).ShouldBe(422);
+        }
+
+        _runs.Values.ShouldBe(Enumerable.Repeat(1, keys));
+    }
+
+    private RedisLockOptions Configure(RedisLockOptions options)
+    {
+        (options.KeyPrefix, options.OperationDeadline) = (_prefix, Patience.ForCall);
+        return options;
+    }
+
+    private async Task<TestApp> StartAsync(string server, TimeSpan wait = default, IAnswerStore? answers = null)
+    {
+        var started = await TestApp.StartBareAsync(
+            app => app.MapPost("/orders/{id}", (int id) => $"Run {_runs.AddOrUpdate(id, 1, (_, runs) => runs + 1)}")
+                .RequireLock("order:{id}").RequireIdempotency(new IdempotencyPolicy { Wait = wait }),
+            services =>
+            {
+                services.RemoveAll<IAnswerStore>().AddRedisLocking(server, options => Configure(options)).AddEndpointLocking();
+                if (answers is not null)
+                    services.AddSingleton(answers);
+            });
+
+        // The start of a host does not wait long for its connection.
+        await started.Services.GetRequiredService<IAnswerStore>().FindAsync("none");
+        return started;
+    }
+}

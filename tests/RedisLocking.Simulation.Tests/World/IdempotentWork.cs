@@ -1,0 +1,38 @@
+using System.Text;
+using RedisLocking.Core.Locks.Idempotency;
+using RedisLocking.Simulation.Tests.Promises;
+
+namespace RedisLocking.Simulation.Tests.World;
+
+/// <summary>What an idempotent request does with its record: it begins, works unless there is an answer, and stores its token as the answer.</summary>
+internal sealed class IdempotentWork(Run run, Process process)
+{
+    // Several records share the lock, because all requests after the first answer would only be replays.
+    private readonly RecordToBegin _record = new($"request{run.Dice.Between(1, 4)}", "content"u8.ToArray(), TimeSpan.FromDays(1));
+    private readonly IAnswerStore _answers = ((RedisLockProvider)process.Locks).Answers;
+    private AnswerRecord? _begun;
+
+    public async ValueTask<ILockLease?> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        if (process.IsOlder)
+            return await mutex.TryAcquireAsync(wait, cancellationToken);
+        var (lease, records) = await ((IAnswersBesideLocks)_answers).TryAcquireAsync(mutex, [_record], wait, cancellationToken);
+        _begun = records?[0];
+        return lease;
+    }
+
+    public async Task RunAsync(Tenure tenure, Func<Task> work)
+    {
+        var token = tenure.Lease.FencingToken;
+        var record = _begun ?? await _answers.BeginAsync(_record.Name, token, _record.Request, _record.KeepFor);
+        var answer = record.Answer is { } stored ? Encoding.ASCII.GetString(stored.Span) : null;
+        if (answer is null && record.Token == token)
+        {
+            await work();
+            if (await _answers.KeepAsync(new(_record.Name, token, _record.Request, Encoding.ASCII.GetBytes($"{token}"), _record.KeepFor)))
+                answer = $"{token}";
+        }
+
+        run.Referee.Answers.OnEnded(tenure, _record.Name, answer);
+    }
+}

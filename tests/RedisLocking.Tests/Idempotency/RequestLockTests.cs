@@ -1,0 +1,151 @@
+using RedisLocking.Core.Locks.Idempotency;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Idempotency;
+
+/// <summary>One call takes the lock of a key and begins its records.</summary>
+[Tier.Redis]
+public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
+{
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+    private static readonly byte[] Content = [1], Answer = [0, 255];
+    private static readonly RecordToBegin[] Records = [new("key", Content, Day), new("own", Content, Day)];
+
+    private readonly string _prefix = Providers.NewPrefix();
+    private TcpProxy _network = null!;
+    private RedisLockProvider _locks = null!;
+    private RedisLockProvider _others = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _network = TcpProxy.Start(redis.Server.Port);
+        (_locks, _others) = (Open(_network.Endpoint), Open(redis.Server.ConnectionString));
+
+        // The first call finds out that the server has no hash slots, and the second loads the script.
+        await _locks.Answers.FindAsync("none");
+        await (await TryAsync([], "first")).Lease!.DisposeAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _locks.DisposeAsync();
+        await _others.DisposeAsync();
+        await _network.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task It_finds_and_leaves_the_records_that_separate_calls_do(int seed)
+    {
+        var random = new Random(seed);
+        for (var step = 0; step < 100; step++)
+        {
+            RecordToBegin[] records = [AnyRecord("shared"), AnyRecord("own")];
+            await using var holder = random.Next(4) == 0 ? await _others.Mutex($"key{step}").AcquireAsync(TimeSpan.Zero) : null;
+
+            var attempt = await TryAsync(records, $"key{step}");
+
+            await using var lease = attempt.Lease;
+            (lease is null).ShouldBe(holder is not null);
+            foreach (var (record, found) in records.Zip(attempt.Records.ShouldNotBeNull()))
+            {
+                var model = new LockName($"model of {record.Name}");
+                var expected = lease is null
+                    ? await _others.Answers.FindAsync(model)
+                    : await _others.Answers.BeginAsync(model, lease.FencingToken, record.Request, Day);
+                Describe(found).ShouldBe(Describe(expected));
+                Describe(await _others.Answers.FindAsync(record.Name)).ShouldBe(Describe(expected));
+                if (lease is null || random.Next(5) > 0)
+                    continue;
+                foreach (var name in (LockName[])[record.Name, model])
+                    await _others.Answers.KeepAsync(new(name, lease.FencingToken, record.Request, Answer, Day));
+            }
+        }
+
+        RecordToBegin AnyRecord(string kind) => new($"{kind}{random.Next(15)}", new[] { (byte)random.Next(2) }, Day);
+    }
+
+    [Fact]
+    public async Task The_lock_and_the_records_have_their_own_lifetimes()
+    {
+        await using var lease = (await TryAsync(Records)).Lease.ShouldNotBeNull();
+
+        (await _others.Mutex("key").TryAcquireAsync()).ShouldBeNull();
+        (await redis.Server.CliAsync("TTL", $"{_prefix}:{{key}}")).Number.ShouldBeInRange(1, 30);
+        (await redis.Server.CliAsync("TTL", $"{_prefix}:{{own}}:answer")).Number.ShouldBeInRange(80_000, 86_400);
+    }
+
+    [Fact]
+    public async Task What_a_waiter_has_read_before_its_wait_does_not_count()
+    {
+        var holder = await _others.Mutex("key").AcquireAsync(TimeSpan.Zero);
+        var waiting = TryAsync(Records, wait: Patience.ForWork);
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", $"{_prefix}:{{key}}:queue")).Number == 1, "it waits");
+
+        await holder.DisposeAsync();
+
+        await using var lease = (await waiting).Lease.ShouldNotBeNull();
+        (await waiting).Records.ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task The_lock_of_another_provider_is_taken_without_the_records()
+    {
+        var attempt = await ((IAnswersBesideLocks)_locks.Answers).TryAcquireAsync(_others.Mutex("key"), Records, TimeSpan.Zero, CancellationToken.None);
+
+        await using var lease = attempt.Lease.ShouldNotBeNull();
+        attempt.Records.ShouldBeNull();
+        (await _locks.Answers.FindAsync("own")).ShouldBeNull();
+    }
+
+    [Theory]
+    [InlineData("{key}")]
+    [InlineData("{own}:answer")]
+    [NotOnGarnet]
+    public async Task A_key_with_other_data_is_an_outage_and_nothing_is_written(string key)
+    {
+        await redis.Server.CliAsync("SET", $"{_prefix}:{key}", "other data");
+
+        await Should.ThrowAsync<LockUnavailableException>(() => TryAsync(Records));
+
+        (await redis.Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", $"{_prefix}:{key}"]);
+    }
+
+    [Fact]
+    [Tier.System]
+    public async Task After_a_lost_answer_the_request_has_its_lock_and_can_begin_again()
+    {
+        var cut = _network.CutAfterNextRequestContaining(":answer");
+
+        var attempt = await TryAsync(Records);
+
+        await cut.WithPatience();
+        await using var lease = attempt.Lease.ShouldNotBeNull();
+        attempt.Records.ShouldBeNull();
+        (await _locks.Answers.BeginAsync("key", lease.FencingToken, Content, Day)).Token.ShouldBe(lease.FencingToken);
+    }
+
+    [Fact]
+    [Tier.System]
+    public async Task A_late_call_does_not_take_the_records_from_the_next_request()
+    {
+        var late = _network.DetainNextRequestContaining(":answer");
+        await Should.ThrowAsync<LockUnavailableException>(() => TryAsync(Records));
+        await using var next = await _others.Mutex("key").AcquireAsync(TimeSpan.Zero);
+        await _others.Answers.BeginAsync("key", next.FencingToken, Content, Day);
+
+        await late.DeliverAsync().WithPatience();
+
+        (await _others.Answers.KeepAsync(new("key", next.FencingToken, Content, Answer, Day))).ShouldBeTrue();
+    }
+
+    private static string Describe(AnswerRecord? record) =>
+        record is null ? "none" : $"{record.Token} {Convert.ToHexString(record.Request.Span)} {Convert.ToHexString(record.Answer?.ToArray() ?? [])}";
+
+    private RedisLockProvider Open(string server) =>
+        Providers.Open(server, options => (options.KeyPrefix, options.OperationDeadline) = (_prefix, Patience.ForCall));
+
+    private Task<KeyAttempt> TryAsync(RecordToBegin[] records, string key = "key", TimeSpan wait = default) =>
+        ((IAnswersBesideLocks)_locks.Answers).TryAcquireAsync(_locks.Mutex(key), records, wait, CancellationToken.None).WithPatience();
+}
