@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # tests/run.sh                     calls "dotnet test": the tests that need no server, or one Redis
-# tests/run.sh system [PART]...    the system tier, and the contracts, connections and failovers on the least StackExchange.Redis
+# tests/run.sh system [PART]...    the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
 # tests/run.sh campaign [PART]...  the short campaigns and the models
-# tests/run.sh ci [PART]...        what CI runs: every tier, and the commands from databases to lint
+# tests/run.sh ci [PART]...        what CI runs: every tier, and all commands below but faults and simulate
 # tests/run.sh list                each part, its time, and the programs that are missing for it
 # tests/run.sh install [PART]...   installs the missing programs. No other command does
 #
@@ -32,6 +32,6 @@ case $1 in
   list | install | faults | simulate) enter_command "$@" ;;
   system | campaign) run_and_summarize suite "$@" ;;
   ci | databases | servers | native | clients | alerts | kubernetes | lint | models) run_and_summarize "$@" ;;
-  help | --help) print_header tests/run.sh ;;
+  help | --help) if [ $# -gt 1 ] && [ "$2" != --help ]; then exec tests/run.sh "$2" --help; else print_header tests/run.sh; fi ;;
   *) usage "'$1' is no command." tests/run.sh ;;
 esac

@@ -9,7 +9,7 @@
 #   Category=Alerts              the command alerts
 #   Category=Kubernetes          the command kubernetes
 #
-# It also runs all tests of the locks and of the versioned values on the least StackExchange.Redis, the tests of the packages on a fresh
+# It also runs all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis, the tests of the packages on a fresh
 # clone, the models, the newest Redis and Valkey, the native file of the tool, the clients and the linters.
 
 export REDIS_TEST_SOURCE=redis-server

@@ -6,9 +6,9 @@
 # The time is without the build. That of a project is for all of its tiers, so one tier takes less.
 describe() {
   case $1 in
-    system) echo '15 min|processes, topologies, databases, browser, chart, packages, the least client' ;;
+    system) echo '15 min|processes, topologies, databases, browser, chart, packages, the oldest supported client' ;;
     campaign) echo '10 min|short campaigns of faults and volume, and the models' ;;
-    ci) echo '40 min|every tier, and the commands from databases to lint; this time includes the build' ;;
+    ci) echo '40 min|the build, every tier, and all commands but faults and simulate, two at a time' ;;
     databases) echo '6 min|the fences and the crash matrix on MongoDB and MySQL' ;;
     servers) echo '1 min|each feature on the newest Redis and Valkey; other suites and servers on request' ;;
     native) echo '2 min|redislock as one native file' ;;
@@ -21,7 +21,7 @@ describe() {
     dotnet-test) echo '10 min|"dotnet test" on the Release build, one project at a time' ;;
     models) echo '9 min|the models of the protocols, with spin' ;;
     Repository.Tests:clone) echo '6 min|the packages of a fresh clone' ;;
-    *:least) echo "$(describe "${1%:*}" | cut -d '|' -f 1)|${1%:*} on the least StackExchange.Redis" ;;
+    *:least) echo "$(describe "${1%:*}" | cut -d '|' -f 1)|${1%:*} on the oldest supported StackExchange.Redis" ;;
     FaultTests) echo '4 min|Sentinel, Cluster, quorum and TLS under faults' ;;
     Tests) echo '5 min|the engine' ;;
     Optimistic.Tests) echo '2 min|the versioned values' ;;

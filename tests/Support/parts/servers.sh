@@ -68,6 +68,7 @@ case $suite in
   features) projects=(Vendors.Tests) ;;
   contracts) projects=(ContractTests Optimistic.Tests) ;;
   all) projects=(ContractTests Tests Optimistic.Tests) ;;
+  '') usage "Name a suite: features, contracts or all." ;;
   *) usage "'$suite' is no suite." ;;
 esac
 shift

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# tests/run.sh system [PART]...     the system tier, and the contracts, connections and failovers on the least StackExchange.Redis
+# tests/run.sh system [PART]...     the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
 # tests/run.sh campaign [PART]...   the short campaigns and the models
 #
 # Both build first, and a skip is a failure. "tests/run.sh list" names the parts, as in: tests/run.sh system Cli.Tests Tests:least
