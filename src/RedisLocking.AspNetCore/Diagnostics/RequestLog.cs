@@ -86,4 +86,8 @@ internal static partial class RequestLog
 
     [LoggerMessage(25, LogLevel.Warning, "A form that was sent to {Route} is refused with 413. Raise IdempotencyPolicy.MaxRequestBytes, which is {MaxBytes}")]
     public static partial void FormTooLarge(this ILogger logger, string route, int maxBytes);
+
+    [LoggerMessage(26, LogLevel.Warning,
+        "{Route} takes its lock before it looks for a stored answer, so a repeated request can get 409. Call app.UseIdempotency() before app.UseLocking()")]
+    public static partial void LockedBeforeReplay(this ILogger logger, string route);
 }

@@ -49,6 +49,9 @@ internal sealed class IdempotencyMiddleware(
 
     private async Task InvokeIdempotentAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
+        if (context.Features.Get<ILockLeaseFeature>()?.Lease is not null && endpoint.LockedBeforeReplay.TryTake())
+            logger.LockedBeforeReplay(endpoint.Tags.Route);
+
         IdempotentRequest? request;
         try
         {
@@ -110,8 +113,10 @@ internal sealed class IdempotencyMiddleware(
             return;
         }
 
-        if (lease is not null)
-            _ = run.ReleaseAsync(lease, tags); // It logs its failure, and the answer does not depend on it.
+        // A stored answer can be read without the lock. After any other verdict, the client's next request may need it.
+        var release = lease is null ? Task.CompletedTask : run.ReleaseAsync(lease, tags);
+        if (verdict is not Verdict.Replay)
+            await release.ConfigureAwait(false);
         await AnswerAsync(context, endpoint, verdict).ConfigureAwait(false);
     }
 

@@ -21,6 +21,9 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
     /// <summary>For an answer that is stored outside of the handler's commit.</summary>
     public FirstReport AnswerBesideCommit { get; } = new();
 
+    /// <summary>For a lock that a replay needs too.</summary>
+    public FirstReport LockedBeforeReplay { get; } = new();
+
     /// <summary>Whether requests with this method change something, so that they must not run twice.</summary>
     public static bool Includes(string method) =>
         !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && !HttpMethods.IsOptions(method) && !HttpMethods.IsTrace(method) && !HttpMethods.IsConnect(method)

@@ -26,6 +26,28 @@ public sealed class IdempotencyStartTests
         failure.Message.ShouldContain("The endpoint 'Two' cannot be [Idempotent]. WaitMilliseconds of [Idempotent] must be 0 or more");
     }
 
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData("idempotency locking", 0)]
+    [InlineData("locking", 1)]
+    [InlineData("locking idempotency", 1)]
+    public async Task A_lock_that_a_replay_would_need_is_warned_of_once(string order, int warnings)
+    {
+        await using var app = await TestApp.StartBareAsync(
+            pipeline =>
+            {
+                foreach (var middleware in order.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+                    _ = middleware == "locking" ? pipeline.UseLocking() : pipeline.UseIdempotency();
+                pipeline.MapPost("/orders", () => "done").RequireLock("order").RequireIdempotency();
+            },
+            services => services.AddEndpointLocking());
+
+        await app.Http.PostAsync("orders", ["a"]).TextAsync();
+        await app.Http.PostAsync("orders", ["b"]).TextAsync();
+
+        app.Logs.Lines.Count(line => line.Text.Contains("before app.UseLocking()", StringComparison.Ordinal)).ShouldBe(warnings);
+    }
+
     [Fact]
     public async Task A_hub_cannot_be_idempotent() =>
         (await Should.ThrowAsync<InvalidOperationException>(() => IdempotentApp.StartAsync(

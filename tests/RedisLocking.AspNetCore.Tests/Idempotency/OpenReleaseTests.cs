@@ -68,6 +68,23 @@ public sealed class OpenReleaseTests
         (await first.StatusAsync().WithPatience(), wasReleased).ShouldBe((200, true));
     }
 
+    [Fact]
+    public async Task A_reused_key_is_refused_after_its_release_so_that_the_right_request_can_follow()
+    {
+        await using var app = await StartAsync(() => Results.StatusCode(500));
+        (await app.Http.PostAsync("orders", ["a"]).StatusAsync()).ShouldBe(500);
+        app.Locks.ReleaseGate = _release.Task;
+        var reused = app.Http.PostAsync("orders", ["a"], """{"other":1}""");
+        await Eventually.BecomesTrueAsync(() => app.Locks.Granted.Count == 3, "the second request has the key");
+        (await app.Http.PostAsync("orders", ["a"]).StatusAsync()).ShouldBe(409);
+
+        reused.IsCompleted.ShouldBeFalse();
+        _release.SetResult();
+
+        (await reused.StatusAsync().WithPatience()).ShouldBe(422);
+        (await app.Http.PostAsync("orders", ["a"]).StatusAsync()).ShouldBe(500);
+    }
+
     private static Task<TestApp> StartAsync(Func<IResult> handler, Action<WebApplication>? pipeline = null) => TestApp.StartBareAsync(
         app =>
         {
