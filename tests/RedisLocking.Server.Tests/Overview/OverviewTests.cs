@@ -18,6 +18,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(store, redis);
         foreach (var (name, owner) in new[] { ("order:1", "Ann"), ("order:2", "bob"), ("user:1", "ann") })
             (await service.Http.PostAsync($"/v1/locks/{name}", new { owner })).Status.ShouldBe(HttpStatusCode.Created);
+        await UntilReadAsync(service.Http);
 
         (await NamesAsync(service, "")).ShouldBe(["order:1", "order:2", "user:1"]);
         (await NamesAsync(service, "?search=ANN")).ShouldBe(["order:1", "user:1"]);
@@ -34,6 +35,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
     public async Task A_lock_is_there_as_soon_as_it_is_taken_and_gone_as_soon_as_it_is_released()
     {
         await using var service = await TestService.StartAsync(redis.Server);
+        await UntilReadAsync(service.Http);
         for (var round = 0; round < 5; round++)
         {
             var taken = await service.Http.PostAsync("/v1/locks/order:1");
@@ -72,6 +74,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
         using var orders = service.Http.With(key);
         foreach (var name in new[] { "order:1", "user:1" })
             (await all.PostAsync($"/v1/locks/{name}")).Status.ShouldBe(HttpStatusCode.Created);
+        await UntilReadAsync(all);
 
         (await all.GetAsync("/v1/overview"))["count"].ShouldBe("2");
         var seen = await orders.GetAsync("/v1/overview?search=1");
@@ -90,6 +93,10 @@ public sealed class OverviewTests(RedisServerFixture redis)
 
         (answer.Status, answer["detail"]).ShouldBe((HttpStatusCode.BadRequest, detail));
     }
+
+    // The service waits only a moment for its first reading of the locks, and then answers with those that it has found.
+    private static Task UntilReadAsync(ServiceClient http) =>
+        Eventually.BecomesTrueAsync(async () => (await http.GetAsync("/v1/overview")).Json.GetProperty("isComplete").GetBoolean(), "all locks were read");
 
     private static async Task<string[]> NamesAsync(TestService service, string query) =>
         [.. (await service.Http.GetAsync($"/v1/overview{query}")).Json.GetProperty("locks").EnumerateArray().Select(one => one.GetProperty("name").GetString()!)];
