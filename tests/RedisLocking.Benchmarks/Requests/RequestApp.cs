@@ -52,6 +52,7 @@ internal static class RequestApp
     {
         services.AddIdempotentAPI(new IdempotentAPI.Core.IdempotencyOptions
         {
+            HeaderKeyName = "Idempotency-Key",
             ExpiresInMilliseconds = KeepFor.TotalMilliseconds,
             DistributedLockTimeoutMilli = 2_000,
             DistributedCacheKeysPrefix = $"{keyPrefix}:peer:",
