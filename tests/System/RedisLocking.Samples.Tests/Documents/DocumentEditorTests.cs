@@ -3,6 +3,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Samples.Tests;
 
 /// <summary>People with browsers at two servers, and one document.</summary>
+[Collection(nameof(RealHeartbeats))]
 public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorSite>
 {
     [Fact]

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Microsoft.Playwright;
+using RedisLocking.TestSupport;
 using static Microsoft.Playwright.Assertions;
 
 namespace RedisLocking.Samples.Tests;
@@ -11,8 +13,17 @@ internal sealed class EditorPage : IAsyncDisposable
 
     private readonly IBrowserContext _context;
     private readonly IPage _page;
+    private readonly ConcurrentQueue<int> _heartbeats = new();
 
-    private EditorPage(IBrowserContext context, IPage page) => (_context, _page) = (context, page);
+    private EditorPage(IBrowserContext context, IPage page)
+    {
+        (_context, _page) = (context, page);
+        page.Response += (_, response) =>
+        {
+            if (response.Url.EndsWith("/heartbeat", StringComparison.Ordinal))
+                _heartbeats.Enqueue(response.Status);
+        };
+    }
 
     public ILocator Draft => _page.GetByLabel("Your text");
 
@@ -56,8 +67,12 @@ internal sealed class EditorPage : IAsyncDisposable
 
     public async Task UntilHeartbeatsAreAnsweredAsync(int count)
     {
-        for (var heard = 0; heard < count; heard++)
-            (await _page.WaitForResponseAsync(response => response.Url.EndsWith("/heartbeat", StringComparison.Ordinal))).Status.ShouldBe(204);
+        // The page sends no heartbeat after a 410, which may have come before this call.
+        var before = _heartbeats.Count;
+        await Eventually.BecomesTrueAsync(
+            () => _heartbeats.Count >= before + count || _heartbeats.Contains(410), "the heartbeats are answered", Patience.ForWork);
+        _heartbeats.ShouldNotContain(410);
+        _heartbeats.Skip(before).ShouldAllBe(status => status == 204);
     }
 
     /// <summary>From now on the page's requests reach another server, as they would behind a load balancer.</summary>
