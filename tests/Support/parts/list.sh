@@ -8,7 +8,7 @@ describe() {
   case $1 in
     system) echo '15 min|processes, topologies, databases, browser, chart, packages, the oldest supported client' ;;
     campaign) echo '10 min|short campaigns of faults and volume, and the models' ;;
-    ci) echo '40 min|the build, every tier, and all commands but faults and simulate, two at a time' ;;
+    ci) echo '45 min|the build, every tier, and all commands but faults and simulate, two at a time' ;;
     databases) echo '6 min|the fences and the crash matrix on MongoDB and MySQL' ;;
     servers) echo '1 min|each feature on the newest Redis and Valkey; other suites and servers on request' ;;
     native) echo '2 min|redislock as one native file' ;;
