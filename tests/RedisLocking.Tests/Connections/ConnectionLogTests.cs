@@ -26,7 +26,8 @@ public sealed class ConnectionLogTests
 
         async Task UseAsync(Func<Task>? meanwhile = null)
         {
-            using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall }, loggerFactory: log);
+            using var locks = new RedisLockProvider(
+                new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = Patience.ForCall }, loggerFactory: log);
             await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number > 0, "it is connected for messages too");
             if (meanwhile is not null)

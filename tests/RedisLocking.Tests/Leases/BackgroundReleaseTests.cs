@@ -71,7 +71,9 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
     [InlineData(true, false, false)]
     public async Task The_option_is_off_by_default_and_a_lock_overrides_its_provider(bool ofProvider, bool? ofLock, bool expected)
     {
-        await using var locks = ofProvider ? Open(inBackground: true) : Providers.Open(_network.Endpoint, options => options.OperationDeadline = Patience.ForCall);
+        await using var locks = ofProvider
+            ? Open(inBackground: true)
+            : Providers.Open(_network.Endpoint, options => options.OperationDeadline = Patience.ForCall);
         var lease = await locks.Mutex(Name, new LeaseOptions { ReleaseInBackground = ofLock }).AcquireAsync(TimeSpan.Zero);
         _network.HoldRequests();
 

@@ -33,7 +33,7 @@ public sealed class TokenTests
     public async Task Tokens_rise_over_a_restart_without_persistence_and_a_deleted_counter()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var locks = Providers.Open(server, options => options.OperationDeadline = Patience.ForCall);
+        await using var locks = Providers.Open(server);
         var mutex = locks.Mutex("order:42");
         var before = await GrantAsync(mutex);
 

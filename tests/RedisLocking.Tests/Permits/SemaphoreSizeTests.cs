@@ -29,5 +29,6 @@ public sealed class SemaphoreSizeTests(RedisServerFixture redis)
     }
 
     private RedisLockProvider Open(string prefix, ILoggerFactory log) =>
-        new(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = Patience.ForCall }, loggerFactory: log);
+        new(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = Patience.ForCall },
+            loggerFactory: log);
 }
