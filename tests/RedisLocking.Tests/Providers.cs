@@ -23,6 +23,29 @@ internal static class Providers
         return [.. keys.Texts.Select(key => key!).Order(StringComparer.Ordinal)];
     }
 
+    /// <summary>Connects and loads the scripts, which can outlast a short deadline on a busy machine.</summary>
+    /// <returns>The id of the lease that it has taken and released.</returns>
+    public static async Task<string> WarmUpAsync(this ILockProvider locks)
+    {
+        var id = "";
+        await Eventually.BecomesTrueAsync(TakesALockAsync, "the provider is connected");
+        return id;
+
+        async Task<bool> TakesALockAsync()
+        {
+            try
+            {
+                await using var lease = await locks.Mutex($"warm-up:{Guid.NewGuid():N}").AcquireAsync(TimeSpan.Zero).WithPatience();
+                id = lease.LeaseId;
+                return true;
+            }
+            catch (LockUnavailableException)
+            {
+                return false;
+            }
+        }
+    }
+
     public static async Task<bool> IsGrantingAsync(this RedisLockProvider locks)
     {
         try

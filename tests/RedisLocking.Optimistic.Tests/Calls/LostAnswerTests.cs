@@ -150,7 +150,7 @@ public sealed class LostAnswerTests : IAsyncLifetime
     public async Task A_store_that_answers_nothing_is_told_apart_from_one_that_was_not_reached()
     {
         await using var hasty = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromSeconds(1) });
-        await hasty.GetAsync<int>("connect");
+        await Eventually.BecomesTrueAsync(async () => await Record.ExceptionAsync(async () => await hasty.GetAsync<int>("a")) is null, "it is connected");
         _network.HoldReplies();
         var silent = await Should.ThrowAsync<StoreUnavailableException>(async () => await hasty.PutAsync("a", 1));
         silent.MayHaveHappened.ShouldBeTrue();

@@ -94,7 +94,7 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
     public async Task A_request_that_was_noted_too_late_can_be_sent_again()
     {
         await using var own = await RedisServer.StartAsync();
-        await using var service = await TestService.StartAsync(own, "Redis:OperationDeadline=00:00:01");
+        await using var service = await TestService.StartAsync(own, TestService.ShortDeadline);
         var key = ("Idempotency-Key", "k");
         (await service.Http.PostAsync("/v1/locks/order:1", body: null, ("Idempotency-Key", "other"))).Status.ShouldBe(HttpStatusCode.Created);
         own.Pause();

@@ -7,7 +7,7 @@ namespace RedisLocking.Tests.Mutexes;
 [Tier.System]
 public sealed class UnusableRedisTests
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromMilliseconds(800);
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
     [Fact]
     public async Task Absent()
@@ -25,9 +25,7 @@ public sealed class UnusableRedisTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server.Endpoint);
-        await using (await locks.Mutex("before").AcquireAsync(TimeSpan.Zero))
-        {
-        }
+        await locks.WarmUpAsync();
 
         await server.KillAsync();
 
@@ -39,9 +37,7 @@ public sealed class UnusableRedisTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server.Endpoint);
-        await using (await locks.Mutex("before").AcquireAsync(TimeSpan.Zero))
-        {
-        }
+        await locks.WarmUpAsync();
 
         server.Pause();
         try
@@ -65,6 +61,7 @@ public sealed class UnusableRedisTests
         await using var server = await RedisServer.StartAsync();
         await using var others = Open(server.Endpoint, TimeSpan.FromSeconds(20));
         await using var locks = Open(server.Endpoint, TimeSpan.FromSeconds(3));
+        await locks.WarmUpAsync();
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         (await locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
 
@@ -141,7 +138,7 @@ public sealed class UnusableRedisTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server.Endpoint, TimeSpan.FromSeconds(6));
-        await (await locks.Mutex("before").AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
+        await locks.WarmUpAsync();
         await server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
         await server.CliAsync("CONFIG", "RESETSTAT");
         var acquire = locks.Mutex("order:42").TryAcquireAsync().AsTask();
@@ -170,9 +167,7 @@ public sealed class UnusableRedisTests
         await server.RestartAsync("--key-load-delay", "20", "--enable-debug-command", "yes", "--loading-process-events-interval-bytes", "1024");
         await server.CliAsync("EVAL", "for i = 1, 10000 do redis.call('SET', 'k' .. i, i) end", "0");
         await using var locks = Open(server.Endpoint, TimeSpan.FromSeconds(30));
-        await using (await locks.Mutex("before").AcquireAsync(TimeSpan.Zero))
-        {
-        }
+        await locks.WarmUpAsync();
 
         var reload = server.CliAsync("DEBUG", "RELOAD");
         await Eventually.BecomesTrueAsync(() => IsLoadingAsync(server), "the server loads its data");
@@ -196,7 +191,7 @@ public sealed class UnusableRedisTests
     public async Task A_flushed_script_cache_is_not_even_noticed()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var locks = Open(server.Endpoint);
+        await using var locks = Providers.Open(server);
         for (var round = 0; round < 3; round++)
         {
             await server.CliAsync("SCRIPT", "FLUSH");

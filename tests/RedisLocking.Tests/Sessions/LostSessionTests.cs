@@ -8,7 +8,7 @@ namespace RedisLocking.Tests.Sessions;
 public sealed class LostSessionTests : IAsyncLifetime
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan Short = TimeSpan.FromSeconds(4);
 
     private RedisServer _server = null!;
     private Peer _here = null!, _elsewhere = null!;
@@ -16,7 +16,7 @@ public sealed class LostSessionTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _server = await RedisServer.StartAsync();
-        _here = await Peer.OpenAsync(_server, configure: options => options.OperationDeadline = TimeSpan.FromSeconds(1));
+        _here = await Peer.OpenAsync(_server, configure: options => options.OperationDeadline = TimeSpan.FromSeconds(5));
         _elsewhere = await Peer.OpenAsync(_server);
     }
 

@@ -114,7 +114,7 @@ public sealed class HiccupTests : UnansweredTests
             Patient(options);
             options.Ttl = TimeSpan.FromSeconds(10);
         });
-        await UntilReachedAsync(locks);
+        await locks.WarmUpAsync();
         Array.ForEach(five.Servers[..3], server => server.Pause());
 
         var waiting = UseAsync(locks, "mutex");
@@ -145,10 +145,6 @@ public sealed class HiccupTests : UnansweredTests
             await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("other").TryAcquireAsync().WithPatience());
     }
 
-    // On a busy machine, connecting may take longer than the short deadline.
-    private static Task UntilReachedAsync(ILockProvider locks) => Eventually.BecomesTrueAsync(
-        async () => await Record.ExceptionAsync(async () => await (await locks.Mutex("first").AcquireAsync(Ttl)).ReleaseAsync()) is null, "the provider is connected");
-
     private async Task<RedisLockProvider> OpenAsync(TimeSpan? maxOutage = null)
     {
         var locks = Providers.Open(Server, options =>
@@ -156,7 +152,7 @@ public sealed class HiccupTests : UnansweredTests
             Patient(options);
             options.MaxOutage = maxOutage ?? Ttl;
         });
-        await UntilReachedAsync(locks);
+        await locks.WarmUpAsync();
         return locks;
     }
 }

@@ -62,8 +62,8 @@ internal sealed class Peer : IAsyncDisposable
         var options = new RedisLockOptions { ConnectionString = network.Endpoint, KeyPrefix = prefix, OperationDeadline = Deadline };
         configure?.Invoke(options);
         var locks = new RedisLockProvider(options, time, meterFactory: measured);
-        await using var lease = await locks.Mutex($"warm-up:{Guid.NewGuid():N}").AcquireAsync(TimeSpan.Zero).WithPatience();
-        return new Peer(locks, measured, network, time, lease.LeaseId.Split('/')[3], prefix);
+        var leaseId = await locks.WarmUpAsync();
+        return new Peer(locks, measured, network, time, leaseId.Split('/')[3], prefix);
     }
 
     /// <summary>Grants to somebody who waited here, by how they came: local, remote or promoted.</summary>
