@@ -104,7 +104,7 @@ externalRedis:
     passwordAsFile: false
   ports: []
 
-# What the service hands to the locks (docs/protocol.md). Times are hh:mm:ss.
+# What the service hands to the locks (docs/options.md). Times are hh:mm:ss.
 locks:
   keyPrefix: ""
   ttl: ""

@@ -6,7 +6,7 @@ namespace RedisLocking.Repository.Tests.Docs;
 [Tier.Unit]
 public sealed partial class NamedTestTests
 {
-    private static readonly string[] ContributorPages = ["docs/architecture.md", "docs/development.md", "docs/protocol.md"];
+    private static readonly string[] ContributorPages = ["docs/contributing/architecture.md", "docs/contributing/development.md", "docs/contributing/protocol.md"];
 
     [Fact]
     public void Every_test_that_a_page_names_exists()
@@ -24,7 +24,7 @@ public sealed partial class NamedTestTests
         string[] pages = [.. RepositoryDocuments.Paths, "CHANGELOG.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];
 
         pages.Except(ContributorPages, StringComparer.Ordinal)
-            .SelectMany(page => NamesIn(RepositoryFiles.Read(page)).Select(name => $"{page}: move {name} to docs/protocol.md"))
+            .SelectMany(page => NamesIn(RepositoryFiles.Read(page)).Select(name => $"{page}: move {name} to docs/contributing/protocol.md"))
             .ShouldBeEmpty();
     }
 

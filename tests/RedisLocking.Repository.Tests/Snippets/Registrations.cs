@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>How an application gets its locks: the code of docs/locks.md, docs/redis.md, docs/recipes.md and docs/telemetry.md.</summary>
+/// <summary>How an application gets its locks: the code of docs/locks.md, docs/redis.md and docs/telemetry.md.</summary>
 internal static class Registrations
 {
     public static void Register(IServiceCollection services, IConfiguration configuration)
@@ -32,19 +32,6 @@ internal static class Registrations
         #endregion
     }
 
-    public static async Task<int> RunWithoutHostAsync()
-    {
-        #region without-host
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = "localhost:6379" });
-
-        await using var lease = await locks.Mutex("import").TryAcquireAsync();
-        if (lease is null)
-            return 75;                      // another instance imports
-        await ImportAsync(lease.Lost);
-        return 0;
-        #endregion
-    }
-
     public static void UseAspire(WebApplicationBuilder builder)
     {
         #region aspire
@@ -60,6 +47,4 @@ internal static class Registrations
             .WithTracing(traces => traces.AddSource("RedisLocking"));
         #endregion
     }
-
-    private static Task ImportAsync(CancellationToken ct) => File.WriteAllTextAsync("imported.txt", "", ct);
 }

@@ -5,7 +5,7 @@ using RedLockNet;
 
 namespace RedisLocking.SetUp.Tests.Pipelines;
 
-/// <summary>A provider in Redis keeps its features behind the wrapper of docs/recipes.md, and behind our own.</summary>
+/// <summary>A provider in Redis keeps its features behind the wrapper of docs/locks.md, and behind our own.</summary>
 [Tier.Redis]
 public sealed class WrappedProviderTests
 {

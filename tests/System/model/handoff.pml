@@ -1,5 +1,5 @@
 /*
- * The mutex's wait protocol (docs/protocol.md): three processes that want the same lock.
+ * The mutex's wait protocol (docs/contributing/protocol.md): three processes that want the same lock.
  *
  * A script is one atomic step, because Redis runs it so. What is around it may take any time. Process 0, the one we watch,
  * is modelled in full: a call of its is sent, runs in Redis and is answered in three separate steps; its calls may overtake

@@ -13,7 +13,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
 {
     private const int AtOnce = 16;
 
-    // docs/development.md has the command for the full test.
+    // docs/contributing/development.md has the command for the full test.
     private static readonly int Registrations = int.Parse(Environment.GetEnvironmentVariable("REGISTRATIONS") ?? "100", CultureInfo.InvariantCulture);
 
     private readonly string _keySpace = $"repeated-{Guid.NewGuid():N}";
