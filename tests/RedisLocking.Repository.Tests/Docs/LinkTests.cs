@@ -6,7 +6,8 @@ namespace RedisLocking.Repository.Tests.Docs;
 [Tier.Unit]
 public sealed partial class LinkTests
 {
-    internal static readonly IReadOnlyList<string> Documents = [.. RepositoryDocuments.Paths, "CHANGELOG.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];
+    internal static readonly IReadOnlyList<string> Documents =
+        [.. RepositoryDocuments.Paths, "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];
 
     [Fact]
     public void Every_link_leads_somewhere() =>
@@ -17,11 +18,25 @@ public sealed partial class LinkTests
         Documents.SelectMany(path => NamedPage().Matches(RepositoryFiles.Read(path)).Select(match => $"{path}: {match.Value}")).ShouldBeEmpty();
 
     [Fact]
-    public void Every_page_can_be_reached_from_the_readme()
+    public void The_readme_leads_to_an_index_of_all_pages()
     {
-        var readme = MarkdownPage.Read("README.md").Links.Select(link => link.Split('#')[0]).ToHashSet(StringComparer.Ordinal);
+        var listed = MarkdownPage.Read("docs/README.md").Links.Select(link => $"docs/{link}");
 
-        RepositoryFiles.Find("docs", "*.md").Where(page => !readme.Contains(page)).ShouldBeEmpty();
+        MarkdownPage.Read("README.md").Links.ShouldContain("docs/README.md");
+        RepositoryFiles.Find("docs", "*.md").Except(listed).ShouldBe(["docs/README.md"]);
+    }
+
+    [Fact]
+    public void The_addresses_in_released_packages_and_messages_stay()
+    {
+        string[] pages =
+        [
+            "analyzers", "aspnetcore", "cli", "clients", "elections", "entity-framework", "fencing", "from-distributedlock", "from-redlock-net",
+            "idempotency", "jobs", "locks", "mediatr", "mongodb", "optimistic", "redis", "testing",
+        ];
+
+        pages.Select(page => $"docs/{page}.md").ShouldBeSubsetOf(Documents);
+        MarkdownPage.Read("README.md").Anchors.ShouldContain("packages");
     }
 
     [Theory]

@@ -6,7 +6,7 @@ namespace RedisLocking.Repository.Tests.Docs;
 [Tier.Unit]
 public sealed partial class NamedTestTests
 {
-    private static readonly string[] ContributorPages = ["docs/contributing/architecture.md", "docs/contributing/development.md", "docs/contributing/protocol.md"];
+    private static readonly IReadOnlyList<string> ContributorPages = RepositoryFiles.Find("docs/contributing", "*.md");
 
     [Fact]
     public void Every_test_that_a_page_names_exists()

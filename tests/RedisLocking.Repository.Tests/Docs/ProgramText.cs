@@ -28,14 +28,24 @@ internal static class ProgramText
 
     /// <summary>Compiles the file as part of an application that references every package.</summary>
     /// <returns>The errors and warnings.</returns>
-    public static IReadOnlyList<string> Compile(string code)
+    public static IReadOnlyList<string> Compile(string code) => Problems(CreateCompilation(code).GetDiagnostics());
+
+    /// <summary>Compiles the file in the same way, and writes <c>Program.dll</c> into the folder.</summary>
+    /// <returns>The errors and warnings.</returns>
+    public static IReadOnlyList<string> Build(string code, string folder) =>
+        Problems(CreateCompilation(code).Emit(Path.Combine(folder, "Program.dll")).Diagnostics);
+
+    private static string[] Problems(IEnumerable<Diagnostic> diagnostics) =>
+        [.. diagnostics.Where(found => found.Severity >= DiagnosticSeverity.Warning).Select(found => found.ToString())];
+
+    private static CSharpCompilation CreateCompilation(string code)
     {
         var file = CSharpSyntaxTree.ParseText(code, path: "Program.cs");
         string[] usings = code.Contains("WebApplication.", StringComparison.Ordinal) ? [.. Usings, .. WebUsings] : Usings;
         var implicitUsings = CSharpSyntaxTree.ParseText(string.Concat(usings.Select(name => $"global using {name};\n")), path: "Usings.cs");
         var hasStatements = file.GetCompilationUnitRoot().Members.OfType<GlobalStatementSyntax>().Any();
 
-        var compilation = CSharpCompilation.Create(
+        return CSharpCompilation.Create(
             "Program",
             [implicitUsings, file],
             RuntimeReferences.ByName.Values,
@@ -43,6 +53,5 @@ internal static class ProgramText
                 hasStatements ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary,
                 specificDiagnosticOptions: IgnoredBySdk.Select(id => KeyValuePair.Create(id, ReportDiagnostic.Suppress)),
                 nullableContextOptions: NullableContextOptions.Enable));
-        return [.. compilation.GetDiagnostics().Where(found => found.Severity >= DiagnosticSeverity.Warning).Select(found => found.ToString())];
     }
 }

@@ -1,17 +1,8 @@
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code of docs/locks.md.</summary>
+/// <summary>The code of docs/locks.md and docs/guide/locks.md.</summary>
 internal static class Leases
 {
-    public static async Task AcquireAsync(IDistributedLock one, TimeSpan wait, CancellationToken ct)
-    {
-        #region acquire
-        await using var lease = await one.TryAcquireAsync(ct);   // null: another caller holds it
-        await using var sure = await one.AcquireAsync(wait, ct); // or LockConflictException
-        await one.RunAsync(async (held, stop) => await WorkAsync(held, stop), ct);
-        #endregion
-    }
-
     public static async Task HoldAsync(ILockLease lease)
     {
         #region hold

@@ -11,7 +11,6 @@ public sealed class PaymentTests : IDisposable
 
     public void Dispose() => _locks.Dispose();
 
-    #region testing-unit
     [Fact]
     public async Task An_order_that_another_server_is_paying_is_not_paid_again()
     {
@@ -30,7 +29,6 @@ public sealed class PaymentTests : IDisposable
         Assert.Empty(_bank.Payments);
         Assert.Empty(_locks.Held);                         // and nothing is left locked
     }
-    #endregion
 
     #region testing-time
     [Fact]

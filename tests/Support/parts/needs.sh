@@ -37,7 +37,7 @@ needs_of_project() {
     Chart.Tests) echo node npm unzip curl busybox chart-tools ;;
     Cli.Tests) echo script ;;
     EntityFrameworkCore.Tests | ExactlyOnce.Tests | Fencing.Tests) echo postgresql mariadb ;;
-    Repository.Tests) echo git luacheck ;;
+    Repository.Tests) echo git luacheck curl ;;
     Samples.Tests) echo postgresql chromium ;;
     Server.Tests) echo chromium node npm client-generators ;;
     Simulation.Tests) echo git ;;

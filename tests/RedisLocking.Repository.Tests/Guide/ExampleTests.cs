@@ -1,0 +1,65 @@
+using System.Text.RegularExpressions;
+using RedisLocking.Repository.Tests.Docs;
+using RedisLocking.Repository.Tests.Packages;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Repository.Tests.Guide;
+
+/// <summary>A reader who pastes the program of a page and types its commands sees what the page shows.</summary>
+[Tier.System]
+public sealed partial class ExampleTests : IDisposable
+{
+    // On a busy machine, the first call of a new process can outlast the default.
+    private const string LongDeadline = "OperationDeadline = TimeSpan.FromSeconds(10)";
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-guide-");
+
+    public static TheoryData<string> Pages => ["README.md", "docs/guide/getting-started.md", .. GuideTests.Topics];
+
+    [Theory]
+    [MemberData(nameof(Pages))]
+    public async Task The_terminal_shows_what_the_page_says(string page)
+    {
+        await using var redis = await RedisServer.StartAsync();
+        var ports = new Dictionary<string, int> { ["6379"] = redis.Port, ["5001"] = LoopbackPort.Pick(), ["5002"] = LoopbackPort.Pick() };
+        var walkthrough = Walkthrough.Parse(Port().Replace(RepositoryFiles.Read(page), port => $"{ports[port.Value]}"));
+        walkthrough.Output.ShouldNotBeEmpty();
+        foreach (var (index, program) in walkthrough.Programs.Index())
+            ProgramText.Build(WithLongDeadline(program), _folder.CreateSubdirectory($"{index}").FullName).ShouldBeEmpty();
+
+        var output = await TypeAsync(walkthrough.Script);
+
+        NumberTimes(output).ShouldBe(NumberTimes(walkthrough.Output));
+    }
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    private async Task<string> TypeAsync(string script)
+    {
+        var terminal = RepositoryFiles.Read("tests/RedisLocking.Repository.Tests/Guide/terminal.sh");
+        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "page.sh"), terminal + script);
+        var environment = new Dictionary<string, string>
+        {
+            ["TESTS"] = Path.ChangeExtension(typeof(ExampleTests).Assembly.Location, null),
+            ["no_proxy"] = "localhost",
+        };
+        return (await CommandLine.TryRunAsync(_folder.FullName, "env -u ConnectionStrings__Redis -u A -u B bash page.sh", environment)).Output;
+    }
+
+    private static string WithLongDeadline(string program) => program
+        .Replace("new RedisLockOptions {", $"new RedisLockOptions {{ {LongDeadline},")
+        .Replace(".AddRedisLocking(", $".Configure<RedisLocking.RedisLockOptions>(options => options.{LongDeadline}).AddRedisLocking(");
+
+    // Equal times get equal numbers, so a job that ran twice still shows.
+    private static string NumberTimes(string output)
+    {
+        var times = TimeOfDay().Matches(output).Select(time => time.Value).ToList();
+        return TimeOfDay().Replace(output, time => $"time {times.IndexOf(time.Value)}");
+    }
+
+    [GeneratedRegex(@"\b(6379|5001|5002)\b", RegexOptions.ExplicitCapture)]
+    private static partial Regex Port();
+
+    [GeneratedRegex(@"\d\d:\d\d:\d\d")]
+    private static partial Regex TimeOfDay();
+}

@@ -1,0 +1,96 @@
+using System.Data.Common;
+using MediatR;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Testing;
+using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
+
+namespace RedisLocking.Repository.Tests.Snippets.Guide;
+
+/// <summary>The right version of each common mistake in the guide.</summary>
+internal static class Right
+{
+    public static async Task CheckAsync(ILockProvider locks)
+    {
+        #region guide-check-right
+        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(5));
+        if (!await IsPaidAsync(42))
+            await PayAsync(42);
+        #endregion
+    }
+
+    public static void Map(WebApplication app)
+    {
+        #region guide-case-right
+        app.MapPost("/users", [Locked("register:{body:email|trim|lower}")] (NewUser user) => RegisterAsync(user));
+        #endregion
+    }
+
+    public static async Task RepeatAsync()
+    {
+        #region guide-key-right
+        var key = Guid.NewGuid();
+        await RetryAsync(() => SendPaymentAsync(key));
+        #endregion
+    }
+
+    public static async Task WriteAsync(DbTransaction transaction, ILockLease lease, SqlFence fence)
+    {
+        #region guide-guard-right
+        await fence.GuardAsync(transaction, lease);
+        await MarkAsPaidAsync(transaction);
+        await transaction.CommitAsync();
+        #endregion
+    }
+
+    public static async Task ScheduleAsync(ILockProvider locks, DateTimeOffset dueTime)
+    {
+        #region guide-job-right
+        await locks.Job("report").RunOnceAsync(dueTime, (run, ct) => WriteReportAsync(ct));
+        #endregion
+    }
+
+    public static async Task EditAsync(ILockProvider locks, LeaseHandle handle, int id)
+    {
+        #region guide-handle-right
+        var detached = locks.Attach(handle);
+        if (detached.Name == LockName.Format($"document:{id}") && await detached.RenewAsync())
+            await SaveAsync(id);
+        #endregion
+    }
+
+    public static async Task TestAsync(TestLocks locks)
+    {
+        #region guide-test-right
+        using var anotherServer = locks.Hold("order:42");
+        Assert.Equal("LockConflictException", await PayAsync(locks));
+        #endregion
+    }
+
+    public static void Connect(WebApplicationBuilder builder)
+    {
+        #region guide-prefix-right
+        builder.Services.AddRedisLocking("redis:6379", options => options.KeyPrefix = $"shop-{builder.Environment.EnvironmentName}");
+        #endregion
+    }
+
+    public static async Task WorkAsync(ILockProvider locks)
+    {
+        #region guide-lost-right
+        await using var lease = await locks.Mutex("import").AcquireAsync(TimeSpan.FromSeconds(5));
+        await ImportAsync(lease.Lost);
+        #endregion
+    }
+
+    public static async Task LookAsync(ILockProvider locks, CancellationToken ct)
+    {
+        #region guide-look-right
+        await locks.Mutex("import").TryRunAsync((lease, stop) => ImportAsync(stop), ct);
+        #endregion
+    }
+
+    #region guide-nested-right
+    [Locked("order:{OrderId}", ShareHeld = true)]
+    public sealed record Invoice(int OrderId) : IRequest;
+    #endregion
+}

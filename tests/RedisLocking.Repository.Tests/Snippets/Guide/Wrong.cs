@@ -1,0 +1,103 @@
+using System.Data.Common;
+using MediatR;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Testing;
+using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
+
+namespace RedisLocking.Repository.Tests.Snippets.Guide;
+
+/// <summary>The wrong version of each common mistake in the guide.</summary>
+internal static class Wrong
+{
+    public static async Task CheckAsync(ILockProvider locks)
+    {
+        #region guide-check-wrong
+        if (await IsPaidAsync(42))
+            return;
+        await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(5));
+        await PayAsync(42);
+        #endregion
+    }
+
+    public static void Map(WebApplication app)
+    {
+        #region guide-case-wrong
+        app.MapPost("/users", [Locked("register:{body:email}")] (NewUser user) => RegisterAsync(user));
+        #endregion
+    }
+
+    public static async Task RepeatAsync()
+    {
+        #region guide-key-wrong
+        await RetryAsync(() => SendPaymentAsync(key: Guid.NewGuid()));
+        #endregion
+    }
+
+    public static async Task WriteAsync(DbTransaction transaction, ILockLease lease)
+    {
+        #region guide-guard-wrong
+        await MarkAsPaidAsync(transaction);
+        lease.ThrowIfLost();
+        await transaction.CommitAsync();
+        #endregion
+    }
+
+    public static async Task ScheduleAsync(ILockProvider locks)
+    {
+        #region guide-job-wrong
+        await locks.Mutex("report").TryRunAsync((lease, ct) => WriteReportAsync(ct));
+        #endregion
+    }
+
+    public static async Task EditAsync(ILockProvider locks, LeaseHandle handle, int id)
+    {
+        #region guide-handle-wrong
+        if (await locks.Attach(handle).RenewAsync())
+            await SaveAsync(id);
+        #endregion
+    }
+
+    public static async Task TestAsync(TestLocks locks)
+    {
+        #region guide-test-wrong
+        var results = await Task.WhenAll(PayAsync(locks), PayAsync(locks));
+        Assert.Contains("LockConflictException", results);
+        #endregion
+    }
+
+    public static void Switch(IServiceCollection services)
+    {
+        #region guide-switch-wrong
+        services.AddRedisLocking("localhost:6379").AddDistributedLockProviders();
+        #endregion
+    }
+
+    public static void Connect(WebApplicationBuilder builder)
+    {
+        #region guide-prefix-wrong
+        builder.Services.AddRedisLocking("redis:6379");
+        #endregion
+    }
+
+    public static async Task WorkAsync(ILockProvider locks)
+    {
+        #region guide-lost-wrong
+        await using var lease = await locks.Mutex("import").AcquireAsync(TimeSpan.FromSeconds(5));
+        await ImportAsync(CancellationToken.None);
+        #endregion
+    }
+
+    public static async Task LookAsync(ILockAdministration administration, CancellationToken ct)
+    {
+        #region guide-look-wrong
+        if (await administration.FindAsync("import", ct) is null)
+            await ImportAsync(ct);
+        #endregion
+    }
+
+    #region guide-nested-wrong
+    [Locked("order:{OrderId}")]
+    public sealed record Invoice(int OrderId) : IRequest;
+    #endregion
+}
