@@ -16,7 +16,7 @@ internal sealed class AcquireCommand
             command.Add(option);
         host.SetAction(command, (parsed, backend, report) => AcquireAsync(_lock.Read(parsed), backend, report, host.Clock));
         return command.WithExamples(
-            "export REDISLOCK_LEASE=$(redislock acquire --key import --ttl 10m)",
+            "REDISLOCK_LEASE=$(redislock acquire --key import --ttl 10m) && export REDISLOCK_LEASE",
             "redislock acquire --key import --ttl 10m --wait 1m --json");
     }
 

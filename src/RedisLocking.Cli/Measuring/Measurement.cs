@@ -29,6 +29,7 @@ internal sealed record Measurement(Percentiles RoundTrip, Percentiles HandOff, d
         hand-off    p50 {Rounded(HandOff.P50)}, p99 {Rounded(HandOff.P99)} ({HandOff.Count}, from one connection's release to the other's lease)
         TTL         {DurationText.Format(TimeSpan.FromSeconds(ShortestTtl))} or longer: thirty slow round trips fit into it, so some may fail. 30s, the default, suits most jobs:
                     a shorter TTL frees the lock sooner after a crash, and loses it sooner if the store is down.
+                    In production, do not go below 3s, because one slow call may take 2s.
         """;
 
     public static double ShortestTtlOf(double slowRoundTrip) => Steps.FirstOrDefault(step => step >= SlowRoundTrips * slowRoundTrip, Steps[^1]);

@@ -1,0 +1,20 @@
+using System.Diagnostics;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Cli.Tests.Docs;
+
+/// <summary>The script of docs/cli.md does not go on without its lock.</summary>
+public sealed class ScriptTests
+{
+    [Fact]
+    public async Task It_ends_with_the_code_of_a_refused_acquire()
+    {
+        const string RefusingTool = """redislock() { [ "$1" != acquire ] || return 75; }""";
+        var section = Document.Section(RepositoryRoot.Read("docs/cli.md"), "acquire, renew, release");
+
+        using var bash = Process.Start("bash", ["--norc", "-c", $"{RefusingTool}\n{Document.Code(section, "sh").First()}"]);
+        await bash.WaitForExitAsync().WithPatience();
+
+        bash.ExitCode.ShouldBe(75);
+    }
+}
