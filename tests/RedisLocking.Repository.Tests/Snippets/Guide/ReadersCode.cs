@@ -20,7 +20,7 @@ internal static class ReadersCode
 
     public static Task RetryAsync(Func<Task> attempt) => attempt();
 
-    public static Task SaveAsync(int id) => File.WriteAllTextAsync($"{id}.txt", "");
+    public static Task SaveAsync(int id, ILockLease lease) => File.WriteAllTextAsync($"{id}.txt", "", lease.Lost);
 
     public static void Import() => File.WriteAllText("imported.txt", "");
 

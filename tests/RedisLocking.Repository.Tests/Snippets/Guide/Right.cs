@@ -53,9 +53,15 @@ internal static class Right
     public static async Task EditAsync(ILockProvider locks, LeaseHandle handle, int id)
     {
         #region guide-handle-right
-        var detached = locks.Attach(handle);
-        if (detached.Name == LockName.Format($"document:{id}") && await detached.RenewAsync())
-            await SaveAsync(id);
+        await using var lease = await locks.Attach(handle).HoldAsync();
+        try
+        {
+            await SaveAsync(id, lease);
+        }
+        finally
+        {
+            await lease.DetachAsync();
+        }
         #endregion
     }
 

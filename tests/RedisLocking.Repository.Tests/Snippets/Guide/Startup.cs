@@ -19,10 +19,10 @@ internal static class Startup
         builder.Services.AddEndpointLocking(idempotency: options => options.DefaultPolicy = new IdempotencyPolicy
         {
             KeepFor = TimeSpan.FromDays(3),        // how long answers are kept; the default is 24 hours
-            Wait = TimeSpan.FromSeconds(10),       // a repeated request waits for the first, in place of 409
+            Wait = TimeSpan.FromSeconds(10),       // a repeated request waits for the first, and gets its answer
             RequireKey = false,                    // a request without a key just runs
             Key = "{header:X-Request-Id}",         // reads the key from another header
-            KeepStatus = status => status < 400,   // keeps no error, so a refused request can run again
+            KeepStatus = status => status < 400,   // stores no 4xx, so a repeated request runs the handler
         });
         #endregion
 
@@ -37,6 +37,11 @@ internal static class Startup
             job.MaxAttempts = 5;                                                // after an exception or a crash; the default is 3
             job.Lease = new LeaseOptions { MaxHold = TimeSpan.FromHours(2) };   // cancels a run that hangs
         });
+        #endregion
+
+        #region guide-job-names
+        foreach (var region in builder.Configuration.GetSection("Regions").GetChildren())
+            builder.Services.AddCronJob<Report>($"report:{region.Value}", "@daily");
         #endregion
 
         #region guide-leader
@@ -82,8 +87,12 @@ internal static class Startup
         app.MapPost("/orders/{id}/pay", [Locked("order:{id}", WaitMilliseconds = 5000)] (int id) => PayAsync(id));
         #endregion
 
+        #region guide-one-policy
+        app.MapPost("/invoices/{id}/pay", (int id) => PayAsync(id)).RequireIdempotency(new IdempotencyPolicy { KeepFor = TimeSpan.FromHours(1) });
+        #endregion
+
         #region guide-exactly-once
-        app.MapPost("/orders/{id}/pay", [Idempotent, Locked("order:{id}"), Fenced<ShopDb>] (int id, ShopDb db) => PayAsync(id, db));
+        app.MapPost("/orders/{id}/checkout", [Idempotent, Locked("order:{id}"), Fenced<ShopDb>] (int id, ShopDb db) => PayAsync(id, db));
         #endregion
 
         #region guide-proceed

@@ -53,8 +53,8 @@ internal static class Wrong
     public static async Task EditAsync(ILockProvider locks, LeaseHandle handle, int id)
     {
         #region guide-handle-wrong
-        if (await locks.Attach(handle).RenewAsync())
-            await SaveAsync(id);
+        await using var lease = await locks.Attach(handle).HoldAsync();
+        await SaveAsync(id, lease);
         #endregion
     }
 
