@@ -9,12 +9,12 @@ namespace RedisLocking;
 public static class DistributedLockMigrationExtensions
 {
     /// <summary>
-    /// Returns a provider that takes every lock in both libraries, so that processes with only one of them are excluded
-    /// too. A lease is lost as soon as one of the libraries loses it, and releases both locks.
+    /// Returns a provider that takes every lock in both RedisLocking and DistributedLock, so that it excludes processes that use only one of them.
+    /// A lease is lost as soon as one library loses it. Releasing it releases both locks.
     /// </summary>
     /// <remarks>
-    /// It has mutexes, and the other kinds of locks that <paramref name="old"/> has. Elections, sessions, detached leases
-    /// and upgrades of readers throw <see cref="NotSupportedException"/> or <see cref="InvalidOperationException"/>.
+    /// It has mutexes, and the other kinds of locks that <paramref name="old"/> has. Elections, sessions, jobs, detached leases, <c>MinHold</c> and
+    /// upgrades of readers throw <see cref="NotSupportedException"/> or <see cref="InvalidOperationException"/>.
     /// </remarks>
     /// <param name="locks">The locks of RedisLocking.</param>
     /// <param name="old">The provider of DistributedLock that the other servers use, with the same options.</param>

@@ -9,11 +9,11 @@ namespace RedisLocking;
 public static class RedLockMigrationExtensions
 {
     /// <summary>
-    /// Returns a provider that takes every lock in both libraries, so that processes with only one of them are excluded
-    /// too. A lease is lost as soon as one of the libraries loses it, and releases both locks.
+    /// Returns a provider that takes every lock in both RedisLocking and RedLock.net, so that it excludes processes that use only one of them. A
+    /// lease is lost as soon as one library loses it. Releasing it releases both locks.
     /// </summary>
     /// <remarks>
-    /// It has mutexes only, like RedLock.net. Other kinds of locks, elections, sessions and detached leases throw
+    /// It has mutexes only, like RedLock.net. Other kinds of locks, elections, sessions, jobs, <c>MinHold</c> and detached leases throw
     /// <see cref="NotSupportedException"/>.
     /// </remarks>
     /// <param name="locks">The locks of RedisLocking.</param>

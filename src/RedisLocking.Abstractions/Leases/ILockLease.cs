@@ -23,13 +23,16 @@ public interface ILockLease : IAsyncDisposable
     /// </summary>
     string LeaseId { get; }
 
-    /// <summary>The number of this grant. It is greater than the number of every earlier grant of this lock.</summary>
+    /// <summary>
+    /// A number that rises with each new holder of the lock. Send it with your writes, so that a database can refuse a holder that was paused and
+    /// has lost the lock. Readers and permits that wait at the same time may get their tokens out of order.
+    /// </summary>
     FencingToken FencingToken { get; }
 
     /// <summary>
-    /// Cancelled when the lease ends before its holder releases it. As far as clocks can tell, this happens before
-    /// another caller can get the lock. A release never cancels it. Callbacks and linked tokens need no free thread of
-    /// the thread pool.
+    /// Cancelled when the lease ends before its holder releases it. Pass it to the work under the lock. If renewals fail, it is cancelled before
+    /// Redis gives the lock to another caller. It can come too late if this process is paused, if Redis loses the lock, or after a forced release.
+    /// Releasing the lease never cancels it. Callbacks and linked tokens need no free thread of the thread pool.
     /// </summary>
     CancellationToken Lost { get; }
 
@@ -41,8 +44,8 @@ public interface ILockLease : IAsyncDisposable
     IReadOnlyList<ILockLease> Parts => [];
 
     /// <summary>
-    /// How long the lock outlives this holder if it stops renewing. For several locks it is the shortest TTL. Null if the
-    /// lease does not tell. All leases of RedisLocking do.
+    /// How long the lock outlives this holder if it stops renewing. For several locks it is the shortest TTL. It can be null only in an
+    /// implementation that is not part of RedisLocking.
     /// </summary>
     TimeSpan? Ttl => null;
 

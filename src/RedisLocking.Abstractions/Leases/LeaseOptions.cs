@@ -36,13 +36,13 @@ public sealed record LeaseOptions
     }
 
     /// <summary>
-    /// How long the lock stays taken after its grant, even if the lease is released sooner. The release returns at once and ends the
-    /// lease. The store keeps the lock, or the permit, for the rest of the time, also if this process exits.
+    /// How long the lock stays taken after its grant, even if the lease is released sooner. The release returns at once and ends the lease. Redis
+    /// keeps the lock, or the permit, for the rest of the time, also if this process exits.
     /// </summary>
     /// <value>0 to 24 h. Default: null, which frees the lock at its release, like 0.</value>
     /// <remarks>
-    /// Only a release keeps the lock. A crash frees it after <see cref="Ttl"/>, a loss such as that of <see cref="MaxHold"/> frees it as
-    /// usual, and a forced release ends the rest of the time. Elections, upgrades and downgrades throw <see cref="NotSupportedException"/>.
+    /// It applies only to a lease that is released. A crash still frees the lock after <see cref="Ttl"/>, and <see cref="MaxHold"/> or a forced
+    /// release can free it sooner too. Elections, upgrades and downgrades throw <see cref="NotSupportedException"/>.
     /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value is outside that range.</exception>
     public TimeSpan? MinHold
@@ -63,11 +63,11 @@ public sealed record LeaseOptions
     public bool ShareHeld { get; init; }
 
     /// <summary>
-    /// The owner of the lease in the application's terms, for example a user or a job. The store keeps it with the lease,
-    /// and <see cref="ILockAdministration"/> shows it. The lock does not depend on it.
+    /// The owner of the lease in the application's terms, for example a user or a job. Redis keeps it with the lease, and
+    /// <see cref="ILockAdministration"/> shows it. The lock does not depend on it.
     /// </summary>
     /// <value>1 to 128 characters without control characters. Default: null.</value>
-    /// <remarks>A waiter in the same process can get the lock without a call to the store only if it has the same owner.</remarks>
+    /// <remarks>A waiter in the same process can get the lock without a call to Redis only if it has the same owner.</remarks>
     /// <exception cref="ArgumentException">The value is empty or too long, or contains a control character or an unpaired surrogate.</exception>
     public string? Owner
     {

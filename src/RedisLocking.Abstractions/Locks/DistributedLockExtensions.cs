@@ -5,8 +5,8 @@ public static class DistributedLockExtensions
 {
     private static readonly LockLeaseAccessor Flow = new();
 
-    /// <summary>Takes the lock if it is free now. Returns null if another caller holds it.</summary>
-    /// <exception cref="LockUnavailableException">The store did not answer, so it is unknown whether the lock is free.</exception>
+    /// <summary>Takes the lock if it is free now. Returns the lease, which you must dispose, or null if another caller holds the lock.</summary>
+    /// <exception cref="LockUnavailableException">Redis did not answer or refused the call, or the name is held as another kind of lock.</exception>
     public static ValueTask<ILockLease?> TryAcquireAsync(this IDistributedLock distributedLock, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(distributedLock);
@@ -14,42 +14,44 @@ public static class DistributedLockExtensions
     }
 
     /// <summary>
-    /// Runs <paramref name="body"/> under the lock if the lock is free now. If this method returns normally, the lock was
-    /// held from the start of the body to its end. Use <see cref="TryRunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/> if a held lock is not an error.
-    /// <see cref="ILockLeaseAccessor"/> gives the lease while the body runs.
+    /// Runs <paramref name="body"/> under the lock if the lock is free now, and then releases it. To wait for the lock, pass a time as the first
+    /// argument. Use <c>TryRunAsync</c> if a held lock is not an error. <see cref="ILockLeaseAccessor"/> gives the lease while the body runs.
     /// </summary>
     /// <remarks>
-    /// <para>With <see cref="LeaseOptions.ReleaseInBackground"/>, the store does not confirm that. A loss that only the store knows is then logged.</para>
     /// <para>
-    /// If the body upgrades or downgrades the lease, this method watches and releases the new lease in its place. The body may release that
-    /// lease sooner, or detach the lease. The promise then ends at that moment.
+    /// If the lease was lost, the call throws <see cref="LockLostException"/> even if the body has finished. The work is not undone. With
+    /// <see cref="LeaseOptions.ReleaseInBackground"/>, a loss that only the release reveals, such as a deleted key, is logged instead. A release
+    /// that Redis does not answer is repeated in the background, and does not fail the call.
+    /// </para>
+    /// <para>
+    /// If the body upgrades or downgrades the lease, this method watches and releases the new lease in its place. The body may release that lease
+    /// sooner, or detach the lease. A loss after that moment is not reported.
     /// </para>
     /// </remarks>
     /// <param name="distributedLock">The lock.</param>
     /// <param name="body">The work. Its token is cancelled if the lease is lost or <paramref name="cancellationToken"/> is cancelled.</param>
     /// <param name="cancellationToken">Stops waiting for the lock, and cancels the body's token.</param>
     /// <exception cref="LockConflictException">Another caller holds the lock. The body did not run.</exception>
-    /// <exception cref="LockLostException">The lease was lost while the body ran.</exception>
-    /// <exception cref="LockUnavailableException">The store did not answer. The body did not run.</exception>
-    /// <exception cref="LockHeldByFlowException">The current async flow already holds this lock, and does not share it (<see cref="LeaseOptions.ShareHeld"/>).</exception>
+    /// <exception cref="LockLostException">The lease was lost before its release. The body may have run in part or to its end.</exception>
+    /// <exception cref="LockUnavailableException">
+    /// Redis did not answer or refused the call, or the name is held as another kind of lock. The body did not run.
+    /// </exception>
+    /// <exception cref="LockHeldByFlowException">The caller already runs under this lock, and does not share it (<c>ShareHeld</c>).</exception>
     public static Task RunAsync(this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
         distributedLock.RunAsync(TimeSpan.Zero, body, cancellationToken);
 
-    /// <summary>
-    /// Same as <see cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>,
-    /// but waits up to <paramref name="wait"/> for the lock.
-    /// </summary>
+    /// <summary>Waits up to <paramref name="wait"/> for the lock, runs <paramref name="body"/> under it, and releases it.</summary>
     /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
     public static Task RunAsync(this IDistributedLock distributedLock, TimeSpan wait, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
         distributedLock.RunAsync(wait, WithoutResult(body), cancellationToken);
 
-    /// <summary>Same, for work that returns a result.</summary>
+    /// <summary>Runs <paramref name="body"/> under the lock if the lock is free now, releases it, and returns the body's result.</summary>
     /// <returns>The result of the body.</returns>
     /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
     public static Task<TResult> RunAsync<TResult>(this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task<TResult>> body, CancellationToken cancellationToken = default) =>
         distributedLock.RunAsync(TimeSpan.Zero, body, cancellationToken);
 
-    /// <summary>Same, for work that returns a result. Waits up to <paramref name="wait"/> for the lock.</summary>
+    /// <summary>Waits up to <paramref name="wait"/> for the lock, runs <paramref name="body"/> under it, releases it, and returns the body's result.</summary>
     /// <returns>The result of the body.</returns>
     /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
     public static async Task<TResult> RunAsync<TResult>(this IDistributedLock distributedLock, TimeSpan wait, Func<ILockLease, CancellationToken, Task<TResult>> body, CancellationToken cancellationToken = default)
@@ -62,15 +64,18 @@ public static class DistributedLockExtensions
     }
 
     /// <summary>
-    /// Same as <see cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>,
-    /// but returns false if another caller holds the lock.
+    /// Runs <paramref name="body"/> under the lock if the lock is free now, and releases it. Returns false instead of throwing if another caller
+    /// holds the lock.
     /// </summary>
     /// <returns>True if the body ran under the lock. False if another caller holds the lock and the body did not run.</returns>
     /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
     public static Task<bool> TryRunAsync(this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
         distributedLock.TryRunAsync(TimeSpan.Zero, body, cancellationToken);
 
-    /// <summary>Same, but waits up to <paramref name="wait"/> for the lock.</summary>
+    /// <summary>
+    /// Waits up to <paramref name="wait"/> for the lock, runs <paramref name="body"/> under it, and releases it. Returns false instead of throwing
+    /// if the lock stays taken.
+    /// </summary>
     /// <inheritdoc cref="TryRunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
     public static async Task<bool> TryRunAsync(this IDistributedLock distributedLock, TimeSpan wait, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default)
     {

@@ -14,9 +14,12 @@ public interface ILockProvider
     /// <summary>The largest number of locks that <see cref="AllOf"/> takes together: 1,000.</summary>
     const int MaxLocks = 1_000;
 
-    /// <summary>A lock with one holder at a time.</summary>
+    /// <summary>
+    /// Returns a lock with one holder at a time. This call does not take the lock: call <c>RunAsync</c>, <c>AcquireAsync</c> or
+    /// <c>TryAcquireAsync</c> on the result.
+    /// </summary>
     /// <param name="name">The name. Mutexes with the same name are the same lock, in every process.</param>
-    /// <param name="options">TTL, longest hold and owner of its leases. Null uses the provider's options.</param>
+    /// <param name="options">The settings of its leases, such as the TTL. Null uses the provider's options.</param>
     /// <exception cref="ArgumentException">The name is empty or over 1,024 bytes, or an option is out of its range.</exception>
     /// <exception cref="ObjectDisposedException">The provider is disposed.</exception>
     IDistributedLock Mutex(LockName name, LeaseOptions? options = null);
@@ -42,21 +45,21 @@ public interface ILockProvider
     /// 1 to <see cref="MaxPermits"/>. If callers use different numbers while the semaphore is held, the number of the newest provider
     /// applies to later grants. Existing holders keep their permits.
     /// </param>
-    /// <param name="options">TTL, longest hold and owner of its leases. Null uses the provider's options.</param>
+    /// <param name="options">The settings of its leases, such as the TTL. Null uses the provider's options.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="permits"/> is below 1 or above 1,000,000.</exception>
     /// <exception cref="ArgumentException">The name is empty or over 1,024 bytes, or an option is out of its range.</exception>
     /// <exception cref="ObjectDisposedException">The provider is disposed.</exception>
     IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null);
 
     /// <summary>
-    /// Several locks of any kind as one: all of them are taken, or none. The lease has the name and the token of the
-    /// first lock. <see cref="ILockLease.Parts"/> has the lease of each lock. The lease is lost as soon as one of them is
-    /// lost, and releases all of them.
+    /// Several locks of any kind as one: all of them are taken, or none. The lease has the name and the token of the first lock.
+    /// <see cref="ILockLease.Parts"/> has the lease of each lock. The lease is lost as soon as one of them is lost. Releasing it releases all of
+    /// them.
     /// </summary>
     /// <param name="locks">
-    /// 1 to <see cref="MaxLocks"/> locks of this provider, each name once. A lock that stands for several counts as
-    /// those. The wait is for all of them together. A caller that waits takes the locks in the order of their names,
-    /// whatever their order here. Two callers therefore neither deadlock nor both fail because of each other.
+    /// 1 to <see cref="MaxLocks"/> locks of this provider, each name once. For a nested <c>AllOf</c>, each of its locks counts. The wait is for all
+    /// of them together. A caller that waits takes the locks in the order of their names, whatever their order here. So two such callers cannot
+    /// deadlock, and one of them gets the locks.
     /// </param>
     /// <exception cref="ArgumentException">
     /// The list is empty or too long, a name occurs twice, or a lock belongs to another provider or to a session. The

@@ -1,8 +1,8 @@
 namespace RedisLocking;
 
 /// <summary>
-/// The store did not answer, or answered with an error, so it is unknown whether the lock is free. This exception is
-/// never thrown because another caller holds the lock, and an unavailable store is never reported as a conflict.
+/// Redis did not answer or refused the call, so it is unknown whether the lock is free. It is also thrown if the name is held as another kind
+/// of lock (<see cref="IsOtherKind"/>). A lock that is only busy gives a <see cref="LockConflictException"/> instead.
 /// </summary>
 public sealed class LockUnavailableException : LockException
 {

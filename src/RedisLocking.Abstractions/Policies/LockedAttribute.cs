@@ -5,13 +5,16 @@ namespace RedisLocking;
 /// endpoint, <c>[Locked("register:{Email|lower}")]</c> on a MediatR request.
 /// </summary>
 /// <remarks>
-/// The attribute names the locks. Its reader (RedisLocking.AspNetCore, RedisLocking.MediatR or <see cref="IMessageLocks"/>) supplies
-/// the values of the placeholders. A mistake in the attribute fails the application's start, not a request.
+/// Endpoints need <c>AddEndpointLocking()</c>, MediatR requests need <c>AddMediatRLocking()</c>, and other messages must run through
+/// <see cref="IMessageLocks"/>. On an ordinary method the attribute takes no lock. A template with wrong syntax stops the start of the host.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Method)]
 public sealed class LockedAttribute : Attribute
 {
-    /// <summary>Names the locks.</summary>
+    /// <summary>
+    /// Runs the endpoint or message under these locks: <c>[Locked("order:{id}")]</c>. By default it does not wait: if a lock is taken, an endpoint
+    /// answers 409, and a message throws <see cref="LockConflictException"/>. On an ordinary method the attribute takes no lock.
+    /// </summary>
     /// <param name="templates">
     /// One or more templates in the syntax of <see cref="LockTemplate"/>. The locks are taken in the order of their
     /// names, all or none. If two templates produce the same name, that lock is taken once.

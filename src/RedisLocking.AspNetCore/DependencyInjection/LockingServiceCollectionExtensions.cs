@@ -21,7 +21,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class LockingServiceCollectionExtensions
 {
     /// <summary>
-    /// Gives <c>[Locked]</c> and <c>[Idempotent]</c> their effect on endpoints. Also call <c>AddRedisLocking</c> or
+    /// Makes <c>[Locked]</c> and <c>[Idempotent]</c> work on endpoints, without a call to add middleware. Also call <c>AddRedisLocking</c> or
     /// <c>AddInMemoryLocking</c>, before or after. The method may be called several times.
     /// </summary>
     /// <param name="services">The services.</param>

@@ -26,9 +26,8 @@ public static class DistributedLockServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Lets the last registered <see cref="ILockProvider"/> take every lock in both libraries, so that servers with only
-    /// one of them are excluded too. Call it after <c>AddRedisLocking</c>, and remove it when no server uses the old
-    /// library alone.
+    /// Lets the last registered <see cref="ILockProvider"/> take every lock in both RedisLocking and DistributedLock, so that servers with only one
+    /// of them are excluded too. Call it after <c>AddRedisLocking</c>, and remove it when no server uses the old library alone.
     /// </summary>
     /// <param name="services">The services with the <see cref="ILockProvider"/>.</param>
     /// <param name="old">

@@ -13,7 +13,7 @@ public static class DbContextGuardExtensions
     /// Lets the context's transaction or <see cref="TransactionScope"/> continue if no later holder of the lock has written, and reloads the
     /// entities that the context tracks. Call it before the queries that decide what is written. The model needs <c>AddLockingTables</c>.
     /// </summary>
-    /// <param name="context">The context. A further guard in the same transaction saves its changes first.</param>
+    /// <param name="context">The context. If its transaction is already guarded, this call first saves the pending changes.</param>
     /// <param name="lease">The lease for the writes.</param>
     /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
     /// <exception cref="LockLostException">The lease is lost, or a later one has written.</exception>

@@ -7,8 +7,9 @@ using RedisLocking.EntityFrameworkCore.Requests;
 namespace RedisLocking;
 
 /// <summary>
-/// Runs a <c>[Locked]</c> or <c>[Idempotent]</c> endpoint or message in one transaction of the scope's context. The transaction is guarded
-/// before the handler, and committed with the answer before the lock is released. It needs <c>AddFencing&lt;TContext&gt;()</c>.
+/// Runs a <c>[Locked]</c> or <c>[Idempotent]</c> endpoint or message in one transaction of the scope's context. The database refuses the
+/// transaction if a later holder of the lock has written. It is committed before the lock is released, together with the answer of an
+/// idempotent endpoint. An exception or a status of 400 or above rolls it back. It needs <c>AddFencing&lt;TContext&gt;()</c>.
 /// </summary>
 /// <remarks>For an endpoint or a group without attributes, pass an instance to <c>WithMetadata</c>.</remarks>
 /// <typeparam name="TContext">The context, as the handler gets it from the container.</typeparam>

@@ -55,7 +55,7 @@ public sealed class SqlFence
     /// Lets the transaction continue if no later holder of the lock has written. Locks the row of the lock in the fence table until the transaction
     /// ends. If the lease is for several locks, all of them are checked, and all must pass.
     /// </summary>
-    /// <param name="transaction">An open transaction that has not yet read what decides about its writes.</param>
+    /// <param name="transaction">An open transaction that has not yet read the data on which its writes depend.</param>
     /// <param name="lease">The lease for the writes. It may guard many transactions, also at the same time.</param>
     /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
     /// <exception cref="LockLostException">The lease is lost, or a later lease (or another one with the same token) has written.</exception>
@@ -72,10 +72,10 @@ public sealed class SqlFence
     }
 
     /// <summary>
-    /// Guards the transaction, and lets the database end it if it is idle for too long. A holder that is paused inside its transaction then does not
-    /// block the next one. SQLite and SQL Server have no such limit.
+    /// Lets the transaction continue if no later holder of the lock has written, and lets the database end it if it is idle for too long. A holder
+    /// that is paused inside its transaction then does not block the next one. SQLite and SQL Server have no such limit.
     /// </summary>
-    /// <param name="transaction">An open transaction that has not yet read what decides about its writes.</param>
+    /// <param name="transaction">An open transaction that has not yet read the data on which its writes depend.</param>
     /// <param name="lease">The lease for the writes.</param>
     /// <param name="idleLimit">The longest time between two statements, such as the TTL of the lock: 100 ms to 24 h. MySQL rounds it up to seconds.</param>
     /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
@@ -88,10 +88,10 @@ public sealed class SqlFence
     }
 
     /// <summary>
-    /// Same as <see cref="GuardAsync(DbTransaction, ILockLease, CancellationToken)"/>, for the transaction of the surrounding
-    /// <see cref="System.Transactions.TransactionScope"/>. The connection joins the transaction if needed.
+    /// Lets the surrounding <see cref="System.Transactions.TransactionScope"/> continue if no later holder of the lock has written. The connection
+    /// joins the transaction if needed.
     /// </summary>
-    /// <param name="connection">An open connection that has not yet read what decides about its writes.</param>
+    /// <param name="connection">An open connection that has not yet read the data on which its writes depend.</param>
     /// <param name="lease">The lease for the writes.</param>
     /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>
     /// <exception cref="LockLostException">The lease is lost, or a later lease (or another one with the same token) has written.</exception>
@@ -107,8 +107,11 @@ public sealed class SqlFence
         return GuardCoreAsync(ScopeTransaction.Join(Open(connection), lease.Name), lease, idleLimit: null, cancellationToken);
     }
 
-    /// <summary>Same as <see cref="GuardAsync(DbTransaction, ILockLease, TimeSpan, CancellationToken)"/>, for the transaction of the surrounding scope.</summary>
-    /// <param name="connection">An open connection that has not yet read what decides about its writes.</param>
+    /// <summary>
+    /// Lets the surrounding <see cref="System.Transactions.TransactionScope"/> continue if no later holder of the lock has written, and lets the
+    /// database end it if it is idle for too long. SQL Server has no such limit.
+    /// </summary>
+    /// <param name="connection">An open connection that has not yet read the data on which its writes depend.</param>
     /// <param name="lease">The lease for the writes.</param>
     /// <param name="idleLimit">The longest time between two statements: 100 ms to 24 h.</param>
     /// <param name="cancellationToken">Cancels the wait for an earlier transaction of the same lock.</param>

@@ -47,7 +47,7 @@ public sealed class RedisLockOptions
     /// <value>1 to 128 characters without braces and control characters. Default: <c>locks</c>.</value>
     public string KeyPrefix { get; set; } = "locks";
 
-    /// <summary>How long a lock outlives a crashed holder. A running holder renews it every third of this time.</summary>
+    /// <summary>How long a lock outlives a crashed holder. A running holder renews it every third of this time, so the work may take longer.</summary>
     /// <value>100 ms to 24 h. Default: 30 s. Ignored for locks with their own <see cref="LeaseOptions.Ttl"/>.</value>
     public TimeSpan Ttl { get; set; } = LeaseOptions.DefaultTtl;
 
@@ -63,8 +63,11 @@ public sealed class RedisLockOptions
     /// <remarks>A loss that only the answer reveals, such as a deleted key, is logged as a warning. <c>RunAsync</c> does not throw for it.</remarks>
     public bool ReleaseInBackground { get; set; }
 
-    /// <summary>How long an operation may take, including reconnecting. After that, <see cref="LockUnavailableException"/> is thrown, unless the caller still waits (<see cref="MaxOutage"/>).</summary>
-    /// <value>10 ms to 1 min. Default: 2 s. The client's own timeouts have no effect.</value>
+    /// <summary>
+    /// How long one call to Redis may take, including reconnecting. After that, <see cref="LockUnavailableException"/> is thrown, unless the caller
+    /// still waits (<see cref="MaxOutage"/>).
+    /// </summary>
+    /// <value>10 ms to 1 min. Default: 2 s. If you pass in your own connection, its <c>AsyncTimeout</c> must be longer than this.</value>
     public TimeSpan OperationDeadline { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>

@@ -25,20 +25,27 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RedisLockingServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds locks on the Redis server in <see cref="RedisLockOptions.ConnectionString"/>, or on the
-    /// <see cref="IConnectionMultiplexer"/> that the application registered.
+    /// Registers <see cref="ILockProvider"/> as a singleton. It uses <see cref="RedisLockOptions.ConnectionString"/> if that is set, otherwise the
+    /// registered <see cref="IConnectionMultiplexer"/>, and otherwise <c>ConnectionStrings:Redis</c> of the configuration. The host connects when
+    /// it starts, and starts without Redis after at most 3 s.
     /// </summary>
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, Action<RedisLockOptions>? configure = null) =>
         services.AddRedisLocking(key: null, options => options.Configure(configure ?? (static _ => { })), connection: null);
 
-    /// <summary>Adds locks with their own connection to Redis.</summary>
+    /// <summary>
+    /// Registers <see cref="ILockProvider"/> as a singleton, with its own connection to Redis. The host connects when it starts, and starts without
+    /// Redis after at most 3 s.
+    /// </summary>
     /// <param name="services">The services to add to.</param>
-    /// <param name="connectionString">A connection string of StackExchange.Redis: <c>host:6379,password=…</c>.</param>
+    /// <param name="connectionString">A connection string of StackExchange.Redis: <c>host:6379,password=…</c>. A <c>redis://</c> URL works too.</param>
     /// <param name="configure">Sets other options.</param>
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, string connectionString, Action<RedisLockOptions>? configure = null) =>
         services.AddRedisLocking(key: null, options => options.Configure(With(connectionString, configure)), connection: null);
 
-    /// <summary>Adds locks that use a connection of the application.</summary>
+    /// <summary>
+    /// Registers <see cref="ILockProvider"/> as a singleton, on a connection of the application. The host connects when it starts, and starts
+    /// without Redis after at most 3 s.
+    /// </summary>
     /// <param name="services">The services to add to.</param>
     /// <param name="connection">
     /// Returns the connection. Called when the host starts, or when the provider is needed sooner. If it throws, the next use calls it again.
@@ -50,7 +57,10 @@ public static class RedisLockingServiceCollectionExtensions
         return services.AddRedisLocking(key: null, options => options.Configure(configure ?? (static _ => { })), connection);
     }
 
-    /// <summary>Adds locks with options from a configuration section. Its keys are the properties of <see cref="RedisLockOptions"/>.</summary>
+    /// <summary>
+    /// Registers <see cref="ILockProvider"/> as a singleton, with options from a configuration section. Its keys are the properties of
+    /// <see cref="RedisLockOptions"/>. The host connects when it starts, and starts without Redis after at most 3 s.
+    /// </summary>
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(section);

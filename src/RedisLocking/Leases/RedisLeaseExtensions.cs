@@ -17,9 +17,9 @@ public static class RedisLeaseExtensions
     /// of the lock: use the name of the lock as their hash tag.
     /// </param>
     /// <remarks>
-    /// If the result is false, guard a new transaction. This throws if the lease is lost. It does not throw in one case: the transaction was executed
-    /// at the moment of a renewal, which is at least a third of the TTL after this call, or of a late packet. A guarded lease does not pass to the next waiter inside the
-    /// process without a call to Redis.
+    /// If <c>ExecuteAsync</c> returns false, guard a new transaction. That call throws if the lease is lost. If it does not throw, a renewal or a
+    /// late packet interfered, and you can execute the new transaction. The next renewal comes a third of the TTL after this call, so guard right
+    /// before you execute. A guarded lease does not pass to the next waiter inside the process without a call to Redis.
     /// </remarks>
     /// <exception cref="LockLostException">The lease was lost or released.</exception>
     /// <exception cref="LockUnavailableException">Redis did not answer within the operation deadline.</exception>
