@@ -80,7 +80,8 @@ public sealed record IdempotencyPolicy
     } = 256 * 1024;
 
     /// <summary>
-    /// Whether an answer with this status is kept. If not, a repeated request runs again. It is never asked for 408, 409, 425, 429, 499 and 5xx, which are not final and are never kept.
+    /// Whether an answer with this status is kept. If not, a repeated request runs again. It is never asked for 408, 409, 425, 429, 499 and 5xx,
+    /// which are not final. Those are kept only with <see cref="AtMostOnce"/>.
     /// </summary>
     /// <value>Default: keeps every status except 401 and 423. <see cref="AtMostOnce"/> overrules it.</value>
     /// <exception cref="ArgumentNullException">The value is null.</exception>
