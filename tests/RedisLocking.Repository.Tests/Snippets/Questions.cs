@@ -1,0 +1,61 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
+
+namespace RedisLocking.Repository.Tests.Snippets;
+
+/// <summary>The code of docs/questions.md.</summary>
+internal static class Questions
+{
+    public static async Task<LeaseHandle?> AcquireWithoutRenewalAsync(ILockProvider locks, CancellationToken ct)
+    {
+        #region question-no-renewal
+        var slots = locks.Semaphore("smtp", permits: 5, new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) });   // or a mutex
+        var handle = await slots.TryAcquireDetachedAsync(TimeSpan.Zero, ct);   // null if no permit is free
+        #endregion
+        return handle;
+    }
+
+    public static void RequireKeys(WebApplication app)
+    {
+        #region question-all-controllers
+        app.MapControllers().RequireIdempotency();
+        #endregion
+    }
+
+    public static void AddJobIfEnabled(WebApplicationBuilder builder)
+    {
+        #region question-disable-job
+        if (builder.Configuration.GetValue<bool>("Report:Enabled"))
+            builder.Services.AddCronJob<Report>("report", "@daily");
+        #endregion
+    }
+
+    public static async Task PauseJobAsync(ILockProvider locks, CancellationToken ct)
+    {
+        #region question-pause-job
+        await using var pause = await locks.Mutex("report").AcquireAsync(Timeout.InfiniteTimeSpan, ct);   // waits for a current run
+        await MaintainAsync(pause.Lost);
+        #endregion
+    }
+
+    public static async Task RunJobNowAsync(ILockProvider locks, CancellationToken ct)
+    {
+        #region question-run-now
+        await locks.Mutex("report").RunAsync(TimeSpan.FromMinutes(1), (lease, stop) => WriteReportAsync(stop), ct);
+        #endregion
+    }
+
+    public static async Task ShowJobAsync(ILockProvider locks, ILockAdministration administration, CancellationToken ct)
+    {
+        #region question-job-status
+        var status = await locks.Job("report").GetStatusAsync(ct);
+        Console.WriteLine($"Latest occurrence: {status.LastStarted}, attempts: {status.Attempts}, last success: {status.LastSuccess}");
+        if (await administration.FindAsync("report", ct) is { Holders: [var holder, ..] })
+            Console.WriteLine($"Running on {holder.Machine}, in process {holder.ProcessId}");
+        #endregion
+    }
+
+    private static Task MaintainAsync(CancellationToken ct) => ImportAsync(ct);
+}
