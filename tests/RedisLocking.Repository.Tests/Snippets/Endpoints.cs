@@ -87,11 +87,11 @@ internal static class Endpoints
     public sealed class OrdersController : ControllerBase
     {
         [HttpPost("cancel")]
-        public IActionResult Cancel(string id, ILockLease lease) => Ok(new { id, token = lease.FencingToken });
+        public IActionResult Cancel(int id, ILockLease lease) => Ok(new { id, token = lease.FencingToken });
 
         [HttpGet]
         [DisableLocking]
-        public IActionResult Get(string id) => Ok(id);
+        public IActionResult Get(int id) => Ok(id);
     }
     #endregion
 
