@@ -57,7 +57,7 @@ internal sealed class LockingMiddleware(
         {
             lease = (await endpointLock.TryAcquireAsync(names, context.RequestAborted).ConfigureAwait(false)).Lease;
         }
-        catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed)
+        catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed && !failure.IsOtherKind)
         {
             metrics.Asked(tags, RequestResults.Proceeded, askedAt);
             logger.Proceeds(tags.Route, tags.Policy, failure);

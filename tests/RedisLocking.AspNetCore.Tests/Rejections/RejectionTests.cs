@@ -56,6 +56,18 @@ public sealed class RejectionTests
     }
 
     [Fact]
+    public async Task A_policy_that_proceeds_does_not_serve_beside_a_holder_of_another_kind()
+    {
+        await using var app = await TestApp.StartAsync(app =>
+            app.MapGet("/", () => "").RequireLock("a", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
+        await using var held = await app.Locks.WriteLock("a").AcquireAsync(TimeSpan.Zero);
+
+        using var response = await app.Http.GetAsync("");
+
+        await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
+    }
+
+    [Fact]
     public async Task A_policy_says_when_to_ask_again_in_whole_seconds()
     {
         await using var app = await TestApp.StartAsync(app =>

@@ -47,6 +47,16 @@ public sealed class OutageTests : IAsyncDisposable
         _log.ShouldHaveSingleItem();
     }
 
+    [Fact]
+    public async Task A_holder_of_another_kind_is_no_outage_for_a_policy_that_proceeds()
+    {
+        await using var app = new TestApp().Handle<Pay, string>(_ => "paid");
+        app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed });
+        await using var held = await app.Locks.WriteLock("order:1").AcquireAsync(TimeSpan.Zero);
+
+        (await Should.ThrowAsync<LockUnavailableException>(app.Sender.Send(new Pay(1)))).IsOtherKind.ShouldBeTrue();
+    }
+
     [Locked("order:{Id}")]
     private sealed record Pay(int Id) : IRequest<string>;
 

@@ -35,7 +35,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
                 ? ToAttempt(await _locks.TryAcquireAsync(names.All, cancellationToken).ConfigureAwait(false))
                 : await AcquireOthersAsync([.. names.All.Distinct()], shared ?? [], kept, cancellationToken).ConfigureAwait(false);
         }
-        catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed)
+        catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed && !unavailable.IsOtherKind)
         {
             logger?.ProceedsWithoutLock(unavailable, settings.Type.Name);
             return default;
