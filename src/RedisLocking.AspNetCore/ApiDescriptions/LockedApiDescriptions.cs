@@ -26,7 +26,7 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         int[] ofKey = [.. ofLock, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status422UnprocessableEntity];
         foreach (var description in context.Results)
         {
-            var metadata = description.ActionDescriptor.EndpointMetadata.AsReadOnly();
+            object[] metadata = [.. description.ActionDescriptor.EndpointMetadata, description.ActionDescriptor];
             if (EffectiveLock.Of(metadata) is { } locked && IsTakenBy(description.HttpMethod, locked))
                 AddProblems(description, ofLock);
             if (IdempotentEndpoints.Effective(metadata) is { } idempotent && (description.HttpMethod is not { } method || IdempotentEndpoint.Includes(method)))

@@ -9,7 +9,7 @@ namespace RedisLocking.AspNetCore.Endpoints;
 internal static class EndpointKinds
 {
     public static bool IsHubOrGrpc(this Endpoint endpoint) =>
-        endpoint.Metadata.Any(static one => one is HubMetadata || one.GetType().FullName == "Grpc.AspNetCore.Server.GrpcMethodMetadata");
+        endpoint.Metadata.Any(static one => one is HubMetadata || GrpcMethods.IsMetadata(one));
 
     /// <summary>Adds a filter to the action of a controller or a page. That must happen before its first request, because MVC caches the filters then.</summary>
     public static void AddLastFilter(this Endpoint endpoint, IFilterMetadata filter)

@@ -44,7 +44,7 @@ internal sealed class IdempotentEndpoints
 
     /// <summary>The attribute that applies; null if there is none, or if the endpoint switches it off.</summary>
     public static IdempotentAttribute? Effective(IReadOnlyList<object> metadata) =>
-        metadata.LastOrDefault(static one => one is IdempotentAttribute or DisableIdempotencyAttribute) as IdempotentAttribute;
+        EffectiveAttribute<IdempotentAttribute, DisableIdempotencyAttribute>.Of(metadata);
 
     /// <summary>The policy of an endpoint with this attribute.</summary>
     /// <exception cref="ArgumentException">The attribute is wrong.</exception>

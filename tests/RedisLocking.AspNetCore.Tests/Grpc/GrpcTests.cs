@@ -115,8 +115,23 @@ public sealed class GrpcTests
         (await Should.ThrowAsync<RpcException>(async () => await client.TakeAsync(Apples))).StatusCode.ShouldBe(StatusCode.Aborted);
     }
 
-    private static Task<TestApp> StartAsync(string template = "stock") => TestApp.StartAsync(
-        app => app.MapGrpcService<StockService>().RequireLock(template),
+    [Theory]
+    [InlineData("class")]
+    [InlineData("method")]
+    public async Task Its_own_lock_wins_over_a_base_that_disables_locking(string place)
+    {
+        await using var app = await StartAsync(app => _ = place == "class" ? app.MapGrpcService<LockedClass>() : app.MapGrpcService<LockedMethod>());
+        using var channel = Connect(app);
+
+        await new Stock.StockClient(channel).TakeAsync(Apples);
+
+        app.Locks.Granted.ShouldBe([place]);
+    }
+
+    private static Task<TestApp> StartAsync(string template = "stock") => StartAsync(app => app.MapGrpcService<StockService>().RequireLock(template));
+
+    private static Task<TestApp> StartAsync(Action<WebApplication> map) => TestApp.StartAsync(
+        map,
         services: services =>
         {
             services.AddGrpc();
@@ -128,6 +143,27 @@ public sealed class GrpcTests
     {
         ServiceConfig = retries is null ? null : new ServiceConfig { MethodConfigs = { new MethodConfig { Names = { MethodName.Default }, RetryPolicy = retries } } },
     });
+
+    [DisableLocking]
+    private class FreeClass : Stock.StockBase
+    {
+        public override Task<Item> Take(Item request, ServerCallContext context) => Task.FromResult(request);
+    }
+
+    [Locked("class")]
+    private sealed class LockedClass : FreeClass;
+
+    private class FreeMethod : Stock.StockBase
+    {
+        [DisableLocking]
+        public override Task<Item> Take(Item request, ServerCallContext context) => Task.FromResult(request);
+    }
+
+    private sealed class LockedMethod : FreeMethod
+    {
+        [Locked("method")]
+        public override Task<Item> Take(Item request, ServerCallContext context) => Task.FromResult(request);
+    }
 
     private sealed class StockService(ILockLease lease) : Stock.StockBase
     {

@@ -1,0 +1,23 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+
+namespace RedisLocking.AspNetCore.Endpoints;
+
+/// <summary>Reads the metadata of a gRPC method, whose assembly this package does not reference.</summary>
+internal static class GrpcMethods
+{
+    private const string Metadata = "Grpc.AspNetCore.Server.GrpcMethodMetadata";
+
+    public static bool IsMetadata(object metadata) => metadata.GetType().FullName == Metadata;
+
+    /// <summary>The class of the service, and the method that serves the call.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "gRPC keeps the public methods of a service, because it binds them by name too.")]
+    public static MemberInfo[] MembersOf(object metadata)
+    {
+        var type = Type.GetType(Metadata + ", Grpc.AspNetCore.Server");
+        if (type?.GetProperty("ServiceType")?.GetValue(metadata) is not Type service || type.GetProperty("Method")?.GetValue(metadata) is not { } call)
+            return [];
+        var name = Type.GetType("Grpc.Core.IMethod, Grpc.Core.Api")?.GetProperty("Name")?.GetValue(call) as string;
+        return [service, .. service.GetMethods().Where(method => method.Name == name)];
+    }
+}
