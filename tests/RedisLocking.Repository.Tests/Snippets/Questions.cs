@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
@@ -21,6 +22,14 @@ internal static class Questions
     {
         #region question-all-controllers
         app.MapControllers().RequireIdempotency();
+        #endregion
+    }
+
+    public static void WriteOwnErrors(IServiceCollection services)
+    {
+        #region question-own-error
+        services.AddEndpointLocking(locking => locking.OnRejected = async (rejected, ct) =>
+            await rejected.HttpContext.Response.WriteAsJsonAsync(new { error = $"{rejected.Reason}" }, ct));
         #endregion
     }
 
