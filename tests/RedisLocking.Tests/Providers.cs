@@ -27,37 +27,15 @@ internal static class Providers
     /// <returns>The id of the lease that it has taken and released.</returns>
     public static async Task<string> WarmUpAsync(this ILockProvider locks)
     {
-        var id = "";
-        await Eventually.BecomesTrueAsync(TakesALockAsync, "the provider is connected");
-        return id;
-
-        async Task<bool> TakesALockAsync()
-        {
-            try
-            {
-                await using var lease = await locks.Mutex($"warm-up:{Guid.NewGuid():N}").AcquireAsync(TimeSpan.Zero).WithPatience();
-                id = lease.LeaseId;
-                return true;
-            }
-            catch (LockUnavailableException)
-            {
-                return false;
-            }
-        }
+        string? id = null;
+        await Eventually.BecomesTrueAsync(
+            async () => (id = await TryLockAsync(locks, $"warm-up:{Guid.NewGuid():N}").WithPatience()) is not null, "the provider is connected");
+        return id!;
     }
 
-    public static async Task<bool> IsGrantingAsync(this RedisLockProvider locks)
-    {
-        try
-        {
-            await using var lease = await locks.Mutex("probe").TryAcquireAsync();
-            return lease is not null;
-        }
-        catch (LockUnavailableException)
-        {
-            return false;
-        }
-    }
+    public static async Task<bool> CanLockAsync(this ILockProvider locks, string name = "free") => await TryLockAsync(locks, name) is not null;
+
+    public static Task<bool> IsGrantingAsync(this RedisLockProvider locks) => locks.CanLockAsync("probe");
 
     /// <summary>Completes when the lease is lost, with the time since the call.</summary>
     public static async Task<TimeSpan> UntilLostAsync(this ILockLease lease, TimeSpan atMost)
@@ -67,5 +45,19 @@ internal static class Providers
         await using var registration = lease.Lost.Register(() => lost.TrySetResult());
         await lost.Task.WaitAsync(atMost);
         return TimeProvider.System.GetElapsedTime(began);
+    }
+
+    /// <returns>The id of the released lease. Null if the lock is taken or Redis is away.</returns>
+    private static async Task<string?> TryLockAsync(ILockProvider locks, string name)
+    {
+        try
+        {
+            await using var lease = await locks.Mutex(name).TryAcquireAsync();
+            return lease?.LeaseId;
+        }
+        catch (LockUnavailableException)
+        {
+            return null;
+        }
     }
 }

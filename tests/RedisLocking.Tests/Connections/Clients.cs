@@ -27,19 +27,6 @@ internal static class Clients
     public static async Task LockAsync(this ILockProvider locks, string name = "free") =>
         (await (await locks.Mutex(name).AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
 
-    public static async Task<bool> CanLockAsync(this ILockProvider locks, string name = "free")
-    {
-        try
-        {
-            await using var lease = await locks.Mutex(name).TryAcquireAsync();
-            return lease is not null;
-        }
-        catch (LockUnavailableException)
-        {
-            return false;
-        }
-    }
-
     /// <summary>Returns when an attempt to lock fails with this text.</summary>
     public static Task UntilRefusedAsync(this ILockProvider locks, string text) => Eventually.BecomesTrueAsync(
         async () => (await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAsync())).Message.Contains(text, StringComparison.Ordinal),
