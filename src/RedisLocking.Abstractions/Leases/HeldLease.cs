@@ -1,21 +1,23 @@
 namespace RedisLocking.Leases;
 
 /// <summary>Records that an async flow runs under a lease. Flows that branch off share this object, so they see when it ends.</summary>
-internal sealed class HeldLease(ILockLease lease, IReadOnlyList<ILockLease> parts, HeldLease? around) : IDisposable
+internal sealed class HeldLease(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> current, HeldLease? around) : IDisposable
 {
-    private volatile ILockLease? _lease = lease;
+    private volatile bool _hasEnded;
 
-    /// <summary>Null after the flow has left the lease.</summary>
-    public ILockLease? Lease => _lease;
+    /// <summary>Null before the flow has a lease, and after it has left the lease.</summary>
+    public ILockLease? Lease => Current.Lease;
 
     public HeldLease? Around => around;
 
-    /// <summary>Empty after the flow has left the lease.</summary>
-    public IEnumerable<ILockLease> Leases => _lease is not { } held ? [] : parts.Count == 0 ? [held] : parts;
+    /// <summary>Empty without a lease.</summary>
+    public IEnumerable<ILockLease> Leases => Current is not ({ } held, var parts) ? [] : parts.Count == 0 ? [held] : parts;
+
+    private (ILockLease? Lease, IReadOnlyList<ILockLease> Parts) Current => _hasEnded ? (null, []) : current();
 
     public ILockLease? Find(LockName name)
     {
-        if (_lease is not { } held)
+        if (Current is not ({ } held, var parts))
             return null;
         if (parts.Count == 0)
             return held.Name == name ? held : null;
@@ -31,7 +33,7 @@ internal sealed class HeldLease(ILockLease lease, IReadOnlyList<ILockLease> part
 
     public void Dispose()
     {
-        _lease = null;
+        _hasEnded = true;
         LockLeaseAccessor.Leave(this);
     }
 }

@@ -50,12 +50,20 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
     /// Call it in the <c>async</c> method that calls the handler. If the handler starts work and does not await it, that
     /// work no longer sees the lease after the handler has ended.
     /// </remarks>
-    [SuppressMessage("Performance", "CA1822", Justification = "Callers need not know that all instances share the flow's leases.")]
     public IDisposable Enter(ILockLease lease, params IReadOnlyList<ILockLease> parts)
     {
         ArgumentNullException.ThrowIfNull(lease);
         ArgumentNullException.ThrowIfNull(parts);
-        return Held.Value = new HeldLease(lease, parts, Innermost());
+        return Follow(() => (lease, parts));
+    }
+
+    /// <summary>Same as <see cref="Enter"/>, for a flow that may get its lease, or further ones, later.</summary>
+    /// <param name="current">Returns the arguments of <see cref="Enter"/> as they are now. The lease is null while there is none.</param>
+    [SuppressMessage("Performance", "CA1822", Justification = "Callers need not know that all instances share the flow's leases.")]
+    public IDisposable Follow(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> current)
+    {
+        ArgumentNullException.ThrowIfNull(current);
+        return Held.Value = new HeldLease(current, Innermost());
     }
 
     // A flow can continue after its lease has ended. Skip the ended leases and use the one around them.

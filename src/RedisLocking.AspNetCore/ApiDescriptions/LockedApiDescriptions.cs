@@ -47,6 +47,9 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
 
     private static void AddProblems(ApiDescription description, int[] statusCodes)
     {
+        // The generators assume this answer only as long as there is no other.
+        if (description.SupportedResponseTypes.Count == 0)
+            description.SupportedResponseTypes.Add(new ApiResponseType { StatusCode = StatusCodes.Status200OK });
         foreach (var statusCode in statusCodes)
         {
             if (!description.SupportedResponseTypes.Any(response => response.StatusCode == statusCode))

@@ -59,6 +59,8 @@ public static class LockingServiceCollectionExtensions
         services.AddSingleton<LockRejections>();
         services.AddSingleton<EndpointLocks>();
         services.AddSingleton<EndpointCheck>();
+        services.AddSingleton<ValueCheck>();
+        services.AddSingleton<RequestAcquirer>();
         services.AddSingleton<LockedRun>();
         services.AddSingleton<FencedEndpoints>();
         services.AddSingleton<FencedRequests>();

@@ -65,9 +65,9 @@ internal static partial class RequestLog
     public static partial void AnswerBesideCommit(this ILogger logger, string route, string message);
 
     [LoggerMessage(20, LogLevel.Warning,
-        "It is unknown how handlers parse these values, so two spellings of one value, such as 7 and 07, take two locks: {Placeholders}. Let the handler "
-        + "take the value as a parameter, give the route a constraint, or lock a message that the handler sends. If the value is text, add the modifier trim")]
-    public static partial void UnknownTypes(this ILogger logger, string placeholders);
+        "It is unknown how handlers parse these values, so two spellings of one value, such as 7 and 07, take two locks: {Placeholders}. {Advice}. "
+        + "A constraint of the route gives a type too. If the value is text, add the modifier trim")]
+    public static partial void UnknownTypes(this ILogger logger, string placeholders, string advice);
 
     [LoggerMessage(21, LogLevel.Warning, $"The page {{Page}} is interactive, so its lock attributes do not cover its clicks and forms. {LockInHandler}")]
     public static partial void PageIsInteractive(this ILogger logger, string page);
@@ -90,4 +90,16 @@ internal static partial class RequestLog
     [LoggerMessage(26, LogLevel.Warning,
         "{Route} takes its lock before it looks for a stored answer, so a repeated request can get 409. Call app.UseIdempotency() before app.UseLocking()")]
     public static partial void LockedBeforeReplay(this ILogger logger, string route);
+
+    [LoggerMessage(27, LogLevel.Error, "{Mistake}")]
+    public static partial void Unprotected(this ILogger logger, string mistake);
+
+    [LoggerMessage(28, LogLevel.Information,
+        "These values name their locks as they are sent, because what their handlers get cannot be seen: {Placeholders}. "
+        + "That matters if a model or a binder changes them. {Advice}")]
+    public static partial void Unchecked(this ILogger logger, string placeholders, string advice);
+
+    [LoggerMessage(29, LogLevel.Warning,
+        "No request to {Route} has had a value for {Placeholder} yet, and one has succeeded without a key. Check that Key names what clients send")]
+    public static partial void SucceededWithoutKey(this ILogger logger, string route, string placeholder);
 }

@@ -10,8 +10,11 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// <summary>Decides between an attribute and the one that switches it off. The last in the metadata wins, unless it is only inherited.</summary>
 internal static class EffectiveAttribute<TOn, TOff>
     where TOn : Attribute
-    where TOff : Attribute
+    where TOff : Attribute, new()
 {
+    /// <summary>What a convention adds to switch the attribute off. It is never taken for the attribute of a class.</summary>
+    public static readonly TOff OffByConvention = new();
+
     // Routing asks for each request, and the decision needs reflection.
     private static readonly ConditionalWeakTable<IReadOnlyList<object>, object> Winners = [];
 
@@ -50,11 +53,13 @@ internal static class EffectiveAttribute<TOn, TOff>
     {
         for (var index = 1; index < settings.Count; index++)
         {
-            if (settings[index - 1].GetType() != nearer || settings[index].GetType() != inherited)
+            if (settings[index - 1].GetType() != nearer || settings[index].GetType() != inherited || IsConvention(index - 1) || IsConvention(index))
                 continue;
             settings.RemoveAt(index);
             return;
         }
+
+        bool IsConvention(int index) => ReferenceEquals(settings[index], OffByConvention);
     }
 
     private static List<object> SettingsIn(IEnumerable<object> metadata) => [.. metadata.Where(static one => one is TOn or TOff)];

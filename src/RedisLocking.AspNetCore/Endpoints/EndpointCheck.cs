@@ -1,9 +1,9 @@
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using RedisLocking.AspNetCore.Diagnostics;
-using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
@@ -18,43 +18,31 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
     /// <exception cref="InvalidOperationException">The locks of some endpoints are wrong. The message names each of them.</exception>
     public void Start(EndpointDataSource endpoints)
     {
-        var mistakes = FindMistakes(endpoints);
-        if (mistakes.Count > 0)
-            throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
-
+        ThrowIfWrong(endpoints.Endpoints);
         var changes = ChangeToken.OnChange(endpoints.GetChangeToken, () => Report(endpoints));
         if (Interlocked.CompareExchange(ref _changes, changes, null) is not null)
-        {
             changes.Dispose(); // UseLocking was called in several branches. One check of the endpoints is enough.
-            return;
-        }
+    }
 
-        WarnOf(endpoints, static value => value.HasUnknownType, places => logger.UnknownTypes(places));
-        WarnOf(endpoints, static value => value.IsNotInModel, places => logger.NotInModel(places));
+    /// <inheritdoc cref="Start"/>
+    public void ThrowIfWrong(IReadOnlyList<Endpoint> endpoints)
+    {
+        if (FindMistakes(endpoints) is [_, ..] mistakes)
+            throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
     }
 
     public void Dispose() => _changes?.Dispose();
 
     private void Report(EndpointDataSource endpoints)
     {
-        foreach (var mistake in FindMistakes(endpoints))
+        foreach (var mistake in FindMistakes(endpoints.Endpoints))
             logger.WrongEndpoint(mistake);
     }
 
-    // One warning for all, because a locked group may have hundreds of endpoints.
-    private void WarnOf(EndpointDataSource endpoints, Func<RequestValue, bool> isDoubtful, Action<string> warn)
-    {
-        var places = (from endpoint in endpoints.Endpoints.Select(pages.Load).OfType<RouteEndpoint>()
-                      from value in locks.Find(endpoint)?.Names.Values.Where(isDoubtful) ?? []
-                      select $"{value.Placeholder} of {EndpointLocks.Route(endpoint)}").Distinct(StringComparer.Ordinal).ToList();
-        if (places.Count > 0)
-            warn(string.Join(", ", places));
-    }
-
-    private List<string> FindMistakes(EndpointDataSource endpoints)
+    private List<string> FindMistakes(IReadOnlyList<Endpoint> endpoints)
     {
         var mistakes = new List<string>();
-        foreach (var endpoint in endpoints.Endpoints.Select(pages.Load))
+        foreach (var endpoint in endpoints.Select(pages.Load))
         {
             mistakes.AddRange(RazorPages.FindMistakes(endpoint));
             try
@@ -69,6 +57,18 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
         }
 
         // The lock of an endpoint with a mistake cannot be read.
-        return mistakes.Count > 0 ? mistakes : [.. ChosenRoutes.FindUnlocked(endpoints.Endpoints.Select(pages.Load), locks.Find)];
+        return mistakes.Count > 0 ? mistakes : [.. FindUnlocked(endpoints.Select(pages.Load))];
     }
+
+    // No request takes a lock whose name needs the body, if its route serves only GET.
+    private IEnumerable<string> FindUnlocked(IEnumerable<Endpoint> endpoints) =>
+        endpoints.OfType<RouteEndpoint>().Where(endpoint => ChosenRoutes.Include(endpoint) && locks.Find(endpoint) is { Locked.Methods: null })
+            .GroupBy(static endpoint => ChosenRoutes.TextOf(endpoint.RoutePattern), StringComparer.OrdinalIgnoreCase)
+            .Where(route => !route.Any(CanTake))
+            .Select(static route =>
+                $"ForRoute(\"{route.Key}\") serves only GET, but the name of its lock needs the form or the body, so no request would take the lock. "
+                + "Choose the route to which the form is sent.");
+
+    private bool CanTake(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is not [_, ..] methods || methods.Any(locks.Find(endpoint)!.IsTakenBy);
 }

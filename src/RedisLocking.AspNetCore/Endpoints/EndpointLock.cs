@@ -26,6 +26,8 @@ internal sealed class EndpointLock(
     /// <summary>Whether requests with this HTTP method take the lock.</summary>
     public bool IsTakenBy(string method) => methods.Include(method);
 
-    public ValueTask<LockSetAttempt> TryAcquireAsync(RequestNames wanted, CancellationToken cancellationToken) =>
-        (_locks ??= new LockSet(MissingProvider.Require(services), policy)).TryAcquireAsync(wanted.All, cancellationToken);
+    public ValueTask<LockSetAttempt> TryAcquireAsync(IReadOnlyList<LockName> wanted, TimeSpan wait, CancellationToken cancellationToken) =>
+        (wait == policy.Wait ? _locks ??= Locks(policy) : Locks(policy with { Wait = wait })).TryAcquireAsync(wanted, cancellationToken);
+
+    private LockSet Locks(LockPolicy applied) => new(MissingProvider.Require(services), applied);
 }

@@ -50,7 +50,7 @@ public static class LockingEndpointConventionBuilderExtensions
         where TBuilder : IEndpointConventionBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Add(static endpoint => endpoint.Metadata.Add(new DisableLockingAttribute()));
+        builder.Add(static endpoint => endpoint.Metadata.Add(EffectiveAttribute<LockedAttribute, DisableLockingAttribute>.OffByConvention));
         return builder;
     }
 }

@@ -18,7 +18,7 @@ internal sealed class RefusedForms : IAsyncPageFilter, IOrderedFilter
     {
         const string option = $"{nameof(LockedAttribute.ShowConflictInForm)} of [Locked]";
         if (endpoint.Metadata.GetMetadata<PageActionDescriptor>() is not null)
-            endpoint.AddLastFilter(Filter);
+            endpoint.AddFilter(Filter);
         else if (!IsBlazorPage(endpoint))
             throw new FormatException($"{option} works only on a Razor Page or a Blazor page. Remove it, and write your own answer in OnRejected.");
         else if (methods.Include(HttpMethods.Get))
@@ -37,7 +37,7 @@ internal sealed class RefusedForms : IAsyncPageFilter, IOrderedFilter
         try
         {
             // Blazor has no filters, and calls the handler of a form for every POST.
-            if (IsBlazorPage(context.GetEndpoint()!))
+            if (context.GetEndpoint() is { } endpoint && IsBlazorPage(endpoint))
                 context.Request.Method = HttpMethods.Get;
             await page(context).ConfigureAwait(false);
         }

@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
+using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Endpoints;
 
 namespace Microsoft.AspNetCore.Builder;
@@ -23,6 +25,7 @@ public static class RouteChoiceEndpointConventionBuilderExtensions
         var all = (builder as ChosenRoutes)?.All ?? builder;
         var chosen = new ChosenRoutes(all, routes.Select(static route => RoutePatternFactory.Parse(route)));
         all.WithMetadata(chosen);
+        (all as IEndpointRouteBuilder)?.ServiceProvider.GetService<RouteChoices>()?.AddOfGroup(chosen);
         return chosen;
     }
 }

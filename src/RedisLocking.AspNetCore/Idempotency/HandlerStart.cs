@@ -1,14 +1,16 @@
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Filters;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Frameworks;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
 /// Tells a running request when its handler begins, so that an earlier refusal is not kept. For controllers and pages, it is the last
-/// filter. Other endpoints have no such place, so there it runs directly before the endpoint.
+/// filter. A framework that shows its arguments calls it too. For other endpoints it runs directly before the endpoint.
 /// </summary>
 internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
@@ -16,10 +18,13 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
 
     public int Order => int.MaxValue;
 
-    public static void AddFilter(Endpoint endpoint) => endpoint.AddLastFilter(LastFilter);
+    public static void AddFilter(Endpoint endpoint) => endpoint.AddFilter(LastFilter);
+
+    /// <inheritdoc cref="PendingAnswer.BeginHandlerAsync"/>
+    public static ValueTask<bool> BeginAsync(HttpContext context) => PendingAnswer.Of(context)?.BeginHandlerAsync() ?? new(true);
 
     /// <summary>Returns what runs the endpoint, and reports the start of its handler.</summary>
-    public static RequestDelegate Watch(Endpoint endpoint, RequestDelegate run) => HasFilter(endpoint) ? run : async context =>
+    public static RequestDelegate Watch(Endpoint endpoint, RequestDelegate run) => IsReported(endpoint) ? run : async context =>
     {
         // The endpoint would refuse this request, but "at most once" cannot take its record back then.
         if (PendingAnswer.Of(context) is { Policy.AtMostOnce: true } && HasWrongToken(context))
@@ -32,7 +37,7 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
     /// Whether the endpoint itself has refused the request for its headers, before it called the handler. In doubt it has not, because
     /// the handler must not run twice. A refusal for the path or the body needs no care, because a repeated request would get it again.
     /// </summary>
-    public static bool WasPrevented(HttpContext context, Endpoint endpoint, KeptAnswer answer) => !HasFilter(endpoint) && answer switch
+    public static bool WasPrevented(HttpContext context, Endpoint endpoint, KeptAnswer answer) => !IsReported(endpoint) && answer switch
     {
         { Status: StatusCodes.Status400BadRequest } => HasWrongToken(context) || (answer.Body is { IsEmpty: true } && LacksHeader(context.Request, endpoint)),
         { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } => context.Request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null,
@@ -53,9 +58,8 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
             HalfAnswers.OnEnd(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
     }
 
-    private static ValueTask<bool> BeginAsync(HttpContext context) => PendingAnswer.Of(context)?.BeginHandlerAsync() ?? new(true);
-
-    private static bool HasFilter(Endpoint endpoint) => endpoint.HasFilter(LastFilter);
+    private static bool IsReported(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<ActionDescriptor>() is null ? endpoint.Metadata.GetMetadata<ShowsArguments>() is not null : endpoint.HasFilter(LastFilter);
 
     private static bool HasWrongToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
 

@@ -33,7 +33,7 @@ public static class IdempotencyApplicationBuilderExtensions
         {
             // When the pipeline is built, all endpoints are mapped and the server does not listen yet.
             if (services.GetService<EndpointDataSource>() is { } endpoints)
-                idempotent.Check(endpoints);
+                idempotent.Check(endpoints.Endpoints);
             if (!ProviderCreation.MayBlock(services))
                 return Create();
 

@@ -44,7 +44,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
         where TBuilder : IEndpointConventionBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Add(static endpoint => endpoint.Metadata.Add(new DisableIdempotencyAttribute()));
+        builder.Add(static endpoint => endpoint.Metadata.Add(EffectiveAttribute<IdempotentAttribute, DisableIdempotencyAttribute>.OffByConvention));
         return builder;
     }
 }

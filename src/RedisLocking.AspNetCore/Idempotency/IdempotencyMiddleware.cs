@@ -29,9 +29,11 @@ internal sealed class IdempotencyMiddleware(
     public bool IsInnermost { get; set; }
 
     // Other endpoints pay for two look-ups, and for no async frame.
-    public Task InvokeAsync(HttpContext context)
+    public Task InvokeAsync(HttpContext context) => context.GetEndpoint() is { } endpoint ? RunAsync(context, endpoint) : next(context);
+
+    public Task RunAsync(HttpContext context, Endpoint endpoint)
     {
-        if (context.GetEndpoint() is not { } endpoint || endpoints.Find(endpoint) is not { } idempotent)
+        if (endpoints.Find(endpoint) is not { } idempotent)
             return next(context);
 
         GuardedEndpoint.ThrowIfFenceIsOff(endpoint);
@@ -65,8 +67,17 @@ internal sealed class IdempotencyMiddleware(
         }
 
         await (request is not null ? RunOrAnswerAsync(context, endpoint, request)
-            : endpoint.Key is not null ? RunWithoutKeyAsync(context)
+            : endpoint.Key is not null ? RunWithoutValueAsync(context, endpoint)
             : RefuseAsync(context, endpoint, WithoutHeader, LockRejectionReason.InvalidKey)).ConfigureAwait(false);
+    }
+
+    // With a wrong placeholder, no request would ever have a key.
+    private async Task RunWithoutValueAsync(HttpContext context, IdempotentEndpoint endpoint)
+    {
+        await RunWithoutKeyAsync(context).ConfigureAwait(false);
+        var key = endpoint.Key!;
+        if (context.Response.StatusCode < StatusCodes.Status400BadRequest && key.CouldBeIn(context.Request) && key.NeverFound.TryTake())
+            logger.SucceededWithoutKey(endpoint.Tags.Route, string.Join(", ", key.Reader.Values.Select(static value => value.Placeholder)));
     }
 
     private async Task RunOrAnswerAsync(HttpContext context, IdempotentEndpoint endpoint, IdempotentRequest request)

@@ -58,11 +58,11 @@ internal sealed class IdempotentEndpoints
 
     /// <summary>Checks all endpoints before the server listens, so that a mistake stops the start, and prepares the idempotent ones.</summary>
     /// <exception cref="InvalidOperationException">Settings are wrong. The message names each endpoint.</exception>
-    public void Check(EndpointDataSource endpoints)
+    public void Check(IEnumerable<Endpoint> endpoints)
     {
         var mistakes = new List<string>();
         var idempotent = new List<Endpoint>();
-        foreach (var endpoint in endpoints.Endpoints.Select(_pages.Load))
+        foreach (var endpoint in endpoints.Select(_pages.Load))
         {
             mistakes.AddRange(FindHandlerMistakes(endpoint));
             try

@@ -1,4 +1,7 @@
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.AspNetCore.Requests;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.AspNetCore.Leases;
 
@@ -6,39 +9,61 @@ namespace RedisLocking.AspNetCore.Leases;
 /// The request's lease for dependency injection. A container disposes the objects that it creates, and a handler may open
 /// its own scope. Disposing this object therefore does not release the lock.
 /// </summary>
-internal sealed class InjectedLease(ILockLease lease) : ILockLease, IDisposable
+/// <param name="current">Returns the lease. That of an endpoint can change between the creation of a controller and its action.</param>
+internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposable
 {
-    public LockName Name => lease.Name;
+    public LockName Name => Current.Name;
 
-    public string LeaseId => lease.LeaseId;
+    public string LeaseId => Current.LeaseId;
 
-    public FencingToken FencingToken => lease.FencingToken;
+    public FencingToken FencingToken => Current.FencingToken;
 
-    public TimeSpan? Ttl => lease.Ttl;
+    public TimeSpan? Ttl => Current.Ttl;
 
-    public CancellationToken Lost => lease.Lost;
+    public CancellationToken Lost => Current.Lost;
 
-    public IReadOnlyList<ILockLease> Parts { get; } = [lease];
+    public IReadOnlyList<ILockLease> Parts => [Current];
+
+    private ILockLease Current => current() ?? throw NoLease();
 
     /// <summary>Returns the value of a handler's parameter <c>ILockLease lease</c>.</summary>
     /// <exception cref="InvalidOperationException">There is no lease to inject.</exception>
-    public static ILockLease Of(IServiceProvider services) =>
-        services.GetRequiredService<ILockLeaseAccessor>().Lease is { } lease
-            ? new InjectedLease(lease)
-            : throw new InvalidOperationException(
-                $"An {nameof(ILockLease)} was injected, but the request holds no lock. Give the endpoint a lock ([Locked(\"order:{{id}}\")] or RequireLock). "
-                + $"If it may run without one, as with {nameof(WhenUnavailable)}.{nameof(WhenUnavailable.Proceed)} or a method that takes no lock, inject {nameof(ILockLeaseAccessor)}. Its {nameof(ILockLeaseAccessor.Lease)} may be null.");
+    public static ILockLease Of(IServiceProvider services)
+    {
+        var lease = services.GetRequiredService<ILockLeaseAccessor>().Lease;
+        var request = LockedRequest.Of(services.GetService<IHttpContextAccessor>()?.HttpContext);
+        if (lease is null && request is not { NeedsBinder: true })
+            throw NoLease();
 
-    public void ThrowIfLost() => lease.ThrowIfLost();
+        Func<ILockLease?> current = request is not null && request.Lease == lease ? () => request.Lease : () => lease;
+        return lease is IReadWriteLease || (lease is null && request!.Lock.Policy.Mode != LockMode.Exclusive) ? new ReadWrite(current) : new InjectedLease(current);
+    }
 
-    public ValueTask<bool> ReleaseAsync() => lease.ReleaseAsync();
+    public void ThrowIfLost() => Current.ThrowIfLost();
 
-    public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) => lease.DetachAsync(ttl, cancellationToken);
+    public ValueTask<bool> ReleaseAsync() => Current.ReleaseAsync();
+
+    public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) => Current.DetachAsync(ttl, cancellationToken);
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     public void Dispose()
     {
         // The middleware releases the lease.
+    }
+
+    private static InvalidOperationException NoLease() => new(
+        $"An {nameof(ILockLease)} was injected, but the request holds no lock. Give the endpoint a lock ([Locked(\"order:{{id}}\")] or RequireLock). "
+        + $"If it may run without one, as with {nameof(WhenUnavailable)}.{nameof(WhenUnavailable.Proceed)} or a method that takes no lock, "
+        + $"inject {nameof(ILockLeaseAccessor)}. Its {nameof(ILockLeaseAccessor.Lease)} may be null.");
+
+    private sealed class ReadWrite(Func<ILockLease?> current) : InjectedLease(current), IReadWriteLease
+    {
+        public LockMode Mode => ((IReadWriteLease)Current.Singles()[0]).Mode;
+
+        public ValueTask<ILockLease?> TryUpgradeAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
+            Current.TryUpgradeAsync(wait, cancellationToken);
+
+        public ValueTask<ILockLease> DowngradeAsync(CancellationToken cancellationToken = default) => Current.DowngradeAsync(cancellationToken);
     }
 }

@@ -4,10 +4,8 @@ using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
-using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Responses;
 using RedisLocking.AspNetCore.Transactions;
-using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Requests;
@@ -21,37 +19,34 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
     // Asking the request's services would create a scope for an endpoint that needs none.
     private readonly bool _keepsLocks = services?.IsService(typeof(ApplicationTransactions)) ?? true;
 
-    public async Task RunAsync(HttpContext context, RequestDelegate next, ILockLease lease, RequestNames names, EndpointLock endpointLock)
+    public RunningRequest Describe(HttpContext context, Endpoint endpoint, EndpointLock endpointLock) => new(endpointLock.Tags.Route, logger)
+    {
+        Policy = endpointLock.Policy,
+        IsFenced = FencedEndpoints.Includes(endpoint),
+        Transactions = _keepsLocks ? ApplicationTransactions.Of(context.RequestServices) : null,
+    };
+
+    public async Task RunAsync(HttpContext context, RequestDelegate next, LockedRequest request)
     {
         var grantedAt = metrics.Now();
         var response = HeldResponse.HoldEndOf(context, _time);
-        var ofHandler = names.ForHandler(lease);
-        context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked, ofHandler) { WithFormerNames = lease });
-        var abort = endpointLock.Policy.WhenLost == WhenLost.Abort ? new AbortOnLoss(context, lease) : null;
-        var request = new RunningRequest(endpointLock.Tags.Route, logger)
-        {
-            Lease = lease,
-            Names = names,
-            Policy = endpointLock.Policy,
-            IsFenced = context.GetEndpoint() is { } endpoint && FencedEndpoints.Includes(endpoint),
-            Transactions = _keepsLocks ? ApplicationTransactions.Of(context.RequestServices) : null,
-        };
+        context.Features.Set<ILockLeaseFeature>(request);
         try
         {
-            request.Enter();
-            using (_flow.Enter(ofHandler, lease.Parts))
+            request.Running.Enter();
+            using (_flow.Follow(() => (request.Lease, request.Parts)))
                 await next(context).ConfigureAwait(false);
         }
         finally
         {
             response.OnEndpointReturned();
-            if (abort is not null)
-                await abort.DisposeAsync().ConfigureAwait(false);
-            var release = EndAsync(request.End()!, endpointLock.Tags, grantedAt);
+            await request.StopAbortsAsync().ConfigureAwait(false);
+            var release = request.Running.End() is { } lease ? EndAsync(lease, request.Lock.Tags, grantedAt) : Task.CompletedTask;
             if (OpenRelease.Of(context) is { } open)
                 open.Answered = release;
             else
                 await release.ConfigureAwait(false);
+
             context.Features.Set<ILockLeaseFeature>(null); // An error page that runs the pipeline again holds no lock.
             await response.LetGoAsync().ConfigureAwait(false);
         }
@@ -77,8 +72,7 @@ internal sealed class LockedRun(RequestMetrics metrics, ILogger<LockedRun> logge
     {
         try
         {
-            var wasHeld = await lease.ReleaseAsync().ConfigureAwait(false);
-            if (!wasHeld || lease is IReplaceableLease { IsReplaced: true, LostWithReplacements.IsCancellationRequested: true })
+            if (!await lease.ReleaseAsync().ConfigureAwait(false))
                 logger.Lost(tags.Route);
         }
         catch (Exception failure)

@@ -13,22 +13,26 @@ namespace RedisLocking.AspNetCore.Requests;
 internal sealed class LockingMiddleware(
     RequestDelegate next,
     EndpointLocks locks,
+    RequestAcquirer acquirer,
     LockedRun run,
-    LockRejections rejections,
     RequestMetrics metrics,
     IOptions<LockingOptions> options,
-    ILogger<LockingMiddleware> logger)
+    ILogger<LockingMiddleware> logger,
+    TimeProvider? time = null)
 {
     private readonly int _maxBodyBytes = options.Value.MaxBodyBytes;
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
 
     // A request that takes no lock costs two look-ups and no async frame.
-    public Task InvokeAsync(HttpContext context)
+    public Task InvokeAsync(HttpContext context) => context.GetEndpoint() is { } endpoint ? RunAsync(context, endpoint) : next(context);
+
+    public Task RunAsync(HttpContext context, Endpoint endpoint)
     {
-        if (context.GetEndpoint() is not { } endpoint || locks.Find(endpoint) is not { } endpointLock)
+        if (locks.Find(endpoint) is not { } endpointLock)
             return next(context);
 
         GuardedEndpoint.ThrowIfFenceIsOff(endpoint);
-        return endpointLock.IsTakenBy(context.Request.Method) ? InvokeLockedAsync(context, endpointLock) : RunWithoutLockAsync(context, endpointLock);
+        return endpointLock.IsTakenBy(context.Request.Method) ? RunLockedAsync(context, endpoint, endpointLock) : RunWithoutLockAsync(context, endpointLock);
     }
 
     private static bool IsPage(HttpResponse response) =>
@@ -36,88 +40,60 @@ internal sealed class LockingMiddleware(
 
     private Task RunWithoutLockAsync(HttpContext context, EndpointLock endpointLock)
     {
-        context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked, Lease: null));
+        context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked));
         return next(context);
     }
 
-    private async Task InvokeLockedAsync(HttpContext context, EndpointLock endpointLock)
+    private async Task RunLockedAsync(HttpContext context, Endpoint endpoint, EndpointLock endpointLock)
     {
-        if (await ReadNamesAsync(context, endpointLock).ConfigureAwait(false) is not { } names)
-            return;
-        if (names.All.Count == 0)
-        {
-            await RunWithoutValueAsync(context, endpointLock, names).ConfigureAwait(false);
-            return;
-        }
-
-        var (tags, policy) = (endpointLock.Tags, endpointLock.Policy);
-        var askedAt = metrics.Now();
-        ILockLease? lease;
+        LockedRequest request;
         try
         {
-            lease = (await endpointLock.TryAcquireAsync(names, context.RequestAborted).ConfigureAwait(false)).Lease;
-        }
-        catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed && !failure.IsOtherKind)
-        {
-            metrics.Asked(tags, RequestResults.Proceeded, askedAt);
-            logger.Proceeds(tags.Route, tags.Policy, failure);
-            await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);
-            return;
-        }
-        catch (LockUnavailableException failure)
-        {
-            metrics.Asked(tags, RequestResults.Unavailable, askedAt);
-            logger.RefusedUnavailable(tags.Route, failure);
-            await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
-            return;
-        }
-        catch (OperationCanceledException) when (context.HasClientHungUp())
-        {
-            metrics.Asked(tags, RequestResults.Cancelled, askedAt);
-            logger.GivenUp(tags.Route);
-            context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
-            return;
-        }
-
-        if (lease is not null)
-        {
-            metrics.Asked(tags, RequestResults.Granted, askedAt);
-            await run.RunAsync(context, next, lease, names, endpointLock).ConfigureAwait(false);
-            return;
-        }
-
-        metrics.Asked(tags, RequestResults.Conflict, askedAt);
-        logger.Refused(tags.Route);
-        await rejections.ConflictAsync(context, policy.RetryAfter, FindForm(endpointLock)).ConfigureAwait(false);
-    }
-
-    private Func<LockRejectedContext, Task>? FindForm(EndpointLock endpointLock) =>
-        endpointLock.Locked.ShowConflictInForm ? refusal => RefusedForms.ShowAsync(refusal, context => RunWithoutLockAsync(context, endpointLock)) : null;
-
-    // With a wrong placeholder, no request would ever take the lock.
-    private async Task RunWithoutValueAsync(HttpContext context, EndpointLock endpointLock, RequestNames names)
-    {
-        metrics.Count(endpointLock.Tags, RequestResults.NoValue);
-        await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);
-
-        // A page shows the failed validation of an empty field with status 200.
-        var isRefused = context.Response.StatusCode >= StatusCodes.Status400BadRequest || (IsPage(context.Response) && !names.IsAnyAbsent);
-        if (!isRefused && endpointLock.MissingValue.TryTake())
-            logger.SucceededWithoutValue(endpointLock.Tags.Route, names.Missing!.Text);
-    }
-
-    private async ValueTask<RequestNames?> ReadNamesAsync(HttpContext context, EndpointLock endpointLock)
-    {
-        try
-        {
-            return await endpointLock.Names.ReadAsync(context, _maxBodyBytes).ConfigureAwait(false);
+            var values = await endpointLock.Names.ReadAsync(context, _maxBodyBytes).ConfigureAwait(false);
+            request = new LockedRequest(context, endpointLock, values, acquirer, run.Describe(context, endpoint, endpointLock), _time);
         }
         catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
         {
-            metrics.Count(endpointLock.Tags, RequestResults.Invalid);
-            logger.RefusedInvalid(endpointLock.Tags.Route, unusable.StatusCode, unusable.Why);
-            await rejections.InvalidAsync(context, unusable).ConfigureAwait(false);
-            return null;
+            await acquirer.Invalid(endpointLock, unusable).ExecuteAsync(context).ConfigureAwait(false);
+            return;
         }
+
+        if (await request.AcquireAsync().ConfigureAwait(false) is { } refusal)
+            await refusal.ExecuteAsync(context, page => RunWithoutLockAsync(page, endpointLock)).ConfigureAwait(false);
+        else if (request.Lease is not null || request.MayGetLease)
+            await run.RunAsync(context, request.NeedsBinder ? bound => RunBinderAsync(bound, request) : next, request).ConfigureAwait(false);
+        else
+            await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);
+
+        if (request is { IsRefused: false, Names: { All.Count: 0 } names })
+            ReportWithoutValue(context.Response, endpointLock, names);
+    }
+
+    // A binder that refuses the request calls no filter. The client then gets the reason that we have found.
+    private async Task RunBinderAsync(HttpContext context, LockedRequest request)
+    {
+        var response = context.Response;
+        try
+        {
+            await next(context).ConfigureAwait(false);
+        }
+        catch (BadHttpRequestException unbound) when (request.NeedsBinder && !response.HasStarted)
+        {
+            response.StatusCode = unbound.StatusCode;
+        }
+
+        if (request.NeedsBinder && response is { HasStarted: false, StatusCode: StatusCodes.Status400BadRequest or StatusCodes.Status415UnsupportedMediaType })
+            await (await LockedRequest.CheckAsync(context, arguments: default).ConfigureAwait(false))!.ExecuteAsync(context).ConfigureAwait(false);
+    }
+
+    // With a wrong placeholder, no request would ever take the lock.
+    private void ReportWithoutValue(HttpResponse response, EndpointLock endpointLock, RequestNames names)
+    {
+        metrics.Count(endpointLock.Tags, RequestResults.NoValue);
+
+        // A page shows the failed validation of an empty field with status 200.
+        var isRefused = response.StatusCode >= StatusCodes.Status400BadRequest || (IsPage(response) && !names.IsAnyAbsent);
+        if (!isRefused && endpointLock.MissingValue.TryTake())
+            logger.SucceededWithoutValue(endpointLock.Tags.Route, names.Missing!.Text);
     }
 }

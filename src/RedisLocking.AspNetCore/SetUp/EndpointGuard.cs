@@ -2,10 +2,6 @@ using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Matching;
-using RedisLocking.AspNetCore.Endpoints;
-using RedisLocking.AspNetCore.Idempotency;
-using RedisLocking.AspNetCore.Transactions;
-using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
@@ -13,9 +9,10 @@ namespace RedisLocking.AspNetCore.SetUp;
 /// Prevents an endpoint from running without its middleware. Routing gets a replacement for each endpoint with an attribute, which
 /// first checks that the middleware has run. Routing does not call the guard for other routes.
 /// </summary>
-internal sealed class EndpointGuard(MissingMiddleware missing) : MatcherPolicy, IEndpointSelectorPolicy
+internal sealed class EndpointGuard(MissingMiddleware missing, EndpointFinisher finisher) : MatcherPolicy, IEndpointSelectorPolicy
 {
     private readonly ConditionalWeakTable<Endpoint, Endpoint> _guarded = [];
+    private readonly ConditionalWeakTable<Endpoint, object?> _mapped = [];
 
     // Runs after all others, so that dynamic endpoints are already replaced by real ones.
     public override int Order => int.MaxValue;
@@ -23,7 +20,9 @@ internal sealed class EndpointGuard(MissingMiddleware missing) : MatcherPolicy, 
     public bool AppliesToEndpoints(IReadOnlyList<Endpoint> endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        return ContainsDynamicEndpoints(endpoints) || endpoints.Any(NeedsMiddleware);
+        var guarded = endpoints.Where(endpoint => EndpointFinisher.NeedsMiddleware(endpoint) || finisher.AddAttributes(endpoint) != endpoint).ToList();
+        guarded.ForEach(endpoint => _mapped.TryAdd(endpoint, null));
+        return guarded.Count > 0 || ContainsDynamicEndpoints(endpoints);
     }
 
     public Task ApplyAsync(HttpContext httpContext, CandidateSet candidates)
@@ -32,32 +31,21 @@ internal sealed class EndpointGuard(MissingMiddleware missing) : MatcherPolicy, 
         for (var index = 0; index < candidates.Count; index++)
         {
             ref var candidate = ref candidates[index];
-            if (!candidates.IsValidCandidate(index) || candidate.Endpoint is not { } endpoint || !NeedsMiddleware(endpoint))
+            if (!candidates.IsValidCandidate(index) || candidate.Endpoint is not { RequestDelegate: not null } endpoint)
                 continue;
 
-            candidates.ReplaceEndpoint(index, _guarded.GetOrAdd(endpoint, Guard, missing), candidate.Values);
-
-            // UseAntiforgery reads a form before the supplied middleware can compare it with that of a repeated request.
-            if (missing.Supplies && missing.MayHaveKey(endpoint, httpContext.Request) && FormBody.IsForm(httpContext.Request))
-                httpContext.Request.EnableBuffering();
+            var guarded = _guarded.GetOrAdd(endpoint, static (endpoint, guard) => guard.Replace(endpoint), this);
+            candidates.ReplaceEndpoint(index, guarded, candidate.Values);
+            if (missing.Supplies)
+                missing.KeepForm(guarded, httpContext.Request);
         }
 
         return Task.CompletedTask;
     }
 
-    public static bool NeedsMiddleware(Endpoint endpoint) =>
-        EffectiveLock.Of(endpoint.Metadata) is not null || IdempotentEndpoints.Effective(endpoint.Metadata) is not null || FencedEndpoints.Includes(endpoint);
-
-    // The target of a fallback or of a dynamic route has no route of its own.
-    private static Endpoint Guard(Endpoint endpoint, MissingMiddleware missing)
+    private Endpoint Replace(Endpoint mapped)
     {
-        if (endpoint.RequestDelegate is null)
-            return endpoint;
-
-        var run = missing.Around(endpoint, endpoint.RequestDelegate);
-        var metadata = new EndpointMetadataCollection([.. endpoint.Metadata, new GuardedEndpoint()]);
-        return endpoint is RouteEndpoint routed
-            ? new RouteEndpoint(run, routed.RoutePattern, routed.Order, metadata, routed.DisplayName)
-            : new Endpoint(run, metadata, endpoint.DisplayName);
+        var endpoint = finisher.AddAttributes(mapped);
+        return EndpointFinisher.NeedsMiddleware(endpoint) ? missing.Guard(finisher.ShowArguments(endpoint, _mapped.TryGetValue(mapped, out _))) : endpoint;
     }
 }

@@ -16,6 +16,8 @@ internal static class EndpointGuards
 
         services.AddSingleton(static provider => new MissingMiddleware(provider, supplies: false));
         services.AddSingleton(static provider => new RazorPages(provider.GetService<PageLoader>()));
+        services.AddSingleton<RouteChoices>();
+        services.AddSingleton<EndpointFinisher>();
         services.AddSingleton<MatcherPolicy, EndpointGuard>();
         services.AddSingleton<IStartupFilter, SetUpCheck>();
     }

@@ -1,5 +1,7 @@
 using System.Reflection;
 using Microsoft.AspNetCore.Http;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Frameworks;
 using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
@@ -10,16 +12,10 @@ namespace RedisLocking.AspNetCore.SetUp;
 /// </summary>
 internal static class FastEndpointClasses
 {
-    private static readonly PropertyInfo? ClassOfDefinition = Type.GetType("FastEndpoints.EndpointDefinition, FastEndpoints")?.GetProperty("EndpointType");
-
     public static IEnumerable<AttributeWithoutReader> FindUnread(Endpoint endpoint)
     {
-        if (ClassOfDefinition is null
-            || endpoint.Metadata.FirstOrDefault(ClassOfDefinition.DeclaringType!.IsInstanceOfType) is not { } definition
-            || ClassOfDefinition.GetValue(definition) is not Type type)
-        {
+        if (FastEndpoint.Of(endpoint)?.Class is not { } type)
             yield break;
-        }
 
         if (IsDropped<LockedAttribute>(type, endpoint, static (one, other) => one.Templates.SequenceEqual(other.Templates, StringComparer.Ordinal)))
             yield return Dropped(type, AttributeWithoutReader.Locked);
@@ -28,6 +24,19 @@ internal static class FastEndpointClasses
         if (type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Except(endpoint.Metadata.GetOrderedMetadata<IFencedWork>()).Any())
             yield return Dropped(type, AttributeWithoutReader.Fenced);
     }
+
+    /// <summary>Gives an endpoint that has no setting of its own the lock of its request class.</summary>
+    public static Endpoint WithLockOfRequest(Endpoint endpoint) =>
+        FastEndpoint.Of(endpoint) is { LockOfRequest: { } locked } fast && !endpoint.Metadata.Any(static one => one is LockedAttribute or DisableLockingAttribute)
+            ? endpoint.With(run: null, locked, new LockOfRequest(fast.Request!))
+            : endpoint;
+
+    /// <summary>Returns null unless the lock of the request class is lost, because the endpoint has another.</summary>
+    public static string? FindOverruled(Endpoint endpoint) =>
+        FastEndpoint.Of(endpoint) is { LockOfRequest: { } ofRequest } fast
+        && EffectiveLock.Of(endpoint.Metadata) is { } own && !own.Templates.SequenceEqual(ofRequest.Templates, StringComparer.Ordinal)
+            ? $"The endpoint {fast.Class?.FullName} has a lock of its own, so it does not take that of its request {fast.Request!.Name}. Name all locks in one [Locked]."
+            : null;
 
     // The endpoint may have another attribute, such as that of its group.
     private static bool IsDropped<TAttribute>(Type type, Endpoint endpoint, Func<TAttribute, TAttribute, bool> areSame)

@@ -1,10 +1,12 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.Transactions;
+using RedisLocking.AspNetCore.Values;
 using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
@@ -22,8 +24,43 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
 
     public bool Supplies => supplies;
 
-    /// <summary>Idempotency is outside of the lock, so that a repeated request takes no other lock. The transaction is inside of both.</summary>
-    public RequestDelegate Around(Endpoint endpoint, RequestDelegate run)
+    /// <summary>Returns a replacement that runs the endpoint only inside of its middleware.</summary>
+    public Endpoint Guard(Endpoint endpoint)
+    {
+        var mark = new GuardedEndpoint();
+        var marked = endpoint.With(run: null, mark);
+        var run = Around(marked, marked.RequestDelegate!);
+        return marked.With(marked.Metadata.GetMetadata<ActionDescriptor>() is null ? run : context =>
+        {
+            context.Features.Set(mark); // For the filter that protects the same action under UseMvc.
+            return run(context);
+        });
+    }
+
+    /// <summary>Antiforgery reads a form before the supplied middleware can compare it with that of a repeated request.</summary>
+    public void KeepForm(Endpoint endpoint, HttpRequest request)
+    {
+        if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null
+            && (request.Headers.ContainsKey(KeyHeader.Name) || services.GetService<IdempotentEndpoints>()?.Find(endpoint)?.Key is not null)
+            && FormBody.IsForm(request))
+        {
+            request.EnableBuffering();
+        }
+    }
+
+    /// <summary>The attributes of the endpoint whose services are missing too.</summary>
+    public IEnumerable<AttributeWithoutReader> FindUnregistered(Endpoint endpoint)
+    {
+        if (EffectiveLock.Of(endpoint.Metadata) is not null && services.GetService<LockedRun>() is null)
+            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Locked, endpoint);
+        if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null && services.GetService<Callers>() is null)
+            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Idempotent, endpoint);
+        if (FencedEndpoints.Includes(endpoint) && services.GetService<LockedRun>() is null)
+            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Fenced, endpoint);
+    }
+
+    // Idempotency is outside of the lock, so that a repeated request takes no other lock. The transaction is inside of both.
+    private RequestDelegate Around(Endpoint endpoint, RequestDelegate run)
     {
         if (FindUnregistered(endpoint).Select(unread => unread.FindRefusal(services)).OfType<string>().FirstOrDefault() is { } refusal)
             return _ => throw new InvalidOperationException(refusal);
@@ -39,26 +76,15 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
         return callers is null ? run : WithIdempotency(endpoint, callers, run);
     }
 
-    public bool MayHaveKey(Endpoint endpoint, HttpRequest request) =>
-        IdempotentEndpoints.Effective(endpoint.Metadata) is not null
-        && (request.Headers.ContainsKey(KeyHeader.Name) || services.GetService<IdempotentEndpoints>()?.Find(endpoint)?.Key is not null);
-
-    /// <summary>The attributes of the endpoint whose services are missing too.</summary>
-    public IEnumerable<AttributeWithoutReader> FindUnregistered(Endpoint endpoint)
-    {
-        if (EffectiveLock.Of(endpoint.Metadata) is not null && services.GetService<LockedRun>() is null)
-            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Locked, endpoint);
-        if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null && services.GetService<Callers>() is null)
-            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Idempotent, endpoint);
-        if (FencedEndpoints.Includes(endpoint) && services.GetService<LockedRun>() is null)
-            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Fenced, endpoint);
-    }
-
     private RequestDelegate WithLock(Endpoint endpoint, LockedAttribute locked, RequestDelegate run)
     {
-        var otherwise = supplies
-            ? ActivatorUtilities.CreateInstance<LockingMiddleware>(services, run).InvokeAsync
-            : Refuse(endpoint, $"[Locked], but the middleware that takes locks did not run for it. {PlaceOfLocking}");
+        var otherwise = Refuse(endpoint, $"[Locked], but the middleware that takes locks did not run for it. {PlaceOfLocking}");
+        if (supplies)
+        {
+            var middleware = ActivatorUtilities.CreateInstance<LockingMiddleware>(services, run);
+            otherwise = context => middleware.RunAsync(context, endpoint);
+        }
+
         return context => LockLeaseFeature.IsSetFor(locked, context) ? run(context) : otherwise(context);
     }
 
@@ -70,7 +96,7 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
         {
             var middleware = ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, run);
             middleware.IsInnermost = true;
-            otherwise = middleware.InvokeAsync;
+            otherwise = context => middleware.RunAsync(context, endpoint);
         }
 
         return context => context.Features.Get<IdempotencyFeature>() switch

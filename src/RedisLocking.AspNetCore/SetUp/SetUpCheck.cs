@@ -3,16 +3,24 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Frameworks;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Stops the start if the attribute of an endpoint cannot have its effect. It runs when all endpoints are mapped, before the server listens.</summary>
-internal sealed class SetUpCheck(IServiceProvider services, MissingMiddleware missing) : IStartupFilter
+/// <summary>Checks the finished application. It runs when all endpoints are mapped, before the server listens.</summary>
+/// <remarks>Programs that earlier releases let start must still start. So a mistake that those did not look for is an error in the log.</remarks>
+internal sealed class SetUpCheck(
+    IServiceProvider services, MissingMiddleware missing, EndpointFinisher finisher, RouteChoices choices, ILogger<SetUpCheck> logger) : IStartupFilter
 {
+    // A provider that waits for the application's own client is registered, and has a store for answers.
+    private bool WaitsForClient => ProviderCreation.MayBlock(services);
+
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
         next(app);
@@ -22,31 +30,84 @@ internal sealed class SetUpCheck(IServiceProvider services, MissingMiddleware mi
 
     private void Check(EndpointDataSource source)
     {
-        var endpoints = source.Endpoints.Select(services.GetRequiredService<RazorPages>().Load).ToList();
-        AttributeWithoutReader.Refuse(services, endpoints.SelectMany(missing.FindUnregistered).Concat(endpoints.SelectMany(FastEndpointClasses.FindUnread)));
-        InteractivePages.Check(services, endpoints.Where(EndpointGuard.NeedsMiddleware));
+        var mapped = source.Endpoints.Select(services.GetRequiredService<RazorPages>().Load).ToList();
+        ThrowIfWrong(mapped, missing.Supplies);
         if (missing.Supplies)
-            CheckSupplied(source, endpoints);
+            services.GetRequiredService<EndpointCheck>().Start(source);
 
-        var fenced = endpoints.Where(FencedEndpoints.Includes).Select(endpoint => services.GetRequiredService<FencedEndpoints>().FindMistake(endpoint)).OfType<string>();
-        List<string> mistakes = [.. endpoints.SelectMany(FencedEndpoints.FindHandlerMistakes), .. fenced, .. ChosenRoutes.FindMistakes(source.Endpoints)];
-        if (mistakes.Count > 0)
-            throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
+        choices.Learn(mapped);
+        var completed = mapped.ConvertAll(finisher.AddAttributes);
+        ThrowIfAny(choices.FindMistakes(completed));
+
+        var guarded = completed.Where(EndpointFinisher.NeedsMiddleware).ToList();
+        var finished = guarded.ConvertAll(endpoint => finisher.ShowArguments(endpoint));
+        var asMapped = mapped.ToHashSet();
+        finished = [.. finished.Where((endpoint, index) => asMapped.Contains(guarded[index]) || IsRight(endpoint)), .. ProtectActionsWithoutEndpoints()];
+        InteractivePages.Check(services, guarded);
+        foreach (var mistake in RouteChoices.FindSharedMethods(completed).Concat(mapped.Select(FastEndpointClasses.FindOverruled).OfType<string>()))
+            logger.Unprotected(mistake);
+        services.GetService<ValueCheck>()?.Run(finished);
     }
 
-    // Otherwise UseLocking and UseIdempotency check this.
-    private void CheckSupplied(EndpointDataSource source, List<Endpoint> endpoints)
+    private static void ThrowIfAny(IEnumerable<string> mistakes)
     {
-        // A provider that waits for the application's own client is registered, and has a store for answers.
-        var waitsForClient = ProviderCreation.MayBlock(services);
-        if (!waitsForClient)
-            MissingProvider.Require(services);
-        services.GetRequiredService<EndpointCheck>().Start(source);
-        services.GetRequiredService<IdempotentEndpoints>().Check(source);
+        if (mistakes.ToList() is [_, ..] found)
+            throw new InvalidOperationException(string.Join(Environment.NewLine, found));
+    }
 
-        // A quorum has no store for answers, and needs none for [Locked].
-        var idempotent = endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null);
-        if (idempotent is not null && !waitsForClient && services.GetService<IAnswerStore>() is null)
-            throw new InvalidOperationException($"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.Services.AddRedisLocking(…).");
+    // UseLocking and UseIdempotency run before UseMvc has chosen an action, so the middleware is always supplied here.
+    private IEnumerable<Endpoint> ProtectActionsWithoutEndpoints()
+    {
+        var supplied = new MissingMiddleware(services, supplies: true);
+        foreach (var action in ActionsWithoutEndpoints.Find(services))
+        {
+            var needsMiddleware = EndpointFinisher.NeedsMiddleware(action);
+            var standIn = needsMiddleware ? finisher.ShowArguments(action) : action;
+            var isRight = IsRight(standIn);
+            if (!needsMiddleware)
+                continue;
+
+            // Created by the first request, because the start must not wait for the application's own Redis client.
+            var guarded = new Lazy<Endpoint>(() => supplied.Guard(standIn), LazyThreadSafetyMode.PublicationOnly);
+            ActionsWithoutEndpoints.Attach(standIn.With(context => guarded.Value.RequestDelegate!(context)), context => supplied.KeepForm(standIn, context.Request));
+            if (isRight)
+                yield return standIn;
+        }
+    }
+
+    private bool IsRight(Endpoint endpoint)
+    {
+        try
+        {
+            ThrowIfWrong([endpoint], checksSettings: true);
+            return true;
+        }
+        catch (InvalidOperationException mistake)
+        {
+            logger.Unprotected(mistake.Message);
+            return false;
+        }
+    }
+
+    /// <param name="endpoints">The endpoints.</param>
+    /// <param name="checksSettings">False if <c>UseLocking</c> and <c>UseIdempotency</c> do that.</param>
+    private void ThrowIfWrong(List<Endpoint> endpoints, bool checksSettings)
+    {
+        AttributeWithoutReader.Refuse(services, endpoints.SelectMany(missing.FindUnregistered).Concat(endpoints.SelectMany(FastEndpointClasses.FindUnread)));
+        if (checksSettings && services.GetService<EndpointCheck>() is { } locks)
+        {
+            if (!WaitsForClient)
+                MissingProvider.Require(services);
+            locks.ThrowIfWrong(endpoints);
+            services.GetService<IdempotentEndpoints>()?.Check(endpoints);
+
+            // A quorum has no store for answers, and needs none for [Locked].
+            var idempotent = endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null);
+            if (idempotent is not null && !WaitsForClient && services.GetService<IAnswerStore>() is null)
+                throw new InvalidOperationException($"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.Services.AddRedisLocking(…).");
+        }
+
+        var fenced = endpoints.Where(FencedEndpoints.Includes).Select(endpoint => services.GetRequiredService<FencedEndpoints>().FindMistake(endpoint));
+        ThrowIfAny(endpoints.SelectMany(FencedEndpoints.FindHandlerMistakes).Concat(fenced.OfType<string>()));
     }
 }

@@ -14,7 +14,7 @@ internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IEx
 
     public int Order => int.MaxValue;
 
-    public static void AddFilter(Endpoint endpoint) => endpoint.AddLastFilter(Filter);
+    public static void AddFilter(Endpoint endpoint) => endpoint.AddFilter(Filter);
 
     public static bool HasHappened(HttpContext context) => context.Items.Remove(Filter);
 

@@ -9,11 +9,12 @@ internal static class JsonBody
 {
     /// <exception cref="UnusableRequestException">The content type is not JSON in UTF-8, or the body is larger than the limit.</exception>
     public static ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken) =>
-        request.HasJsonContentType() && IsUtf8(request)
+        IsJsonInUtf8(request)
             ? BodyBytes.ReadAsync(request, maxBytes, cancellationToken)
             : throw new UnusableRequestException(StatusCodes.Status415UnsupportedMediaType, "The body must be JSON in UTF-8, with a content type that says so.");
 
-    private static bool IsUtf8(HttpRequest request) =>
+    private static bool IsJsonInUtf8(HttpRequest request) =>
         MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
+        && (request.HasJsonContentType() || type.MediaType.Equals("text/json", StringComparison.OrdinalIgnoreCase))
         && (type.Charset.Length == 0 || HeaderUtilities.RemoveQuotes(type.Charset).Equals(Encoding.UTF8.WebName, StringComparison.OrdinalIgnoreCase));
 }

@@ -1,24 +1,29 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
+using RedisLocking.Core.Attributes.Messages;
 using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>Reads the value of one placeholder from a request.</summary>
 /// <param name="placeholder">The placeholder.</param>
-/// <param name="binding">How the handler gets the value. Null if that is unknown.</param>
-internal abstract class RequestValue(LockPlaceholder placeholder, Binding? binding)
+/// <param name="ofHandler">How the handler gets the value.</param>
+internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue ofHandler)
 {
     private const string Sources = "route, query, header, claim, form and body; without a source, the route is searched first, then the query";
 
     public LockPlaceholder Placeholder => placeholder;
 
-    /// <summary>Whether two spellings of one value may take two locks. A modifier that changes text says that the value is text.</summary>
-    public bool HasUnknownType => binding is null && placeholder.Modifiers.All(static modifier => modifier is "hash");
+    /// <summary>Whether the value is compared with the one that the handler gets.</summary>
+    public virtual bool IsChecked => ofHandler.Bound.Length > 0;
 
-    public bool IsNotInModel => binding == Binding.NotInModel;
+    /// <summary>Whether two spellings of one value may take two locks. A modifier that changes text says that the value is text.</summary>
+    public bool HasUnknownType => !IsChecked && ofHandler.Binding is null && placeholder.Modifiers.All(static modifier => modifier is "hash");
+
+    public bool IsNotInModel => ofHandler.Binding == Binding.NotInModel;
 
     /// <summary>Whether the handler would prefer a field of a form to the source of the placeholder.</summary>
     public virtual bool MayComeFromForm => false;
@@ -32,6 +37,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, Binding? bindi
         var isInRoute = route is null || route.GetParameter(path) is not null || route.RequiredValues.ContainsKey(path);
         return placeholder.Source switch
         {
+            null when bindings.LockedClass is { } request => new FromProperty(placeholder, request),
             null when isInRoute => In("route", "query"),
             null => In("query"),
             "route" when !isInRoute => throw Mistake($"but the route '{route?.RawText}' has no parameter of that name"),
@@ -50,16 +56,37 @@ internal abstract class RequestValue(LockPlaceholder placeholder, Binding? bindi
 
     public abstract PlaceholderValue Read(HttpContext context, RequestBody body);
 
-    private string TextOf(SentText sent) => string.IsNullOrWhiteSpace(sent.Text) ? sent.Text : binding?.TextOf(sent) ?? sent.Text;
+    /// <summary>The text of the value that the handler gets. Null if it gets none, or if that cannot be seen.</summary>
+    /// <param name="arguments">The arguments of the handler.</param>
+    /// <param name="isSent">Whether <see cref="Read"/> has found a value.</param>
+    public virtual string? ReadBound(BoundArguments arguments, bool isSent)
+    {
+        var hasParameter = false;
+        foreach (var input in ofHandler.Bound)
+        {
+            // Beside a parameter of the handler that runs, the property of a model is another value.
+            if (!input.IsAmong(arguments) || (hasParameter && !input.IsParameter))
+                continue;
+            if (input.TextIn(arguments, isSent) is { } text)
+                return text;
+            hasParameter = input.IsParameter;
+        }
+
+        return null;
+    }
+
+    private string TextOf(SentText sent) => string.IsNullOrWhiteSpace(sent.Text) ? sent.Text : ofHandler.Binding?.TextOf(sent) ?? sent.Text;
 
     // If there are several values, it depends on the handler's binding which one it uses. None of them can name the lock.
     private string Single(StringValues values) =>
         values.Count <= 1 ? values.ToString() : throw new LockTemplateValueException(placeholder, "occurs more than once");
 
     /// <summary>If the handler finds its value in another place than the placeholder names, the locks of both values are taken.</summary>
-    private sealed class FromKeys(LockPlaceholder placeholder, ValuePlace[] named, BoundValue bound, bool isMvc) : RequestValue(placeholder, bound.Binding)
+    private sealed class FromKeys(LockPlaceholder placeholder, ValuePlace[] named, HandlerValue bound, bool isMvc) : RequestValue(placeholder, bound)
     {
-        public override bool MayComeFromForm { get; } = Array.Exists(bound.Places, static place => place.Source is "form");
+        private readonly ValuePlace[] _ofBinder = bound.Places;
+
+        public override bool MayComeFromForm => Array.Exists(_ofBinder, static place => place.Source is "form");
 
         public override PlaceholderValue Read(HttpContext context, RequestBody body)
         {
@@ -67,9 +94,9 @@ internal abstract class RequestValue(LockPlaceholder placeholder, Binding? bindi
 
             // A checkbox that is set also sends the hidden field beside it.
             var sent = isMvc && values is ["true", "false"] ? "true" : Single(values);
-            var (preferred, ofHandler) = First(bound.Places, context.Request, body.Form);
+            var (preferred, found) = First(_ofBinder, context.Request, body.Form);
             var culture = isMvc ? (preferred ?? place)?.CultureInMvc(body.Form) : null;
-            var text = TextOf(new SentText(ofHandler is [{ } first, ..] ? first : sent, culture ?? CultureInfo.InvariantCulture));
+            var text = TextOf(new SentText(found is [{ } first, ..] ? first : sent, culture ?? CultureInfo.InvariantCulture));
             return (preferred ?? place) is null ? default : new PlaceholderValue(string.IsNullOrWhiteSpace(text) ? sent : text, sent);
         }
 
@@ -85,7 +112,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, Binding? bindi
         }
     }
 
-    private sealed class FromClaim(LockPlaceholder placeholder) : RequestValue(placeholder, Binding.AsSent)
+    private sealed class FromClaim(LockPlaceholder placeholder) : RequestValue(placeholder, HandlerValue.Unknown with { Binding = Binding.AsSent })
     {
         // JWT handlers rename 'sub' by default.
         private readonly string? _renamed = placeholder.Path == "sub" ? ClaimTypes.NameIdentifier : null;
@@ -101,10 +128,23 @@ internal abstract class RequestValue(LockPlaceholder placeholder, Binding? bindi
             new([.. user.FindAll(type).Select(claim => claim.Value)]);
     }
 
-    private sealed class FromBody(LockPlaceholder placeholder, Binding? binding, JsonValue value) : RequestValue(placeholder, binding)
+    private sealed class FromBody(LockPlaceholder placeholder, HandlerValue bound, JsonValue value) : RequestValue(placeholder, bound)
     {
         public override PlaceholderValue Read(HttpContext context, RequestBody body) =>
             body.Json is { } json && value.Read(json.Span) is { } sent ? new PlaceholderValue(TextOf(sent), sent.Text) : default;
+    }
+
+    /// <summary>A property of a locked request class. As in a message, it has no value before the object exists.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "FastEndpoints binds the same properties.")]
+    private sealed class FromProperty(LockPlaceholder placeholder, Type request) : RequestValue(placeholder, HandlerValue.Unknown)
+    {
+        private readonly PlaceholderPath _path = new(request, placeholder);
+
+        public override bool IsChecked => true;
+
+        public override PlaceholderValue Read(HttpContext context, RequestBody body) => default;
+
+        public override string? ReadBound(BoundArguments arguments, bool isSent) => arguments.Owner is { } bound ? _path.Read(bound).Text : null;
     }
 }
 

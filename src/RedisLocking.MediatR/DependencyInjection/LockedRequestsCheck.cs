@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RedisLocking.Core.Attributes.Messages;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Diagnostics;
 using RedisLocking.Pipeline;
@@ -17,6 +18,8 @@ namespace RedisLocking.DependencyInjection;
 /// </summary>
 internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServiceConfiguration? configuration) : IHostedService
 {
+    private ILogger? Logger => services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category);
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
         var registered = services.GetService<IServiceProviderIsService>();
@@ -28,6 +31,8 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
             .ToList();
         if (registered is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))
             Warn([.. types.Where(type => RegisteredRequest.HasPostProcessor(type, registered.IsService)).Select(type => type.Name)]);
+        foreach (var wrapper in mistakes.Count == 0 ? types.Where(type => RegisteredRequest.WrapsNoRequest(type, IsRegistered)) : [])
+            Logger?.WrapsNoMessage(wrapper.Name);
         return mistakes.Count switch
         {
             0 => Task.CompletedTask,
@@ -60,6 +65,6 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
     private void Warn(string[] requests)
     {
         if (requests.Length > 0)
-            services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category).PostProcessorsRunWithoutLock(string.Join(", ", requests));
+            Logger?.PostProcessorsRunWithoutLock(string.Join(", ", requests));
     }
 }

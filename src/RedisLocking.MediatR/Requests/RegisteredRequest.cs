@@ -16,6 +16,10 @@ internal static class RegisteredRequest
     public static InvalidOperationException? FindMistake(Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<Type, IFencedWork> checkFenced) =>
         IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? Check(type, policies, checkFenced) : null;
 
+    /// <inheritdoc cref="LockedMessage.WrapsNoMessage"/>
+    public static bool WrapsNoRequest(Type type, Func<Type, bool> isRegistered) =>
+        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) && LockedMessage.WrapsNoMessage(type);
+
     public static LockedMessageException FencedStream(Type type) =>
         new(type, "it is [Fenced], but the reader of a stream would get items before the commit; let a request return a list");
 

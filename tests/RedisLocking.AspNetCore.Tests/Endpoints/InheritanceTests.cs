@@ -37,6 +37,10 @@ public sealed class InheritanceTests
     public Task A_convention_still_switches_on() =>
         CheckAsync<OffAgain>(isOn: true, app => app.MapControllers().RequireLock("work").RequireIdempotency());
 
+    [Fact]
+    public Task The_settings_of_nested_groups_are_not_taken_for_those_of_the_controller() => CheckAsync<OnAgain>(
+        isOn: true, app => app.MapGroup("").RequireLock("outer").RequireIdempotency().MapGroup("").DisableLocking().DisableIdempotency().MapControllers());
+
     private static async Task CheckAsync<TController>(bool isOn, Action<WebApplication>? map = null)
     {
         await using var app = await TestApp.StartBareAsync(

@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
@@ -43,6 +44,30 @@ public sealed class KeyTemplateTests
         await using var app = await StartAsync(new IdempotentAttribute { Key = key, RequireKey = false });
 
         (await RunAsync(app, ""), await RunAsync(app, "")).ShouldBe((1, 2));
+    }
+
+    [Theory]
+    [InlineData("{body:request_id}", new[] { 24, 29 })]
+    [InlineData("{header:x-request-id}", new[] { 29 })]
+    [InlineData("{header:x-requestid}", new int[0])]
+    public async Task An_optional_key_that_no_request_has_is_reported(string key, int[] warnings)
+    {
+        await using var app = await StartAsync(new IdempotentAttribute { Key = key, RequireKey = false });
+
+        await RunAsync(app, "a");
+        await RunAsync(app, "");
+
+        app.Logs.Ours(LogLevel.Warning).Select(line => line.Id).ShouldBe(warnings);
+    }
+
+    [Fact]
+    public async Task A_key_may_have_braces_as_in_the_header()
+    {
+        await using var app = await StartAsync(new IdempotentAttribute { Key = "{header:x-requestid}" });
+
+        int[] answers = [await RunAsync(app, "{a}"), await RunAsync(app, "a"), await RunAsync(app, "{a}")];
+
+        answers.ShouldBe([1, 2, 1]);
     }
 
     [Theory]

@@ -69,6 +69,24 @@ public sealed class LeaseEndTests
         app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("was lost before the request ended");
     }
 
+    [Theory]
+    [InlineData(LockMode.Read)]
+    [InlineData(LockMode.Write)]
+    public async Task The_injected_lease_can_change_its_mode_and_the_new_lease_is_released(LockMode mode)
+    {
+        await using var locks = new InMemoryLockProvider();
+        await using var app = await TestApp.StartAsync(
+            app => app.MapGet("/", async (ILockLease lease) => (await (mode is LockMode.Read ? lease.UpgradeAsync(TimeSpan.Zero) : lease.DowngradeAsync())).Name.Value)
+                .RequireLock("a", new LockPolicy { Mode = mode }),
+            services: services => services.AddSingleton<ILockProvider>(locks));
+
+        (await app.Http.GetStringAsync("")).ShouldBe("a");
+
+        await using var next = await locks.WriteLock("a").TryAcquireAsync();
+        next.ShouldNotBeNull();
+        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+    }
+
     [Fact]
     public async Task A_release_that_fails_is_logged_and_the_request_is_answered_all_the_same()
     {

@@ -50,6 +50,20 @@ public sealed class LossTests : IAsyncDisposable
         await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new Pay(1)));
     }
 
+    [Theory]
+    [InlineData(WhenLost.Signal)]
+    [InlineData(WhenLost.Abort)]
+    public async Task The_lease_of_an_upgrade_is_released_with_the_request(WhenLost whenLost)
+    {
+        _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { Mode = LockMode.Read, WhenLost = whenLost });
+        _app.Handle<Pay, string>(async (_, stop) => (await _app.Accessor.Lease!.UpgradeAsync(TimeSpan.Zero, stop)).Name.Value);
+
+        (await _app.Sender.Send(new Pay(1))).ShouldBe("order:1");
+
+        await using var next = await _app.Locks.WriteLock("order:1").TryAcquireAsync();
+        next.ShouldNotBeNull();
+    }
+
     [Fact]
     public async Task A_handler_that_its_caller_stops_is_cancelled_and_not_lost()
     {

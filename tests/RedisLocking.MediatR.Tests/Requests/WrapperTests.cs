@@ -1,4 +1,6 @@
 using MediatR;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using RedisLocking.MediatR.Tests.Transactions;
 
 namespace RedisLocking.MediatR.Tests.Requests;
@@ -82,10 +84,29 @@ public sealed class WrapperTests : IAsyncDisposable
         failure.Message.ShouldContain("names, settings and [Fenced] belong on that message");
     }
 
+    [Fact]
+    public async Task A_wrapper_around_what_is_never_a_request_is_an_error_in_the_log()
+    {
+        List<string> log = [];
+        _app.Services.AddSingleton<ILoggerFactory>(new ListedLogs(log));
+        _app.Handle<Batch, string>(_ => "").Handle<Numbered, string>(_ => "");
+
+        await _app.StartAsync();
+
+        log.Where(line => line.StartsWith("RedisLocking.MediatR Error 3: ", StringComparison.Ordinal)).Select(line => line.Split(' ')[4])
+            .ShouldBe([nameof(Batch), nameof(Numbered)], ignoreOrder: true);
+    }
+
     private static Identified<IRequest<string>> Wrap(IRequest<string> command) => new(command);
 
     [Locked(Inner = nameof(Command))]
     private sealed record Identified<T>(T Command) : IRequest<string>;
+
+    [Locked(Inner = nameof(Commands))]
+    private sealed record Batch(Plain[] Commands) : IRequest<string>;
+
+    [Locked(Inner = nameof(Id))]
+    private sealed record Numbered(Guid? Id) : IRequest<string>;
 
     private sealed record Unlocked : IRequest<string>;
 

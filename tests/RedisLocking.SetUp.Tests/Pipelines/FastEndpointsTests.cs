@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using FastEndpoints;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,19 +13,7 @@ public sealed class FastEndpointsTests
     [Fact]
     public async Task An_endpoint_and_its_command_run_under_their_locks_and_duplicates_are_refused()
     {
-        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0"]);
-        builder.Logging.ClearProviders();
-        var services = builder.Services.AddInMemoryLocking().AddEndpointLocking().AddProblemDetails();
-        services.AddFastEndpoints(options => (options.DisableAutoDiscovery, options.Assemblies) = (true, [typeof(Pay).Assembly]));
-        #region pipelines-commands-add
-        services.AddCommandMiddleware(c => c.Register(typeof(LockMiddleware<,>)));
-        #endregion
-        await using var app = builder.Build();
-        app.UseExceptionHandler();
-        #region pipelines-fastendpoints
-        app.UseFastEndpoints(c => c.Endpoints.Configurator = ep => ep.Options(b => b.WithLockAttributesOf(ep.EndpointType)));
-        #endregion
-        await app.StartAsync();
+        await using var app = await StartAsync();
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
         var locks = app.Services.GetRequiredService<ILockProvider>();
 
@@ -33,6 +22,58 @@ public sealed class FastEndpointsTests
         (await (await http.PostAsync("pay/1", null)).Content.ReadAsStringAsync()).ShouldBe("card:1 order:1");
         (await http.PostAsync("pay/2", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
         (await http.PostAsync("pay/3", null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+    }
+
+    [Fact]
+    public async Task The_lock_of_a_request_class_is_taken_after_binding()
+    {
+        await using var app = await StartAsync();
+        using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
+        await using var other = await app.Services.GetRequiredService<ILockProvider>().Mutex("cart:2").AcquireAsync(TimeSpan.Zero);
+
+        (await (await http.PostAsJsonAsync("checkout", new Cart(1))).Content.ReadAsStringAsync()).ShouldBe("cart:1");
+        (await http.PostAsJsonAsync("checkout?id=02", new Cart(1))).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await (await http.PostAsJsonAsync("checkout?id=x", new Cart(1))).Content.ReadAsStringAsync()).ShouldContain("\"errors\"");
+    }
+
+    [Theory]
+    [InlineData("once", null, 400, 200)]
+    [InlineData("once", "blocked", 403, 200)]
+    [InlineData("once", "unknown", 404, 404)]
+    [InlineData("at-most-once", null, 400, 200)]
+    [InlineData("at-most-once", "blocked", 403, 200)]
+    public async Task Only_a_refusal_of_the_handler_is_the_answer_to_a_key(string policy, string? tenant, int first, int corrected)
+    {
+        await using var app = await StartAsync();
+        using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()), DefaultRequestHeaders = { { "Idempotency-Key", "k" } } };
+
+        (await SendAsync(tenant), await SendAsync("north")).ShouldBe((first, corrected));
+
+        async Task<int> SendAsync(string? header)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, policy) { Content = JsonContent.Create(new { }) };
+            request.Headers.Add(header is null ? "X-Other" : "X-Tenant", header);
+            return (int)(await http.SendAsync(request)).StatusCode;
+        }
+    }
+
+    private static async Task<WebApplication> StartAsync()
+    {
+        var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0"]);
+        builder.Logging.ClearProviders();
+        var services = builder.Services.AddInMemoryLocking().AddProblemDetails()
+            .AddEndpointLocking(idempotency: options => options.AddPolicy("at-most-once", new IdempotencyPolicy { AtMostOnce = true }));
+        services.AddFastEndpoints(options => (options.DisableAutoDiscovery, options.Assemblies) = (true, [typeof(Pay).Assembly]));
+        #region pipelines-commands-add
+        services.AddCommandMiddleware(c => c.Register(typeof(LockMiddleware<,>)));
+        #endregion
+        var app = builder.Build();
+        app.UseExceptionHandler();
+        #region pipelines-fastendpoints
+        app.UseFastEndpoints(c => c.Endpoints.Configurator = ep => ep.Options(b => b.WithLockAttributesOf(ep.EndpointType)));
+        #endregion
+        await app.StartAsync();
+        return app;
     }
 
     #region pipelines-commands
@@ -60,5 +101,49 @@ public sealed class FastEndpointsTests
     public sealed class ChargeHandler : ICommandHandler<Charge, string>
     {
         public Task<string> ExecuteAsync(Charge command, CancellationToken ct) => Task.FromResult(string.Join(' ', new LockLeaseAccessor().Leases.Select(lease => lease.Name)));
+    }
+
+    [Locked("cart:{Id}")]
+    public sealed record Cart(int Id);
+
+    public sealed class Checkout(ILockLeaseAccessor held) : Endpoint<Cart>
+    {
+        public override void Configure()
+        {
+            Post("/checkout");
+            AllowAnonymous();
+        }
+
+        public override Task HandleAsync(Cart req, CancellationToken ct) => Send.StringAsync(held.Lease!.Name.Value, cancellation: ct);
+    }
+
+    public sealed class Order
+    {
+        [FromHeader("X-Tenant")]
+        public string? Tenant { get; set; }
+    }
+
+    [Idempotent]
+    public sealed class Once() : OrderEndpoint("/once");
+
+    [Idempotent(Policy = "at-most-once")]
+    public sealed class AtMostOnce() : OrderEndpoint("/at-most-once");
+
+    public abstract class OrderEndpoint(string route) : Endpoint<Order>
+    {
+        public override void Configure()
+        {
+            Post(route);
+            AllowAnonymous();
+            PreProcessor<BlockTenant>();
+        }
+
+        public override Task HandleAsync(Order req, CancellationToken ct) => Send.StringAsync("", req.Tenant is "unknown" ? 404 : 200, cancellation: ct);
+    }
+
+    public sealed class BlockTenant : IPreProcessor<Order>
+    {
+        public Task PreProcessAsync(IPreProcessorContext<Order> context, CancellationToken ct) =>
+            context.Request?.Tenant is "blocked" ? context.HttpContext.Response.SendForbiddenAsync(ct) : Task.CompletedTask;
     }
 }

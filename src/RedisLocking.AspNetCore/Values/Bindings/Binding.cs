@@ -42,24 +42,27 @@ internal sealed class Binding
     /// <param name="type">The type that the handler gets, without <see cref="Nullable"/>.</param>
     /// <param name="parse">Does what the binder does. It may throw or return null. Null if that is unknown.</param>
     public static Binding? Of(Type type, Func<SentText, object?>? parse) =>
-        parse is not null && new Binding(parse, type) is ({ _isBuiltIn: true } or { _hasOwnText: true } or { _wrapped: not null }) and var usable ? usable : null;
+        new Binding(parse, type) is ({ _isBuiltIn: true } or { _hasOwnText: true, Parses: true } or { _wrapped: not null }) and var usable ? usable : null;
 
     /// <summary>A text that the binder refuses stays as it is.</summary>
-    public string TextOf(SentText sent)
+    public string TextOf(SentText sent) => TryParse(sent) is { } value ? TextOfBound(value) ?? sent.Text : sent.Text;
+
+    /// <summary>Returns null if the value has no text that stands for it alone.</summary>
+    public string? TextOfBound(object value)
     {
-        if (TryParse(sent) is not { } value)
-            return sent.Text;
         if (_isBuiltIn)
-            return ValueText.Of(value)!;
+            return ValueText.Of(value);
 
         // The ToString of an application's type may hide a part of the value, and two values must not get one lock.
-        if (_hasOwnText && ValueText.Of(value) is { } text && value.Equals(TryParse(sent with { Text = text, Culture = CultureInfo.InvariantCulture })))
+        if (_hasOwnText && ValueText.Of(value) is { } text && (IsTextOf(value, text, isJsonLiteral: false) || IsTextOf(value, text, isJsonLiteral: true)))
             return text;
-        return _wrapped?.GetValue(value) is { } inner ? ValueText.Of(inner)! : sent.Text;
+        return _wrapped?.GetValue(value) is { } inner ? ValueText.Of(inner) : null;
     }
 
     private static bool IsBuiltIn(Type type) =>
         type.IsEnum || type.IsPrimitive || type == typeof(string) || (type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable)));
+
+    private bool IsTextOf(object value, string text, bool isJsonLiteral) => value.Equals(TryParse(new SentText(text, CultureInfo.InvariantCulture, isJsonLiteral)));
 
     private object? TryParse(SentText sent)
     {

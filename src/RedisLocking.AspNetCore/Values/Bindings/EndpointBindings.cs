@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using RedisLocking.AspNetCore.Frameworks;
 using MinimalJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
 
 namespace RedisLocking.AspNetCore.Values;
@@ -18,38 +19,59 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 {
     private static readonly string[] SourcesOfMvc = ["form", "route", "query"];
 
-    private readonly HandlerInput[] _inputs = [.. HandlerInputs.Of(endpoint)];
+    private readonly HandlerInput[] _inputs =
+        [.. HandlerInputs.Of(endpoint, services).Select(input => endpoint.Metadata.GetMetadata<ShowsArguments>() is null ? input with { Read = null } : input)];
 
     /// <summary>The options of the endpoint's own binder.</summary>
-    public JsonSerializerOptions Json => IsMvc ? Options<JsonOptions>().JsonSerializerOptions : Options<MinimalJsonOptions>().SerializerOptions;
+    public JsonSerializerOptions Json => IsMvc
+        ? Options<JsonOptions>().JsonSerializerOptions
+        : (FastEndpoint.Of(endpoint) is null ? null : FastEndpoint.FindJsonOptions(services)) ?? Options<MinimalJsonOptions>().SerializerOptions;
+
+    /// <summary>The class whose properties the placeholders name. Null if they name values of the request.</summary>
+    /// <exception cref="FormatException">The object of that class cannot be seen.</exception>
+    public Type? LockedClass => endpoint.Metadata.GetMetadata<LockOfRequest>() is not { } own ? null
+        : endpoint.Metadata.GetMetadata<ShowsArguments>() is not null ? own.Request
+        : throw new FormatException($"The properties of {own.Request.Name} cannot be read here. Put [Locked] on the class of the endpoint.");
 
     /// <summary>Null for the target of a fallback or a dynamic route.</summary>
     public RoutePattern? Route { get; } = (endpoint as RouteEndpoint)?.RoutePattern;
 
     public bool IsMvc { get; } = endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null;
 
-    /// <summary>Returns null if the endpoint does not show the type of the value.</summary>
-    public Binding? FindInBody(string path) =>
-        Array.Find(_inputs, static input => input.Source is "body") is { } body
-            ? new JsonBindings(Json, IsMvc && !Options<MvcOptions>().InputFormatters.OfType<SystemTextJsonInputFormatter>().Any()).Find(body.Type, path)
-            : null;
+    public HandlerValue FindInBody(string path) =>
+        Array.Find(_inputs, static input => input is { Source: "body", HasOwnBinder: false }) is { } body
+            ? new JsonBindings(Json, IsMvc && !Options<MvcOptions>().InputFormatters.OfType<SystemTextJsonInputFormatter>().Any()).Find(body, path)
+            : HandlerValue.Unknown;
 
     /// <param name="key">The name of the value.</param>
     /// <param name="sources">Where the placeholder looks for it.</param>
-    public BoundValue Find(string key, params string[] sources)
+    public HandlerValue Find(string key, params string[] sources)
     {
         var matches = sources.SelectMany(source => _inputs.Select(input => input.Find(source, key))).OfType<(HandlerInput Input, string[] Keys)>().ToList();
+        BoundInput[] bound =
+        [
+            .. from match in matches
+               where match.Input.Read is not null
+               let binding = Binding.Of(TypeOf(match.Input), FindParser(TypeOf(match.Input)))
+               where binding is not null
+               orderby match.Keys.Length
+               select new BoundInput(match.Input, binding, match.Keys),
+        ];
+
+        matches.RemoveAll(static match => match.Input.HasOwnBinder);
         if (matches.Count == 0)
-            return new BoundValue(sources.Contains("route") ? FindByConstraint(key) : null, Places: []);
+            return new HandlerValue(sources.Contains("route") ? FindByConstraint(key) : null, Places: [], bound);
 
         // Beside a parameter of that name, the property of a model is another value. Only a parameter has a single key.
         if (matches.Exists(static match => match.Keys is [_]))
             matches.RemoveAll(static match => match.Keys is not [_]);
 
         // The handlers of a page may differ. Then one that parses the value decides.
-        var found = matches.ConvertAll(match => Bound(match.Input, match.Keys));
-        return found.Find(static one => one.Binding is { Parses: true }) ?? found[0];
+        var found = matches.ConvertAll(match => Guess(match.Input, match.Keys));
+        return (found.Find(static one => one.Binding is { Parses: true }) ?? found[0]) with { Bound = bound };
     }
+
+    private static Type TypeOf(HandlerInput input) => Nullable.GetUnderlyingType(input.Type) ?? input.Type;
 
     private static Type? TypeOf(string? constraint) => constraint?.Split('(')[0].ToUpperInvariant() switch
     {
@@ -63,19 +85,21 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         _ => null,
     };
 
-    private static Binding? OfText(Type type, Func<Type, Func<SentText, object?>?> findParser) =>
-        type == typeof(string) ? Binding.AsSent : Binding.Of(type, findParser(type));
+    private Func<SentText, object?>? FindParser(Type type) => IsMvc ? TextParsers.FindOfMvc(type) : TextParsers.Find(type);
 
-    private BoundValue Bound(HandlerInput input, string[] keys)
+    private static Binding? OfText(Type type, Func<SentText, object?>? parser) =>
+        type == typeof(string) ? Binding.AsSent : parser is null ? null : Binding.Of(type, parser);
+
+    private HandlerValue Guess(HandlerInput input, string[] keys)
     {
-        var type = Nullable.GetUnderlyingType(input.Type) ?? input.Type;
+        var binding = OfText(TypeOf(input), FindParser(TypeOf(input)));
         if (!IsMvc)
-            return new(OfText(type, TextParsers.Find), input.Source is "query" ? [new ValuePlace("query", keys[^1])] : []);
+            return new(binding, input.Source is "query" ? [new ValuePlace("query", keys[^1])] : [], Bound: []);
 
         var places = from key in input.Source is "header" ? [] : keys
                      from source in input.Source is { } only ? [only] : SourcesOfMvc
                      select new ValuePlace(source, key);
-        return new(HasOwnBinder(input.Type) ? null : OfText(type, TextParsers.FindOfMvc), [.. places]);
+        return new(HasOwnBinder(input.Type) ? null : binding, [.. places], Bound: []);
     }
 
     private bool HasOwnBinder(Type type)
@@ -94,7 +118,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     private Binding? FindByConstraint(string name) =>
         Route?.RequiredValues.ContainsKey(name) is true ? Binding.AsSent
         : Route?.GetParameter(name)?.ParameterPolicies.Select(static policy => TypeOf(policy.Content)).OfType<Type>().FirstOrDefault() is { } type
-            ? OfText(type, TextParsers.Find)
+            ? OfText(type, TextParsers.Find(type))
             : null;
 
     private T Options<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>()
@@ -102,6 +126,10 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 }
 
 /// <summary>The value that a handler gets for a placeholder.</summary>
-/// <param name="Binding">Null if its type is unknown.</param>
+/// <param name="Binding">Guesses it before binding. Null if its parser is unknown.</param>
 /// <param name="Places">Where the binder looks for it, in that order. Empty if that is where the placeholder looks.</param>
-internal sealed record BoundValue(Binding? Binding, ValuePlace[] Places);
+/// <param name="Bound">Where it is after binding, parameters first. Empty if it cannot be seen.</param>
+internal sealed record HandlerValue(Binding? Binding, ValuePlace[] Places, BoundInput[] Bound)
+{
+    public static readonly HandlerValue Unknown = new(Binding: null, Places: [], Bound: []);
+}

@@ -1,4 +1,6 @@
+using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Reflection;
 using System.Runtime.Serialization;
 using Microsoft.AspNetCore.Components;
@@ -13,8 +15,25 @@ namespace RedisLocking.AspNetCore.Values;
 /// <param name="Source">A source of placeholders, or <see cref="Other"/>. Null if the binder looks in the route, the query or the form.</param>
 internal sealed record HandlerInput(string Name, Type Type, string? Source)
 {
-    /// <summary>The source of services, and of what the application binds itself.</summary>
+    /// <summary>The source of services, and of what no placeholder can name.</summary>
     public const string Other = "other";
+
+    /// <summary>Returns its value after binding. Null if the framework does not show it.</summary>
+    public Func<BoundArguments, object?>? Read { get; init; }
+
+    /// <summary>Whether the application or another library binds it, so that only the result tells its value.</summary>
+    public bool HasOwnBinder { get; init; }
+
+    /// <summary>The handler of a page whose parameter it is.</summary>
+    public object? PageHandler { get; init; }
+
+    /// <summary>The input for a property of this one.</summary>
+    public HandlerInput Part(PropertyInfo property) =>
+        Then(property.PropertyType, owner => property.DeclaringType!.IsInstanceOfType(owner) ? property.GetValue(owner) : null) with { Name = property.Name };
+
+    /// <summary>The input for what is inside of this one.</summary>
+    public HandlerInput Then(Type type, Func<object, object?> step) =>
+        this with { Type = type, Read = Read is { } outer ? arguments => outer(arguments) is { } value ? step(value) : null : null };
 
     /// <summary>Applies the attributes that rename an input or choose its source.</summary>
     public HandlerInput With(IEnumerable<object> attributes) => attributes.Aggregate(this, static (input, attribute) => attribute switch
@@ -26,7 +45,8 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         IFromBodyMetadata => input.From("body", name: null),
         SupplyParameterFromQueryAttribute query => input.From("query", query.Name),
         SupplyParameterFromFormAttribute form => input.From("form", form.Name),
-        IFromServiceMetadata or IBinderTypeProviderMetadata { BinderType: not null } => input.From(Other, name: null),
+        IFromServiceMetadata => input.From(Other, name: null),
+        IBinderTypeProviderMetadata { BinderType: not null } => input.From(input.Source, (attribute as IModelNameProvider)?.Name) with { HasOwnBinder = true },
         IModelNameProvider named => input.From(input.Source, named.Name),
         DataMemberAttribute member => input.From(input.Source, member.Name),
         _ => input,
@@ -37,14 +57,16 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     public (HandlerInput Input, string[] Keys)? Find(string source, string key) =>
         Source is Other or "body" ? null
         : FindUnderOwnName(source, key) is { } named ? (named, key[Name.Length..] is ['.', .. var bare] ? [key, bare] : [key])
-        : FindPart(Type, source, key) is { } part ? (part, [$"{Name}.{key}", key])
+        : FindPart(source, key) is { } part ? (part, [$"{Name}.{key}", key])
         : null;
 
-    // A binder gives a single value to a list too.
-    private static Type ElementOf(Type type) =>
-        type.GetElementType() ?? (type.GenericTypeArguments is [var only] && type.IsAssignableTo(typeof(System.Collections.IEnumerable)) ? only : type);
+    private HandlerInput From(string? source, string? name) => this with { Name = name ?? Name, Source = source };
 
-    private HandlerInput From(string? source, string? name) => new(name ?? Name, Type, source);
+    // A binder gives a single value to a list too.
+    private HandlerInput Element(string index) =>
+        (Type.GetElementType() ?? (Type.GenericTypeArguments is [var only] && Type.IsAssignableTo(typeof(IEnumerable)) ? only : null)) is { } element
+            ? Then(element, list => ((IEnumerable)list).Cast<object?>().ElementAtOrDefault(int.TryParse(index, CultureInfo.InvariantCulture, out var at) ? at : 0))
+            : this;
 
     private HandlerInput? FindUnderOwnName(string source, string key)
     {
@@ -52,22 +74,24 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
             return null;
 
         var rest = key[Name.Length..];
-        rest = rest.StartsWith('[') ? rest[(rest.IndexOf(']') + 1)..] : rest;
+        var index = rest.StartsWith('[') ? rest[..(rest.IndexOf(']') + 1)] : "";
+        rest = rest[index.Length..];
         if (rest.Length == 0)
-            return (Source is null ? source is not "header" : Source == source) ? this with { Type = ElementOf(Type) } : null;
-        return rest.StartsWith('.') ? FindPart(ElementOf(Type), source, rest[1..]) : null;
+            return (Source is null ? source is not "header" : Source == source) ? Element(index.Trim('[', ']')) : null;
+        return rest.StartsWith('.') ? Element(index.Trim('[', ']')).FindPart(source, rest[1..]) : null;
     }
 
-    // The attributes of a positional record are on the parameters of its constructor.
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Binding.Trimmed)]
-    private HandlerInput? FindPart(Type model, string source, string key)
+    // What a binder of the application has made, such as the current user, may have an Id that is no value of the request.
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Binding.Trimmed)]
+    private HandlerInput? FindPart(string source, string key)
     {
-        if (model.Assembly == typeof(object).Assembly)
+        if (HasOwnBinder || Type.Assembly == typeof(object).Assembly)
             return null;
 
-        var parameters = model.GetConstructors().SelectMany(static one => one.GetParameters()).ToLookup(static one => one.Name, StringComparer.Ordinal);
-        return model.GetProperties(BindingFlags.Instance | BindingFlags.Public)
-            .Select(property => new HandlerInput(property.Name, property.PropertyType, Source)
+        // The attributes of a positional record are on the parameters of its constructor.
+        var parameters = Type.GetConstructors().SelectMany(static one => one.GetParameters()).ToLookup(static one => one.Name, StringComparer.Ordinal);
+        return Type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
+            .Select(property => Part(property)
                 .With(parameters[property.Name].SelectMany(static parameter => parameter.GetCustomAttributes(inherit: true)))
                 .With(property.GetCustomAttributes(inherit: true)))
             .Select(part => part.FindUnderOwnName(source, key))

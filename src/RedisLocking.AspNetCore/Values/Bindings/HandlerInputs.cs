@@ -5,28 +5,41 @@ using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.AspNetCore.Mvc.Infrastructure;
 using Microsoft.AspNetCore.Mvc.ModelBinding;
 using Microsoft.AspNetCore.Mvc.RazorPages;
+using RedisLocking.AspNetCore.Frameworks;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Lists what the binder of an endpoint fills: that of a controller, a Razor Page, a Blazor page or a minimal API.</summary>
+/// <summary>Lists what the binder of an endpoint fills: that of a controller, a Razor Page, a Blazor page, FastEndpoints or a minimal API.</summary>
 internal static class HandlerInputs
 {
-    public static IEnumerable<HandlerInput> Of(Endpoint endpoint) =>
+    public static IEnumerable<HandlerInput> Of(Endpoint endpoint, IServiceProvider services) =>
         endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action ? OfAction(action)
         : endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is { } page ? OfComponent(page.Type)
+        : FastEndpoint.Of(endpoint) is { } fast ? fast.Inputs(endpoint, FastEndpoint.FindJsonOptions(services)?.PropertyNamingPolicy)
         : OfMinimalApi(endpoint.Metadata);
 
     private static IEnumerable<HandlerInput> OfAction(ActionDescriptor action)
     {
-        var ofHandlers = (action as CompiledPageActionDescriptor)?.HandlerMethods.SelectMany(static handler => handler.Parameters) ?? [];
-        return from parameter in action.Parameters.Concat(action.BoundProperties).Concat(ofHandlers)
-               let binding = parameter.BindingInfo
-               select new HandlerInput(binding?.BinderModelName ?? parameter.Name, parameter.ParameterType, SourceOf(binding));
+        var ofHandlers = from handler in (action as CompiledPageActionDescriptor)?.HandlerMethods ?? []
+                         from parameter in handler.Parameters
+                         select OfMvc(parameter) with { PageHandler = handler };
+        return action.Parameters.Concat(action.BoundProperties).Select(OfMvc).Concat(ofHandlers);
     }
 
-    private static string? SourceOf(BindingInfo? binding) => binding?.BinderType is not null ? HandlerInput.Other : binding?.BindingSource?.Id switch
+    private static HandlerInput OfMvc(ParameterDescriptor parameter)
+    {
+        var (name, binding) = (parameter.Name, parameter.BindingInfo);
+        var input = new HandlerInput(name, parameter.ParameterType, SourceOf(binding)) { HasOwnBinder = binding?.BinderType is not null };
+        input = parameter is IPropertyInfoParameterDescriptor { PropertyInfo: var property }
+            ? (input with { Read = static arguments => arguments.Owner }).Part(property)
+            : input with { Read = arguments => arguments.ByName?.TryGetValue(name, out var value) is true ? value : null };
+        return input with { Name = binding?.BinderModelName ?? name };
+    }
+
+    private static string? SourceOf(BindingInfo? binding) => binding?.BindingSource?.Id switch
     {
         null or "ModelBinding" or "Custom" => null,
         "Path" => "route",
@@ -43,18 +56,30 @@ internal static class HandlerInputs
             new HandlerInput(property.Name, property.PropertyType, property.IsDefined(typeof(ParameterAttribute)) ? "route" : HandlerInput.Other)
                 .With(property.GetCustomAttributes(inherit: true)));
 
-    // Without an attribute, only a parameter with TryParse comes from the route or the query.
+    // Without an attribute, only a parameter with TryParse or BindAsync comes from the route or the query.
     private static IEnumerable<HandlerInput> OfMinimalApi(EndpointMetadataCollection metadata)
     {
+        var arguments = ArgumentsOf(metadata.GetMetadata<MethodInfo>()).ToList();
         foreach (var parameter in metadata.GetOrderedMetadata<IParameterBindingMetadata>())
         {
             var type = parameter.ParameterInfo.ParameterType;
-            var isText = !parameter.HasBindAsync && (parameter.HasTryParse || type == typeof(string) || type == typeof(string[]));
-            var input = new HandlerInput(parameter.Name, type, isText ? null : HandlerInput.Other);
+            var isText = parameter.HasBindAsync || parameter.HasTryParse || type == typeof(string) || type == typeof(string[]);
+            var input = new HandlerInput(parameter.Name, type, isText ? null : HandlerInput.Other)
+            {
+                Read = arguments.Find(one => one.Type == type && one.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))?.Read,
+                HasOwnBinder = parameter.HasBindAsync,
+            };
             yield return input.With(parameter.ParameterInfo.GetCustomAttributes(inherit: true));
         }
 
         if (metadata.GetMetadata<IAcceptsMetadata>()?.RequestType is { } body)
-            yield return new HandlerInput("", body, "body");
+            yield return new HandlerInput("", body, "body") { Read = arguments.Find(one => one.Type == body)?.Read };
     }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Binding.Trimmed)]
+    private static IEnumerable<HandlerInput> ArgumentsOf(MethodInfo? handler) =>
+        from parameter in handler?.GetParameters() ?? []
+        let whole = new HandlerInput(parameter.Name ?? "", parameter.ParameterType, Source: null) { Read = bound => bound.ByPosition?[parameter.Position] }
+        from argument in parameter.IsDefined(typeof(AsParametersAttribute)) ? parameter.ParameterType.GetProperties().Select(whole.Part) : [whole]
+        select argument;
 }

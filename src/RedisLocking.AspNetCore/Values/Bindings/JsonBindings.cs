@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -11,8 +12,7 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
     // Reading with options freezes them, which is the application's to do.
     private readonly JsonSerializerOptions _json = new(options);
 
-    /// <summary>Returns null if the type of the body does not show it.</summary>
-    public Binding? Find(Type body, string path)
+    public HandlerValue Find(HandlerInput body, string path)
     {
         try
         {
@@ -20,7 +20,7 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         }
         catch (Exception unknown) when (unknown is NotSupportedException or InvalidOperationException)
         {
-            return null;
+            return HandlerValue.Unknown;
         }
     }
 
@@ -39,35 +39,50 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         }
     }
 
-    private Binding? Find(Type type, string[] names, JsonPropertyInfo? owner)
+    private HandlerValue Find(HandlerInput input, string[] names, JsonPropertyInfo? owner)
     {
         if (names is not [var name, .. var rest])
-            return OfValue(type, owner);
+            return OfValue(input, owner);
 
-        var contract = _json.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
+        var contract = _json.GetTypeInfo(Nullable.GetUnderlyingType(input.Type) ?? input.Type);
         if (owner?.CustomConverter is not null || contract.Kind is JsonTypeInfoKind.None)
-            return null;
+            return HandlerValue.Unknown;
         if (contract is { Kind: JsonTypeInfoKind.Dictionary, ElementType: { } element })
-            return Find(element, rest, owner: null);
+            return Find(input.Then(element, entries => (entries as IDictionary)?[name]), rest, owner: null);
 
         var derived = contract.PolymorphismOptions?.DerivedTypes.Select(one => _json.GetTypeInfo(one.DerivedType)) ?? [];
         var properties = derived.Prepend(contract).SelectMany(static one => one.Properties).ToList();
         var comparison = _json.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-        return properties.Find(one => one.Name.Equals(name, comparison)) is { } property ? Find(property.PropertyType, rest, property)
-            : isOtherSerializer || properties.Exists(static one => one.IsExtensionData) ? null
-            : Binding.NotInModel;
+        var named = properties.FindAll(one => one.Name.Equals(name, comparison));
+        return named is [var property, ..] ? Find(input.Then(property.PropertyType, model => ValueIn(model, named)), rest, property)
+            : isOtherSerializer || properties.Exists(static one => one.IsExtensionData) ? HandlerValue.Unknown
+            : HandlerValue.Unknown with { Binding = Binding.NotInModel };
+
+        // Several derived types may declare a property of that name.
+        static object? ValueIn(object model, List<JsonPropertyInfo> named)
+        {
+            foreach (var property in named)
+            {
+                if (property.DeclaringType.IsInstanceOfType(model))
+                    return property.Get?.Invoke(model);
+            }
+
+            return null;
+        }
     }
 
-    private Binding? OfValue(Type declared, JsonPropertyInfo? property)
+    private HandlerValue OfValue(HandlerInput input, JsonPropertyInfo? property)
     {
-        var type = Nullable.GetUnderlyingType(declared) ?? declared;
+        var type = Nullable.GetUnderlyingType(input.Type) ?? input.Type;
         var json = property?.CustomConverter is null ? _json : new JsonSerializerOptions(_json);
         if (property?.CustomConverter is { } converter)
             json.Converters.Insert(0, converter);
 
-        var (contract, lenient) = (json.GetTypeInfo(declared), TextParsers.Find(type));
-        return type == typeof(string) && contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly ? Binding.AsSent
-            : isOtherSerializer ? Binding.Of(type, IsSameEverywhere(type) ? lenient : null)
-            : Binding.Of(type, sent => Parse(sent, contract, lenient));
+        var (contract, lenient) = (json.GetTypeInfo(input.Type), TextParsers.Find(type));
+        var binding = type == typeof(string) && contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly
+            ? Binding.AsSent
+            : Binding.Of(type, isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient));
+        var isGuessed = binding == Binding.AsSent || !isOtherSerializer || IsSameEverywhere(type);
+        return new HandlerValue(isGuessed ? binding : null, Places: [], binding is null || input.Read is null ? [] : [new BoundInput(input, binding, keys: [])]);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using RedisLocking.Core.Attributes.Policies;
@@ -74,6 +75,14 @@ internal sealed record LockedMessage
             throw new LockedMessageException(type, mistake.Message.TrimEnd('.'), mistake);
         }
     }
+
+    /// <summary>Whether <see cref="LockedAttribute.Inner"/> of the type names a collection or a single value, which can never be a locked message.</summary>
+    public static bool WrapsNoMessage(Type type) =>
+        type.GetCustomAttribute<LockedAttribute>(inherit: true)?.Inner is { } inner
+        && PlaceholderPath.Property(type, type, inner, nameof(LockedAttribute.Inner)).PropertyType is var declared
+        && (Nullable.GetUnderlyingType(declared) ?? declared) is var wrapped
+        && !wrapped.HasLock()
+        && (wrapped.IsPrimitive || wrapped.IsAssignableTo(typeof(IFormattable)) || wrapped.IsAssignableTo(typeof(IEnumerable)));
 
     /// <summary>These settings for a wrapper. The transaction still belongs to the message inside of it.</summary>
     public LockedMessage TakenBy(Type wrapper) => this with { Type = wrapper, Fenced = null, IsForInner = true };

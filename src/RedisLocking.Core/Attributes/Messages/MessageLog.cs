@@ -7,4 +7,9 @@ internal static partial class MessageLog
 {
     [LoggerMessage(1, LogLevel.Warning, "Request {Request} runs without its lock, as its policy says, because it is unknown whether it is free")]
     public static partial void ProceedsWithoutLock(this ILogger logger, Exception unavailable, string request);
+
+    [LoggerMessage(3, LogLevel.Error,
+        "Request {Request} takes no lock, because Inner of its [Locked] names a collection or a single value. "
+        + "Name the property that has one locked request, or replace Inner with a template")]
+    public static partial void WrapsNoMessage(this ILogger logger, string request);
 }

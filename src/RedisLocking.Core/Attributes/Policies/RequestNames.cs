@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Attributes.Policies;
@@ -16,13 +17,16 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
     /// <summary>The names in the order of their templates, and then the former ones. Two may be equal.</summary>
     public IReadOnlyList<LockName> All => _all;
 
+    /// <summary>The names without the former ones.</summary>
+    public IEnumerable<LockName> Current => _all.Take(_current);
+
     /// <summary>The first placeholder without a value. Its template has added no name.</summary>
     public LockPlaceholder? Missing { get; private set; }
 
     /// <summary>Whether such a value was not even sent empty, as a browser does for each text field of its form.</summary>
     public bool IsAnyAbsent { get; private set; }
 
-    /// <summary>Whether releases before 0.4 took another name in place of this one.</summary>
+    /// <summary>Whether an earlier release took another name, or none, in place of this one.</summary>
     public bool IsRespelled(LockName name) => _respelled?.Contains(name) is true;
 
     /// <summary>The lease that the handler gets. It lacks the former names, because upgrades and comparisons need the lease of one lock.</summary>
@@ -32,8 +36,16 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
         if (_respelled is null || all.Parts.Count < 2)
             return all;
 
-        ILockLease[] current = [.. all.Parts.Where(part => _all.IndexOf(part.Name) < _current)];
+        ILockLease[] current = [.. all.Singles().Where(part => _all.IndexOf(part.Name) < _current).OrderBy(part => _all.IndexOf(part.Name))];
         return current is [var only] ? only : new JointLease(current);
+    }
+
+    /// <summary>Makes former names of those that the request took before it knew its values.</summary>
+    public void Succeed(RequestNames guessed)
+    {
+        _respelled = [.. Current.Where(name => !guessed.Current.Contains(name) || guessed.IsRespelled(name))];
+        _all.RemoveRange(_current, _all.Count - _current);
+        _all.AddRange(guessed.All);
     }
 
     public void Add(LockName name) => _all.Insert(_current++, name);

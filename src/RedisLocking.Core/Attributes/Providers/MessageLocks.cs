@@ -50,7 +50,12 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         ArgumentNullException.ThrowIfNull(work);
         var type = message.GetType();
         if (!_byType.TryGetValue(type, out var ofType))
+        {
             ofType = _byType.GetOrAdd(type, MessageTypeLocks.Find(type, locks, policies, _logger));
+            if (LockedMessage.WrapsNoMessage(type))
+                _logger?.WrapsNoMessage(type.Name);
+        }
+
         if (scope is null && ofType is { IsFenced: true })
             throw new LockedMessageException(type, "it is [Fenced], which needs the scoped services of its handler; call RunAsync(message, services, work) from a scoped behavior or filter");
         return ofType is null ? work(cancellationToken) : ofType.RunAsync(message, scope, work, onConflict: null, cancellationToken);

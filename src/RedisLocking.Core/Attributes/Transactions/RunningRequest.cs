@@ -5,6 +5,7 @@ using System.Transactions;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
@@ -28,9 +29,9 @@ internal sealed class RunningRequest(string name, ILogger? logger)
     public RunningRequest? Around => Running(_around);
 
     /// <summary>Null if the request has no lock of its own.</summary>
-    public ILockLease? Lease { get; init; }
+    public ILockLease? Lease { get; set; }
 
-    public RequestNames? Names { get; init; }
+    public RequestNames? Names { get; set; }
 
     public LockPolicy? Policy { get; init; }
 
@@ -58,6 +59,14 @@ internal sealed class RunningRequest(string name, ILogger? logger)
             Transactions?.NoteStart(this);
     }
 
+    /// <summary>Adds a lease that the request has taken before its handler. An endpoint may do that after its start.</summary>
+    public void Add(ILockLease lease)
+    {
+        Lease = Lease is null ? lease : new JointLease([Lease, lease]);
+        if (_hasStarted && !IsFenced)
+            Transactions?.NoteStart(this);
+    }
+
     /// <summary>Calls the action when the handler has ended, before its lock is released.</summary>
     public void AtEnd(Action action) => ImmutableInterlocked.Update(ref _atEnd, static (actions, added) => actions.Add(added), action);
 
@@ -72,23 +81,25 @@ internal sealed class RunningRequest(string name, ILogger? logger)
     }
 
     /// <summary>Call it when the handler has ended. Returns the lease to release, which only gives it back if a transaction keeps the lock.</summary>
+    /// <remarks>After an upgrade or a downgrade, that is the new lease.</remarks>
     public ILockLease? End()
     {
         _hasEnded = true;
         foreach (var action in Interlocked.Exchange(ref _atEnd, []))
             action();
 
-        if (Lease is null || IsFenced || Lease.IsShared())
-            return Lease;
+        var lease = Lease?.Latest();
+        if (lease is null || IsFenced || lease.IsShared())
+            return lease;
         if (Transactions is not null && (_kept is { HasEnded: false } ? _kept : Transactions.Kept) is { } kept)
         {
             Transactions.Note(kept);
-            return kept.TakeOver(Lease, Policy!);
+            return kept.TakeOver(lease, Policy!);
         }
 
         if (AmbientAtStart is not null && AmbientAtStart == ApplicationTransactions.Ambient)
             ReportOpen("the transaction of a TransactionScope");
-        return Lease;
+        return lease;
     }
 
     /// <summary>Logs a warning about the code of the request, unless an earlier request of its endpoint or type has.</summary>

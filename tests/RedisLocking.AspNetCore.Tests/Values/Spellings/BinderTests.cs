@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.Formatters;
 using Microsoft.AspNetCore.Mvc.ModelBinding;
@@ -67,23 +69,38 @@ public sealed class BinderTests
     }
 
     [Fact]
-    public async Task The_start_warns_of_a_binder_of_the_application()
+    public async Task So_does_a_binder_of_the_application()
     {
-        await using var app = await StartAsync<decimal>(mvc => mvc.AddMvcOptions(options => options.ModelBinderProviders.Insert(0, new OwnBinder())));
+        await using var app = await StartAsync<decimal>(mvc => mvc.AddMvcOptions(options => options.ModelBinderProviders.Insert(0, new CentsBinder())));
 
-        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("{form:value} of controller/Form");
+        await app.Http.PostAsync("controller/form", new FormUrlEncodedContent([new("value", "150")]));
+
+        app.Locks.Granted.ShouldBe(["v:150", "v:1.5"]);
+        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task And_of_another_serializer_unless_all_read_the_type_alike()
+    public async Task And_another_serializer()
     {
-        await using var ofDays = await StartAsync<DayOfWeek>(WithoutSerializer);
-        await using var ofIds = await StartAsync<Guid>(WithoutSerializer);
+        await using var app = await StartAsync<DayOfWeek>(mvc => mvc.AddMvcOptions(options =>
+        {
+            options.InputFormatters.RemoveType<SystemTextJsonInputFormatter>();
+            options.InputFormatters.Add(new AlwaysSunday());
+        }));
 
-        ofDays.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain(": {body:value} of controller/Body. ");
-        ofIds.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+        await app.Http.PostJsonAsync("controller/body", """{"value":"sun"}""");
 
-        static void WithoutSerializer(IMvcBuilder mvc) => mvc.AddMvcOptions(options => options.InputFormatters.RemoveType<SystemTextJsonInputFormatter>());
+        app.Locks.Granted.ShouldBe(["v:sun", "v:Sunday"]);
+        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task The_start_warns_of_a_value_that_the_handler_reads_itself()
+    {
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/{id}", [Locked("{id}", "{query:mail|lower}")] (HttpRequest request) => { }));
+
+        app.Logs.Ours(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain(": {id} of /{id}. Let the handler take the value as a parameter");
+        app.Logs.Ours(LogLevel.Information).ShouldContain(line => line.Id == 28 && line.Text.Contains(": {query:mail|lower} of /{id}. "));
     }
 
     [Fact]
@@ -125,10 +142,22 @@ public sealed class BinderTests
         public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) => writer.WriteStringValue(value);
     }
 
-    private sealed class OwnBinder : IModelBinderProvider, IModelBinder
+    private sealed class CentsBinder : IModelBinderProvider, IModelBinder
     {
         public IModelBinder? GetBinder(ModelBinderProviderContext context) => context.Metadata.ModelType == typeof(decimal) ? this : null;
 
-        public Task BindModelAsync(ModelBindingContext bindingContext) => Task.CompletedTask;
+        public Task BindModelAsync(ModelBindingContext bindingContext)
+        {
+            var cents = bindingContext.ValueProvider.GetValue(bindingContext.ModelName).FirstValue!;
+            bindingContext.Result = ModelBindingResult.Success(decimal.Parse(cents, CultureInfo.InvariantCulture) / 100);
+            return Task.CompletedTask;
+        }
+    }
+
+    private sealed class AlwaysSunday : IInputFormatter
+    {
+        public bool CanRead(InputFormatterContext context) => true;
+
+        public Task<InputFormatterResult> ReadAsync(InputFormatterContext context) => InputFormatterResult.SuccessAsync(new Holder<DayOfWeek>(DayOfWeek.Sunday));
     }
 }

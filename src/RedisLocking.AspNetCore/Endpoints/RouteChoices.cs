@@ -1,0 +1,86 @@
+using System.Reflection;
+using Microsoft.AspNetCore.Components.Endpoints;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Controllers;
+using Microsoft.AspNetCore.Mvc.RazorPages;
+using Microsoft.AspNetCore.Routing;
+using RedisLocking.AspNetCore.Frameworks;
+
+namespace RedisLocking.AspNetCore.Endpoints;
+
+/// <summary>Compares the calls of <c>ForRoute</c> with the finished application.</summary>
+internal sealed class RouteChoices(IServiceProvider services)
+{
+    private const int MostListed = 50;
+
+    private readonly List<ChosenRoutes> _ofGroups = [];
+    private ILookup<object?, ChosenRoutes>? _byHandler;
+
+    /// <summary>A group may have no endpoint that could show the choice.</summary>
+    public void AddOfGroup(ChosenRoutes chosen) => _ofGroups.Add(chosen);
+
+    /// <summary>Notes the chosen handlers, before the first request.</summary>
+    public void Learn(IEnumerable<Endpoint> endpoints) =>
+        _byHandler = endpoints.SelectMany(ChoicesOf, static (endpoint, chosen) => (Handler: PageOrActionOf(endpoint), chosen))
+            .Where(static pair => pair.Handler is not null).ToLookup(static pair => pair.Handler, static pair => pair.chosen);
+
+    /// <summary>
+    /// Applies the conventions that have missed the endpoint. Blazor runs them before it adds the prefix of its group, and the target of a
+    /// fallback or of a dynamic route has no route to compare.
+    /// </summary>
+    public Endpoint Complete(Endpoint endpoint) =>
+        (endpoint is RouteEndpoint ? ChoicesOf(endpoint) : _byHandler?[PageOrActionOf(endpoint)] ?? [])
+        .Aggregate(endpoint, (completed, chosen) => chosen.Complete(completed, services));
+
+    /// <summary>Finds routes that match nothing, and pages or actions that another route reaches without the conventions.</summary>
+    public IEnumerable<string> FindMistakes(List<Endpoint> endpoints) =>
+        endpoints.SelectMany(static endpoint => endpoint.Metadata.GetOrderedMetadata<ChosenRoutes>()).Union(_ofGroups)
+            .SelectMany(chosen => FindMistakes(chosen, [.. endpoints.OfType<RouteEndpoint>().Where(endpoint => endpoint.Metadata.Contains(chosen))]))
+            .Concat(FindOtherRoutes(endpoints, PageOrActionOf));
+
+    /// <summary>The same for other handlers. One method may serve different things, so this does not stop the start.</summary>
+    public static IEnumerable<string> FindSharedMethods(List<Endpoint> endpoints) => FindOtherRoutes(
+        endpoints, static endpoint => PageOrActionOf(endpoint) is null ? FastEndpoint.Of(endpoint)?.Class ?? (object?)endpoint.Metadata.GetMetadata<MethodInfo>() : null);
+
+    private static IEnumerable<ChosenRoutes> ChoicesOf(Endpoint endpoint) => endpoint.Metadata.GetOrderedMetadata<ChosenRoutes>().Where(chosen => chosen.Names(endpoint));
+
+    private static object? PageOrActionOf(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<PageActionDescriptor>()?.RelativePath
+        ?? endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type
+        ?? (object?)(endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { } action ? (action.ControllerTypeInfo, action.MethodInfo) : null);
+
+    private static IEnumerable<string> FindMistakes(ChosenRoutes chosen, List<RouteEndpoint> ofBuilder)
+    {
+        var known = ofBuilder.Select(static endpoint => ChosenRoutes.TextOf(endpoint.RoutePattern)).Distinct(StringComparer.OrdinalIgnoreCase).ToList();
+        foreach (var route in chosen.Routes.Except(known, StringComparer.OrdinalIgnoreCase))
+        {
+            var likely = known.OrderByDescending(one => one.EndsWith(route[route.LastIndexOf('/')..], StringComparison.OrdinalIgnoreCase)).Take(MostListed);
+            yield return $"ForRoute(\"{route}\") matches no endpoint. Write the whole route, with the prefix of its group. "
+                + $"Its builder has: {string.Join(", ", likely.DefaultIfEmpty("no endpoint"))}.";
+        }
+
+        var handlers = ofBuilder.Where(chosen.Names).Select(PageOrActionOf).OfType<object>().ToHashSet();
+        foreach (var other in ofBuilder.Where(endpoint => PageOrActionOf(endpoint) is { } handler && handlers.Contains(handler) && !ChoicesOf(endpoint).Any()))
+            yield return $"ForRoute chooses '{other.DisplayName}', but not its other route. Pass \"{ChosenRoutes.TextOf(other.RoutePattern)}\" to ForRoute too.";
+    }
+
+    // The routes of one builder that no call has chosen are reported above.
+    private static IEnumerable<string> FindOtherRoutes(List<Endpoint> endpoints, Func<Endpoint, object?> handlerOf) => (
+        from endpoint in endpoints.OfType<RouteEndpoint>()
+        where endpoint.Metadata.GetMetadata<ISuppressMatchingMetadata>() is not { SuppressMatching: true }
+        group endpoint by handlerOf(endpoint) into routes
+        where routes.Key is not null
+        from chosen in routes.Where(ChosenRoutes.Include)
+        from other in routes
+        where ChoicesOf(other).Any() || PageOrActionOf(other) is null || !ChoicesOf(chosen).Any(other.Metadata.Contains)
+        from lacking in ChosenRoutes.AddedTo(chosen).Select(added => Lacking(added, other.Metadata)).OfType<string>()
+        select $"ForRoute protects '{chosen.DisplayName}', but the route \"{ChosenRoutes.TextOf(other.RoutePattern)}\" reaches the same handler without that. "
+            + $"Choose that route with ForRoute on the builder that maps it, and call {lacking}.").Distinct(StringComparer.Ordinal);
+
+    private static string? Lacking(object added, EndpointMetadataCollection other) => added switch
+    {
+        LockedAttribute when !other.Any(static one => one is LockedAttribute or DisableLockingAttribute) => "RequireLock or DisableLocking",
+        IdempotentAttribute when !other.Any(static one => one is IdempotentAttribute or DisableIdempotencyAttribute) => "RequireIdempotency or DisableIdempotency",
+        _ => null,
+    };
+}

@@ -1,0 +1,135 @@
+using Microsoft.AspNetCore.Http;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Leases;
+using RedisLocking.AspNetCore.Rejections;
+using RedisLocking.AspNetCore.Values;
+using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
+
+namespace RedisLocking.AspNetCore.Requests;
+
+/// <summary>
+/// The locks of one request. It takes those of the values that it has sent, so that middleware and binders run under them. Those are a guess.
+/// If the handler gets other values, the request also takes their locks before the handler runs.
+/// </summary>
+internal sealed class LockedRequest : LockLeaseFeature
+{
+    private readonly HttpContext _context;
+    private readonly RequestValues _values;
+    private readonly RequestAcquirer _acquirer;
+    private readonly TimeProvider _time;
+    private TimeSpan _wait;
+    private Stack<AbortOnLoss>? _aborts;
+
+    /// <exception cref="UnusableRequestException">The request names no lock, and no binder could change that.</exception>
+    /// <exception cref="LockTemplateValueException">The same, because of one value.</exception>
+    public LockedRequest(HttpContext context, EndpointLock endpointLock, RequestValues values, RequestAcquirer acquirer, RunningRequest running, TimeProvider time)
+        : base(endpointLock.Locked)
+    {
+        (_context, _values, _acquirer, _time, _wait) = (context, values, acquirer, time, endpointLock.Policy.Wait);
+        (Lock, Running, MayGetLease) = (endpointLock, running, endpointLock.Names.IsChecked);
+        running.Names = endpointLock.Names.DependsOnBinder(values) ? null : endpointLock.Names.Name(values);
+    }
+
+    public EndpointLock Lock { get; }
+
+    /// <summary>It has all leases of the request, also those that the handler does not get.</summary>
+    public RunningRequest Running { get; }
+
+    /// <summary>The single leases, for <see cref="ILockLeaseAccessor"/>. Empty if there is only one.</summary>
+    public IReadOnlyList<ILockLease> Parts { get; private set; } = [];
+
+    /// <summary>Null until the binder has found the values that seemed to be missing.</summary>
+    public RequestNames? Names => Running.Names;
+
+    /// <summary>Whether the request is refused unless the binder finds a value.</summary>
+    public bool NeedsBinder => Names is null && MayGetLease;
+
+    /// <summary>Whether <see cref="CheckAsync"/> can still take a lock.</summary>
+    public bool MayGetLease { get; private set; }
+
+    public bool IsRefused { get; private set; }
+
+    public static LockedRequest? Of(HttpContext? context) => context?.Features.Get<ILockLeaseFeature>() as LockedRequest;
+
+    /// <summary>Call it between the binder and the handler. Returns null if the handler may run.</summary>
+    public static ValueTask<Refusal?> CheckAsync(HttpContext context, BoundArguments arguments) =>
+        Of(context) is { MayGetLease: true } request && (request.Lock.Names.Correct(request._values, arguments) || request.NeedsBinder)
+            ? request.CorrectAsync()
+            : default;
+
+    /// <summary>Takes the locks of the values as they were sent. Returns null if the request may go on.</summary>
+    public ValueTask<Refusal?> AcquireAsync() => Names is { All: [_, ..] names } ? TakeAsync(names, _wait) : default;
+
+    /// <summary>Call it when the endpoint has returned.</summary>
+    public async ValueTask StopAbortsAsync()
+    {
+        while (_aborts?.TryPop(out var abort) is true)
+            await abort.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async ValueTask<Refusal?> CorrectAsync()
+    {
+        RequestNames names;
+        try
+        {
+            names = Lock.Names.Name(_values);
+        }
+        catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
+        {
+            return Refuse(_acquirer.Invalid(Lock, unusable));
+        }
+
+        var guessed = Names ?? new RequestNames(Lock.Policy.WhenValueIsMissing);
+        LockName[] missing = [.. names.Current.Except(guessed.All)];
+        names.Succeed(guessed);
+
+        // All requests wait for locks in the order of their names. One that waited against that order could deadlock.
+        var isInOrder = missing.All(name => guessed.All.All(held => NameOrder.Compare(held.Value, name.Value) < 0));
+        return await TakeAsync(missing, isInOrder ? _wait : TimeSpan.Zero, names).ConfigureAwait(false);
+    }
+
+    private async ValueTask<Refusal?> TakeAsync(IReadOnlyList<LockName> missing, TimeSpan wait, RequestNames? corrected = null)
+    {
+        if (missing.Count > 0)
+        {
+            var askedAt = _time.GetTimestamp();
+            var (lease, refusal) = await _acquirer.AcquireAsync(_context, Lock, missing, wait).ConfigureAwait(false);
+            if (lease is null)
+                return Refuse(refusal);
+
+            if (_wait > TimeSpan.Zero)
+                _wait -= TimeSpan.FromTicks(Math.Min(_wait.Ticks, _time.GetElapsedTime(askedAt).Ticks));
+            await HoldAsync(lease, isLate: corrected is not null).ConfigureAwait(false);
+        }
+
+        Running.Names = corrected ?? Names;
+        if (Running.Lease is { } all)
+            (Lease, Parts) = (Names!.ForHandler(all), corrected is null || all.Parts.Count == 0 ? all.Parts : all.Singles());
+        return null;
+    }
+
+    private Task HoldAsync(ILockLease lease, bool isLate)
+    {
+        if (Lock.Policy.WhenLost == WhenLost.Abort)
+            (_aborts ??= []).Push(new AbortOnLoss(_context, lease));
+        Running.Add(lease);
+
+        // The transaction of a fenced endpoint begins before the binder.
+        return isLate && Running.IsFenced && TransactionFlow.Open is { } transaction
+            ? transaction.DependOnAsync(lease, Lock.Policy.CanGuard(), _context.RequestAborted)
+            : Task.CompletedTask;
+    }
+
+    // Without a refusal, the store is down and the policy is to proceed.
+    private Refusal? Refuse(Refusal? refusal)
+    {
+        (MayGetLease, IsRefused) = (false, refusal is not null);
+        if (IsRefused)
+            PendingAnswer.Of(_context)?.Discard();
+        return refusal;
+    }
+}

@@ -1,0 +1,61 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Diagnostics;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Rejections;
+
+namespace RedisLocking.AspNetCore.Requests;
+
+/// <summary>Takes locks for a request, or gives the answer that refuses it. It counts and logs the result.</summary>
+internal sealed class RequestAcquirer(LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger)
+{
+    private static readonly Refusal HungUp = new(static (context, _) => Task.FromResult(context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest));
+
+    /// <summary>Returns neither a lease nor a refusal if the policy is to proceed without the store.</summary>
+    public async ValueTask<(ILockLease? Lease, Refusal? Refusal)> AcquireAsync(
+        HttpContext context, EndpointLock endpointLock, IReadOnlyList<LockName> names, TimeSpan wait)
+    {
+        var (tags, policy) = (endpointLock.Tags, endpointLock.Policy);
+        var askedAt = metrics.Now();
+        try
+        {
+            var lease = (await endpointLock.TryAcquireAsync(names, wait, context.RequestAborted).ConfigureAwait(false)).Lease;
+            metrics.Asked(tags, lease is null ? RequestResults.Conflict : RequestResults.Granted, askedAt);
+            return (lease, lease is null ? Conflict(endpointLock) : null);
+        }
+        catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed && !failure.IsOtherKind)
+        {
+            metrics.Asked(tags, RequestResults.Proceeded, askedAt);
+            logger.Proceeds(tags.Route, tags.Policy, failure);
+            return default;
+        }
+        catch (LockUnavailableException failure)
+        {
+            metrics.Asked(tags, RequestResults.Unavailable, askedAt);
+            logger.RefusedUnavailable(tags.Route, failure);
+            return (null, Unavailable(policy));
+        }
+        catch (OperationCanceledException) when (context.HasClientHungUp())
+        {
+            metrics.Asked(tags, RequestResults.Cancelled, askedAt);
+            logger.GivenUp(tags.Route);
+            return (null, HungUp);
+        }
+    }
+
+    public Refusal Invalid(EndpointLock endpointLock, UnusableRequest unusable)
+    {
+        metrics.Count(endpointLock.Tags, RequestResults.Invalid);
+        logger.RefusedInvalid(endpointLock.Tags.Route, unusable.StatusCode, unusable.Why);
+        return new Refusal((context, _) => rejections.InvalidAsync(context, unusable));
+    }
+
+    private Refusal Unavailable(LockPolicy policy) => new((context, _) => rejections.UnavailableAsync(context, policy.RetryAfter));
+
+    private Refusal Conflict(EndpointLock endpointLock)
+    {
+        logger.Refused(endpointLock.Tags.Route);
+        return new Refusal((context, page) => rejections.ConflictAsync(
+            context, endpointLock.Policy.RetryAfter, page is not null && endpointLock.Locked.ShowConflictInForm ? refusal => RefusedForms.ShowAsync(refusal, page) : null));
+    }
+}

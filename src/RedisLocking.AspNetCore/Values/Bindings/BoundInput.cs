@@ -1,0 +1,47 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+
+namespace RedisLocking.AspNetCore.Values;
+
+/// <summary>Reads the value of a placeholder from the bound arguments.</summary>
+/// <param name="input">The parameter or property that gets the value.</param>
+/// <param name="binding">Gives the text of its values.</param>
+/// <param name="keys">Its keys in a form, the route or the query. Empty for a part of a JSON body.</param>
+internal sealed class BoundInput(HandlerInput input, Binding binding, string[] keys)
+{
+    private readonly object? _default = DefaultOf(input.Type);
+
+    /// <summary>Whether it is a value by itself, and not a part of a model.</summary>
+    public bool IsParameter => keys is [_];
+
+    public bool IsAmong(BoundArguments arguments) => input.PageHandler is null || input.PageHandler == arguments.PageHandler;
+
+    /// <summary>Returns null if the handler gets no value.</summary>
+    /// <param name="arguments">The arguments.</param>
+    /// <param name="isSent">Whether the request has a value where the placeholder looks.</param>
+    public string? TextIn(BoundArguments arguments, bool isSent)
+    {
+        // A binder leaves a 0 where it has found nothing. Otherwise all requests without a value would share one lock.
+        if (TryRead(arguments) is not { } value || (value.Equals(_default) && !(WasFound(arguments) ?? isSent)))
+            return null;
+        return binding.TextOfBound(value) is var text && string.IsNullOrWhiteSpace(text) ? null : text;
+    }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A value type needs no constructor.")]
+    private static object? DefaultOf(Type type) => type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
+
+    private bool? WasFound(BoundArguments arguments) =>
+        keys is [] || arguments.ModelState is not { } found ? null : keys.Any(key => found[key] is { AttemptedValue: [_, ..], Errors: [] });
+
+    private object? TryRead(BoundArguments arguments)
+    {
+        try
+        {
+            return input.Read!(arguments);
+        }
+        catch (Exception incomplete) when (incomplete is not OutOfMemoryException)
+        {
+            return null; // A getter of the application may throw for a model that is not validated yet.
+        }
+    }
+}

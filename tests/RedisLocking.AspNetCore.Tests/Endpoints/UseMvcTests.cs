@@ -1,0 +1,101 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+using RedisLocking.AspNetCore.Tests.Transactions;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Endpoints;
+
+/// <summary>Actions that <c>UseMvc</c> reaches have no endpoints.</summary>
+[Tier.Unit]
+public sealed class UseMvcTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_action_takes_its_lock_and_keeps_its_links(bool withMiddleware)
+    {
+        await using var app = await StartAsync<ShopController>(withMiddleware: withMiddleware);
+        await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
+
+        await (await app.Http.PostAsync("shop/pay/07", null)).ProblemAsync(HttpStatusCode.Conflict);
+        (await app.Http.PostAsync("shop/pay/8", null).TextAsync()).ShouldBe("order:8 /shop/Order");
+        app.Logs.Ours(LogLevel.Information).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_action_has_one_transaction_and_is_replayed(bool isMapped)
+    {
+        await using var app = await StartAsync<ShopController>(isMapped ? app => app.MapDefaultControllerRoute() : null);
+
+        (await app.Http.PostAsync("shop/order", ["k"])).IsReplay().ShouldBeFalse();
+        (await app.Http.PostAsync("shop/order", ["k"])).IsReplay().ShouldBeTrue();
+
+        app.Database().Steps.ShouldBe("begin, guard order, write, keep, commit");
+    }
+
+    [Fact]
+    public async Task An_exception_rolls_back_and_reaches_the_middleware_of_the_application()
+    {
+        await using var app = await StartAsync<ShopController>(app =>
+        {
+            app.UseExceptionHandler(errors => errors.Run(context => context.Response.WriteAsync("own error")));
+            app.UseMvcWithDefaultRoute();
+        });
+        app.Database().FailOnce("write", new FormatException());
+
+        using var failed = await app.Http.PostAsync("shop/order", ["k"]);
+
+        (await failed.Content.ReadAsStringAsync(), app.Database().Steps).ShouldBe(("own error", "begin, guard order, write, rollback"));
+        (await app.Http.PostAsync("shop/order", ["k"]).StatusAsync()).ShouldBe(200);
+    }
+
+    [Fact]
+    public async Task A_convention_decides_for_an_action_that_is_mapped()
+    {
+        await using var app = await StartAsync<ShopController>(app => app.MapDefaultControllerRoute().RequireLock("other"));
+
+        await app.Http.PostAsync("shop/pay/7", null).TextAsync();
+
+        app.Locks.Granted.ShouldBe(["other"]);
+    }
+
+    [Fact]
+    public async Task A_mistake_is_an_error_at_the_start_and_its_action_does_not_run()
+    {
+        await using var app = await StartAsync<WrongController>();
+
+        app.Logs.Ours(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("WrongController.Pay");
+        (await app.Http.PostAsync("wrong/pay", null).StatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("wrong/show", null).TextAsync()).ShouldBe("shown");
+    }
+
+    private static Task<TestApp> StartAsync<TController>(Action<WebApplication>? map = null, bool withMiddleware = false) => FencedApp.StartAsync(
+        map ?? (app => app.UseMvcWithDefaultRoute()),
+        services => OneController.Add<TController>(services).AddMvcOptions(options => options.EnableEndpointRouting = false),
+        withMiddleware);
+
+    public sealed class ShopController : ControllerBase
+    {
+        [Locked("order:{id}")]
+        public string Pay(int id, [FromServices] ILockLease lease) => $"{lease.Name} {Url.Action(nameof(Order))}";
+
+        [Locked("order"), Idempotent, Fenced]
+        public Task Order() => HttpContext.RequestServices.GetRequiredService<RecordedDatabase>().StepAsync("write");
+    }
+
+    public sealed class WrongController : ControllerBase
+    {
+        [Locked("order", Policy = "unknown")]
+        public IActionResult Pay() => Ok();
+
+        public IActionResult Show() => Content("shown");
+    }
+}

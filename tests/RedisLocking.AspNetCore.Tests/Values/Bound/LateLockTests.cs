@@ -1,0 +1,155 @@
+using System.Net;
+using System.Text;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Filters;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Tests.Hosting;
+using RedisLocking.AspNetCore.Tests.Idempotency;
+using RedisLocking.AspNetCore.Tests.Pages;
+using RedisLocking.AspNetCore.Tests.Transactions;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.AspNetCore.Tests.Values;
+
+/// <summary>A lock that a request takes after binding serves it like any other.</summary>
+[Tier.Unit]
+public sealed class LateLockTests
+{
+    private const string Ann = """{"name":"Ann"}""";
+
+    [Theory]
+    [InlineData("utf-8", "Ann", "ann")]
+    [InlineData("utf-16", "ann")]
+    public async Task The_handler_gets_its_lease_and_it_lasts_until_the_middleware_has_ended(string charset, params string[] granted)
+    {
+        string? afterHandler = null;
+        await using var app = await TestApp.StartAsync(app =>
+        {
+            app.Use(async (context, next) =>
+            {
+                await next(context);
+                afterHandler = new LockLeaseAccessor().Find("ann")?.Name.Value;
+            });
+            app.MapPost("/", [Locked("{body:name}")] (LowerCase user, ILockLease lease, ILockLeaseAccessor held, HttpContext context) =>
+                $"{lease.Name} {held.Lease!.Name} {context.Features.Get<ILockLeaseFeature>()!.Lease!.Name}");
+        });
+
+        var answer = await app.Http.PostAsync("", new StringContent(Ann, Encoding.GetEncoding(charset), "application/json")).TextAsync();
+
+        (answer, afterHandler, app.Locks.Released).ShouldBe(("ann ann ann", "ann", granted.Length));
+        app.Locks.Granted.ShouldBe(granted);
+    }
+
+    [Theory]
+    [InlineData("1", "2", 60)]
+    [InlineData("2", "1", 0)]
+    public async Task A_request_waits_only_in_the_order_of_the_names(string sent, string bound, int seconds)
+    {
+        await using var app = await StartEditAsync(new LockedAttribute("{id}") { WaitMilliseconds = 60_000 });
+
+        await app.Http.PostAsync($"movie?id={sent}", new FormUrlEncodedContent([new("Movie.Id", bound)])).TextAsync();
+
+        app.Locks.Granted.ShouldBe([sent, bound]);
+        Math.Ceiling(app.Locks.Asked.Last().Wait.TotalMinutes).ShouldBe(seconds / 60);
+    }
+
+    [Fact]
+    public async Task A_model_whose_id_was_not_sent_names_no_lock()
+    {
+        await using var app = await StartEditAsync(new LockedAttribute("{id}"));
+
+        await app.Http.PostAsync("movie?id=1", new FormUrlEncodedContent([new("Movie.Title", "Up")])).TextAsync();
+        await app.Http.PostAsync("movie?id=2", new FormUrlEncodedContent([new("Movie.Id", "0")])).TextAsync();
+
+        app.Locks.Granted.ShouldBe(["1", "2", "0"]);
+    }
+
+    [Fact]
+    public async Task A_page_shows_its_conflict_in_the_form()
+    {
+        await using var app = await StartEditAsync(new LockedAttribute("{id}") { ShowConflictInForm = true });
+        await using var held = await app.Locks.Mutex("2").AcquireAsync(TimeSpan.Zero);
+        app.Http.DefaultRequestHeaders.Add("Accept", "text/html");
+
+        using var response = await app.Http.PostAsync("movie?id=1", new FormUrlEncodedContent([new("Movie.Id", "2")]));
+
+        (response.StatusCode, (await response.Content.ReadAsStringAsync()).Trim()).ShouldBe((HttpStatusCode.Conflict, "not saved, 1 errors"));
+        (await app.Locks.IsHeldAsync("1")).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task A_value_that_a_filter_changes_is_locked_too()
+    {
+        await using var app = await TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<TrimmingController>(services));
+
+        (await app.Http.PostAsync("trim?name=+ann", null).TextAsync()).ShouldBe("ann");
+
+        app.Locks.Granted.ShouldBe([" ann", "ann"]);
+    }
+
+    [Fact]
+    public async Task It_guards_the_fenced_transaction()
+    {
+        await using var app = await FencedApp.StartAsync(app =>
+            app.MapPost("/", [Locked("{body:name}"), Fenced] (LowerCase user, RecordedDatabase database) => FencedApp.CreateAsync(database)));
+
+        await app.Http.PostJsonAsync("", Ann).TextAsync();
+
+        app.Database().Steps.ShouldBe("begin, guard Ann, guard ann, write, commit");
+    }
+
+    [Fact]
+    public async Task Its_loss_aborts_the_request()
+    {
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/", async (LowerCase user, HttpContext context, ILockProvider locks) =>
+        {
+            ((DirectedLocks)locks).Lose("ann");
+            await context.RequestAborted.CancelledAsync();
+        }).RequireLock("{body:name}", new LockPolicy { WhenLost = WhenLost.Abort }), onKestrel: true);
+
+        await Should.ThrowAsync<HttpRequestException>(() => app.Http.PostJsonAsync("", Ann).WithPatience());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Its_conflict_is_not_the_answer_to_a_key(bool atMostOnce)
+    {
+        await using var app = await IdempotentApp.StartAsync(app =>
+            app.MapPost("/", [Locked("{body:name}")] (LowerCase user) => "ran").RequireIdempotency(new IdempotencyPolicy { AtMostOnce = atMostOnce }));
+
+        await using (await app.Locks.Mutex("ann").AcquireAsync(TimeSpan.Zero))
+            (await app.Http.PostAsync("", ["k"], Ann).StatusAsync()).ShouldBe(409);
+
+        (await app.Http.PostAsync("", ["k"], Ann).TextAsync()).ShouldBe("ran");
+        (await app.Http.PostAsync("", ["k"], Ann)).IsReplay().ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task A_message_that_locks_the_same_value_runs_under_it()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app => app.MapPost("/", [Locked("{body:name}")] (LowerCase user, IMessageLocks locks) => locks.RunAsync(new Register(user.Name!), _ => Task.FromResult("ran"))),
+            services => services.AddEndpointLocking().AddInMemoryLocking());
+
+        (await app.Http.PostJsonAsync("", Ann).TextAsync()).ShouldBe("ran");
+        app.Logs.Ours(LogLevel.Warning).ShouldBeEmpty();
+    }
+
+    private static Task<TestApp> StartEditAsync(LockedAttribute locked) =>
+        TestApp.StartAsync(app => app.MapRazorPages().RequireLock(locked), services: OnlyPages.Add("/Movie"));
+
+    [Locked("{Name}")]
+    public sealed record Register(string Name);
+
+    public sealed class TrimmingController(ILockLease lease) : Controller
+    {
+        [HttpPost("trim"), Locked("{query:name}")]
+        public string Trim(string name) => lease.Name.Value == name ? name : "another lease";
+
+        public override void OnActionExecuting(ActionExecutingContext context) => context.ActionArguments["name"] = ((string)context.ActionArguments["name"]!).Trim();
+    }
+}

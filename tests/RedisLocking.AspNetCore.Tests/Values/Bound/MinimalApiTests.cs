@@ -1,0 +1,131 @@
+using System.Net;
+using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Matching;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Tests.Hosting;
+
+namespace RedisLocking.AspNetCore.Tests.Values;
+
+/// <summary>The filter that shows us the arguments of a minimal API changes nothing else.</summary>
+[Tier.Unit]
+public sealed class MinimalApiTests
+{
+    private static readonly Dictionary<string, Delegate> Handlers = new()
+    {
+        ["text"] = (int id) => "text",
+        ["nothing"] = (int id) => { },
+        ["later"] = async (int id) => await Task.Yield(),
+        ["number"] = (int id) => id,
+        ["result"] = (int id) => TypedResults.Created("/1", new Dog("Rex")),
+        ["derived"] = (int id) => new Dog("Rex"),
+        ["awaited"] = (int id) => Task.FromResult(new Dog("Rex")),
+        ["base"] = Animal (int id) => new Dog("Rex"),
+        ["object"] = object (int id) => new Dog("Rex"),
+        ["null"] = Dog? (int id) => null,
+        ["list"] = IEnumerable<Animal> (int id) => new List<Dog> { new("Rex") },
+        ["stream"] = (int id) => AsyncEnumerable.Repeat(new Dog("Rex"), 2),
+    };
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Each_kind_of_result_is_written_as_without_a_lock(bool hasOwnFilter)
+    {
+        await using var app = await TestApp.StartAsync(app =>
+        {
+            var all = hasOwnFilter ? app.MapGroup("").AddEndpointFilter((context, next) => next(context)) : app.MapGroup("");
+            foreach (var (name, handler) in Handlers)
+            {
+                all.MapPost($"plain/{name}/{{id}}", handler);
+                all.MapPost($"locked/{name}/{{id}}", handler).RequireLock("{id}");
+            }
+        });
+
+        foreach (var name in Handlers.Keys)
+            (await AnswerAsync(app, $"locked/{name}/1")).ShouldBe(await AnswerAsync(app, $"plain/{name}/1"), name);
+        app.Logs.Ours(LogLevel.Information).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_handler_runs_although_the_status_is_an_error_already()
+    {
+        await using var app = await TestApp.StartAsync(app =>
+        {
+            app.Use((context, next) => next(context.Response.StatusCode == StatusCodes.Status200OK ? NotFound(context) : context));
+            app.MapPost("/", [Locked("{id}")] (string? id) => "ran");
+        });
+
+        (await AnswerAsync(app, "?id=1")).Body.ShouldBe("ran");
+        (await AnswerAsync(app, "")).Status.ShouldBe(HttpStatusCode.BadRequest);
+
+        static HttpContext NotFound(HttpContext context)
+        {
+            context.Response.StatusCode = StatusCodes.Status404NotFound;
+            return context;
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_request_that_the_binder_refuses_too_is_told_what_the_lock_needs(bool throws)
+    {
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("/", [Locked("{id}")] (int id) => "ran"),
+            services: services => services.Configure<RouteHandlerOptions>(options => options.ThrowOnBadRequest = throws));
+
+        (await (await app.Http.PostAsync("", null)).ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldBe("The value of {id} is missing or empty.");
+    }
+
+    [Fact]
+    public async Task Endpoints_that_look_alike_keep_their_own_handlers()
+    {
+        await using var app = await TestApp.StartAsync(app =>
+        {
+            foreach (var host in new[] { "a.example", "b.example" })
+                app.MapPost("/{id}", [Locked("{id}")] (int id) => host).RequireHost(host);
+        });
+
+        (await AnswerAsync(app, "http://b.example/1")).Body.ShouldBe("b.example");
+        app.Logs.Ours(LogLevel.Information).ShouldHaveSingleItem().Id.ShouldBe(28);
+    }
+
+    [Fact]
+    public async Task So_does_an_endpoint_that_another_policy_of_routing_has_replaced()
+    {
+        await using var app = await TestApp.StartAsync(
+            app => app.MapPost("/{id}", [Locked("{id}")] (int id) => "ran"), services: services => services.AddSingleton<MatcherPolicy, Replacing>());
+
+        (await AnswerAsync(app, "1")).Body.ShouldBe("replaced");
+    }
+
+    private static async Task<(HttpStatusCode Status, string? Type, string Body)> AnswerAsync(TestApp app, string path)
+    {
+        using var response = await app.Http.PostAsync(path, null);
+        return (response.StatusCode, response.Content.Headers.ContentType?.ToString(), await response.Content.ReadAsStringAsync());
+    }
+
+    [JsonDerivedType(typeof(Dog), "dog")]
+    public abstract record Animal;
+
+    public sealed record Dog(string Name) : Animal;
+
+    private sealed class Replacing : MatcherPolicy, IEndpointSelectorPolicy
+    {
+        public override int Order => 0;
+
+        public bool AppliesToEndpoints(IReadOnlyList<Endpoint> endpoints) => true;
+
+        public Task ApplyAsync(HttpContext httpContext, CandidateSet candidates)
+        {
+            var own = (RouteEndpoint)candidates[0].Endpoint;
+            var other = new RouteEndpoint(context => context.Response.WriteAsync("replaced"), own.RoutePattern, own.Order, own.Metadata, own.DisplayName);
+            candidates.ReplaceEndpoint(0, other, candidates[0].Values);
+            return Task.CompletedTask;
+        }
+    }
+}
