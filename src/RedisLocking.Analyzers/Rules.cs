@@ -82,6 +82,13 @@ internal static class Rules
         DiagnosticSeverity.Warning,
         "Without the registration, the application does not start, refuses the request, or runs it unprotected.");
 
+    public static readonly DiagnosticDescriptor OtherSpelling = Make(
+        "RL0011",
+        "A value that a template spells differently",
+        "{0} spells this {1} differently, so it does not take the same lock; write {2} in the string of LockName.Format",
+        DiagnosticSeverity.Warning,
+        "A lock that is taken by hand and the lock of an attribute exclude each other only if their names are equal.");
+
     private static DiagnosticDescriptor Make(string id, string title, string message, DiagnosticSeverity severity, string description, bool isEnabled = true) =>
         new(id, title, message, "RedisLocking", severity, isEnabled, description, $"{Page}#{id.ToLowerInvariant()}");
 }

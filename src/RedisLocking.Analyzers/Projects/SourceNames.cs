@@ -27,6 +27,9 @@ internal sealed class SourceNames(Compilation compilation)
     /// <summary>The symbols that the node can mean. There are none if the code has an error.</summary>
     public IReadOnlyList<ISymbol> Bind(SyntaxNode node) => _meanings.GetOrAdd(node, BindCore);
 
+    /// <summary>The value of a constant string, or null for any other node.</summary>
+    public string? TextOf(SyntaxNode node) => ModelOf(node).GetConstantValue(node).Value as string;
+
     /// <summary>The name with its qualifier: <c>orders.Pay</c> for <c>Pay</c>.</summary>
     public static ExpressionSyntax Qualified(SimpleNameSyntax name) => name.Parent switch
     {
@@ -53,9 +56,11 @@ internal sealed class SourceNames(Compilation compilation)
         [.. compilation.SyntaxTrees.Where(tree => NamesOfTree.GetValue(tree, Index).Contains(name)).SelectMany(NamesIn).Where(use => use.Identifier.ValueText == name)];
 
     [SuppressMessage("MicrosoftCodeAnalysisCorrectness", "RS1030", Justification = "Only the few nodes with a matching name are bound, and each only once.")]
+    private SemanticModel ModelOf(SyntaxNode node) => _models.GetOrAdd(node.SyntaxTree, tree => compilation.GetSemanticModel(tree));
+
     private ISymbol[] BindCore(SyntaxNode node)
     {
-        var meaning = _models.GetOrAdd(node.SyntaxTree, tree => compilation.GetSemanticModel(tree)).GetSymbolInfo(node);
+        var meaning = ModelOf(node).GetSymbolInfo(node);
         return meaning.Symbol is { } symbol ? [symbol] : [.. meaning.CandidateSymbols];
     }
 }

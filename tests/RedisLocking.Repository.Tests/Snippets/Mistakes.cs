@@ -80,6 +80,15 @@ internal static class Mistakes
         #endregion
     }
 
+    public static IDistributedLock SpelledDifferently(WebApplication app, ILockProvider locks, DateOnly today)
+    {
+        #region rl0011-wrong
+        app.MapPost("/days/{day}/close", [Locked("day:{day}")] (DateOnly day) => Results.Ok(day));
+        var sameDay = locks.Mutex(LockName.Format($"day:{today}"));   // write {today:O}
+        #endregion
+        return sameDay;
+    }
+
     private static IResult PayAsync(string id) => Results.Ok(id);
 
     private static IResult ShowAsync(string id) => Results.Ok(id);
