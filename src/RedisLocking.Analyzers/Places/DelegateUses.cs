@@ -11,6 +11,9 @@ internal sealed class DelegateUses(AnalyzedProject project)
     public static bool MapsByReflection(SourceNames names) =>
         names.Has("CreateDelegate", "RequestDelegateFactory") || (names.Has("GetCustomAttributes") && names.Has("WithMetadata", "Metadata"));
 
+    public static bool IsMap(string? method) =>
+        method is "Map" or "MapGet" or "MapPost" or "MapPut" or "MapDelete" or "MapPatch" or "MapMethods" or "MapFallback";
+
     public DelegateUse Find(IMethodSymbol function)
     {
         if (function.MethodKind is not MethodKind.AnonymousFunction)
@@ -40,10 +43,7 @@ internal sealed class DelegateUses(AnalyzedProject project)
     };
 
     private static DelegateUse UseOf(SyntaxNode value) =>
-        value.Parent is ArgumentSyntax { Parent.Parent: InvocationExpressionSyntax call }
-        && NameOf(call) is "Map" or "MapGet" or "MapPost" or "MapPut" or "MapDelete" or "MapPatch" or "MapMethods" or "MapFallback"
-            ? DelegateUse.Mapped
-            : DelegateUse.Passed;
+        value.Parent is ArgumentSyntax { Parent.Parent: InvocationExpressionSyntax call } && IsMap(NameOf(call)) ? DelegateUse.Mapped : DelegateUse.Passed;
 
     private DelegateUse Find(string name, Func<ISymbol, bool> isFunction) =>
         project.Names.Find(name).Select(SourceNames.Qualified)

@@ -1,4 +1,6 @@
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Microsoft.CodeAnalysis.Diagnostics;
 using RedisLocking.Analyzers.Endpoints;
 using RedisLocking.Analyzers.Places;
 using RedisLocking.Analyzers.Projects;
@@ -12,6 +14,7 @@ internal sealed class AttributeCheck
     private readonly MethodPlaces _methods;
     private readonly OwnReaders _ownReaders;
     private readonly Registrations _registrations;
+    private readonly EndpointCalls _calls;
 
     public AttributeCheck(Compilation compilation, LockingTypes types)
     {
@@ -20,6 +23,7 @@ internal sealed class AttributeCheck
         _methods = new MethodPlaces(project, EndpointTypes.Find(compilation));
         _ownReaders = new OwnReaders(project, types);
         _registrations = new Registrations(project);
+        _calls = new EndpointCalls(project, _methods);
     }
 
     /// <summary>Returns RL0009 or RL0010 for an attribute on a type or a function, or null if something may read it.</summary>
@@ -43,6 +47,22 @@ internal sealed class AttributeCheck
             : attribute is AttributeKind.Fenced ? advice
             : $"{advice}; if your own code reads it, {declare}";
         return Diagnostic.Create(Rules.UnreadAttribute, location, attribute, place.Name, remedy);
+    }
+
+    /// <summary>Returns RL0009 for a call that runs the handler of an endpoint without the effect of its attribute, or null.</summary>
+    public Diagnostic? FindUnprotectedCall(SyntaxNodeAnalysisContext context)
+    {
+        var (call, model) = ((InvocationExpressionSyntax)context.Node, context.SemanticModel);
+        if (SourceNames.Unqualified(call.Expression) is not { } name || !_calls.MayBeAttributed(name.Identifier.ValueText)
+            || model.GetSymbolInfo(call, context.CancellationToken).Symbol is not IMethodSymbol callee)
+            return null;
+
+        var caller = model.GetEnclosingSymbol(call.SpanStart, context.CancellationToken) as IMethodSymbol;
+        return callee.GetAttributes().Select(own => AttributeKinds.Of(own.AttributeClass)).OfType<AttributeKind>()
+            .Where(kind => _calls.IsUnprotected(call, callee, caller, kind) && !_ownReaders.MayRead(kind, Place.Method))
+            .Select(kind => Diagnostic.Create(
+                Rules.UnreadAttribute, name.GetLocation(), kind, $"{callee.Name} in this call", "put it on the calling endpoint too"))
+            .FirstOrDefault();
     }
 
     /// <summary>Returns RL0010, or null if something may read the attribute.</summary>

@@ -26,6 +26,7 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
             var check = new AttributeCheck(start.Compilation, types);
             Register(FindInAttribute, SyntaxKind.Attribute);
             Register(FindInConvention, SyntaxKind.InvocationExpression);
+            Register((node, _, _) => check.FindUnprotectedCall(node), SyntaxKind.InvocationExpression);
             Register(FindInInterface, SyntaxKind.SimpleBaseType);
 
             void Register(Func<SyntaxNodeAnalysisContext, LockingTypes, AttributeCheck, Diagnostic?> find, SyntaxKind kind) =>
@@ -46,20 +47,13 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
     private static Diagnostic? FindInAttribute(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
     {
         var attribute = (AttributeSyntax)context.Node;
-        if (SourceNames.Unqualified(attribute.Name)?.Identifier.ValueText is not ("Locked" or "LockedAttribute" or "Idempotent" or "IdempotentAttribute" or "Fenced" or "FencedAttribute"))
-            return null;
-
-        var type = Bind(context, attribute)?.ContainingType;
-        AttributeKind? kind = types.IsLocked(type) ? AttributeKind.Locked
-            : types.IsIdempotent(type) ? AttributeKind.Idempotent
-            : type?.Is("RedisLocking.IFencedWork") is true ? AttributeKind.Fenced
-            : null;
-        if (kind is null)
+        if (!AttributeKinds.Names.Contains(SourceNames.Unqualified(attribute.Name)?.Identifier.ValueText, StringComparer.Ordinal)
+            || AttributeKinds.Of(Bind(context, attribute)?.ContainingType) is not { } kind)
             return null;
 
         var declaration = attribute.Parent!.Parent!;
         var owner = declaration is LambdaExpressionSyntax ? Bind(context, declaration) : context.SemanticModel.GetDeclaredSymbol(declaration, context.CancellationToken);
-        return check.FindMistake(kind.Value, owner, attribute.GetLocation());
+        return check.FindMistake(kind, owner, attribute.GetLocation());
     }
 
     private static Diagnostic? FindInConvention(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check) =>

@@ -8,7 +8,7 @@ public sealed class FencedAttributeTests
     private const string Fenced = "{|RL0009:Fenced<int>|}";
     private const string Guard = "put it on the endpoint or the request, or guard a transaction in the method";
 
-    private const string Attribute = """
+    internal const string Attribute = """
         public sealed class FencedAttribute<T> : Attribute, IFencedWork
         {
             public void CheckSetUp(IServiceProvider services) { }

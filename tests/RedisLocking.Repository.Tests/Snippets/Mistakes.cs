@@ -3,6 +3,7 @@ using Medallion.Threading;
 using MediatR;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -120,5 +121,16 @@ public sealed class UnlockedReport(string path)
 {
     [Locked("report")]
     public Task WriteAsync(string text, CancellationToken ct) => File.WriteAllTextAsync(path, text, ct);
+}
+#endregion
+
+#region rl0009-call-wrong
+public sealed class PaymentsController : ControllerBase
+{
+    [HttpPost("v2/orders/{id}/pay"), Locked("order:{id}")]
+    public IActionResult Pay(string id) => Ok(id);
+
+    [HttpPost("v1/orders/{id}/pay")]   // add [Locked("order:{id}")]
+    public IActionResult PayOld(string id) => Pay(id);
 }
 #endregion
