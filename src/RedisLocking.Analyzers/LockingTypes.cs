@@ -51,6 +51,9 @@ internal sealed class LockingTypes
     /// <summary>The <c>[Locked]</c> attribute on the symbol itself, or null.</summary>
     public AttributeData? LockOn(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsLocked(attribute.AttributeClass));
 
+    /// <summary>The <c>[Idempotent]</c> attribute on the symbol itself, or null.</summary>
+    public AttributeData? IdempotencyOn(ISymbol? symbol) => symbol?.GetAttributes().FirstOrDefault(attribute => IsIdempotent(attribute.AttributeClass));
+
     /// <summary>Whether a GET takes the lock, by the methods that the attribute names.</summary>
     public static bool IsTakenByGet(AttributeData locked) =>
         locked.NamedArguments.FirstOrDefault(argument => argument.Key == "Methods").Value is not { Kind: TypedConstantKind.Array, IsNull: false } methods
@@ -65,7 +68,10 @@ internal sealed class LockingTypes
 
     public bool IsRequireLock(IMethodSymbol method) => method.Name == "RequireLock" && Same(method.ContainingType, _endpointExtensions);
 
-    public bool IsRequireIdempotency(IMethodSymbol method) => method.Name == "RequireIdempotency" && Same(method.ContainingType, _idempotencyExtensions);
+    public bool IsRequireIdempotency(IMethodSymbol method) => method.Name == "RequireIdempotency" && IsOfIdempotency(method);
+
+    /// <summary>Whether this is <c>RequireIdempotency</c> or <c>DisableIdempotency</c>.</summary>
+    public bool IsOfIdempotency(IMethodSymbol method) => Same(method.ContainingType, _idempotencyExtensions);
 
     public bool IsDisableLocking(IMethodSymbol method) => method.Name == "DisableLocking" && Same(method.ContainingType, _endpointExtensions);
 

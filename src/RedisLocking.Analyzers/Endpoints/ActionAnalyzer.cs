@@ -31,13 +31,17 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
         // The actions of a base class are checked with each derived class, because the route belongs to that class.
         var action = (IMethodSymbol)context.Symbol;
         if (action is not { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false, ContainingType: { IsAbstract: false } controller }
-            || FindLock(action, controller, types) is not { } locked
             || !endpoints.IsController(controller)
             || action.GetAttributes().Any(attribute => EndpointTypes.IsOfMvc(attribute, "NonActionAttribute")))
             return;
 
-        var isOwn = types.LockOn(action) is not null;
+        // The Key of a controller is not checked, because it may be optional or meant only for some methods.
         var place = action.Locations[0];
+        Check(WrittenTemplate.In(types.IdempotencyOn(action), "Key", place, context.CancellationToken));
+        if (FindLock(action, controller, types) is not { } locked)
+            return;
+
+        var isOwn = types.LockOn(action) is not null;
         if (LockingTypes.IsTakenByGet(locked) && action.GetAttributes().Any(attribute => EndpointTypes.IsOfMvc(attribute, "HttpGetAttribute")))
         {
             var properties = isOwn ? ImmutableDictionary<string, string?>.Empty : ImmutableDictionary<string, string?>.Empty.Add(OfController, "");
@@ -45,8 +49,13 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
         }
 
         var templates = WrittenTemplate.In(locked, place, context.CancellationToken);
-        var placeholders = new EndpointPlaceholders(ActionRoute.Find(action, controller, endpoints), Inputs(action, controller, context.CancellationToken), isAction: true);
-        PlaceholderMistake.Report(isOwn ? templates : templates.Select(template => template with { Location = place }), placeholders.FindMistake, context.ReportDiagnostic);
+        Check(isOwn ? templates : templates.Select(template => template with { Location = place }));
+
+        void Check(IEnumerable<WrittenTemplate> written) =>
+            PlaceholderMistake.Report(written, placeholder => Placeholders().FindMistake(placeholder), context.ReportDiagnostic);
+
+        EndpointPlaceholders Placeholders() =>
+            new(ActionRoute.Find(action, controller, endpoints), Inputs(action, controller, context.CancellationToken), isAction: true);
     }
 
     private static AttributeData? FindLock(IMethodSymbol action, INamedTypeSymbol controller, LockingTypes types)

@@ -23,7 +23,7 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     /// <summary>The effective lock: from the conventions after the call, or else from the handler's attributes. Null if there is none.</summary>
     public (Location Place, IReadOnlyList<WrittenTemplate> Templates)? FindLock(CancellationToken cancellationToken)
     {
-        if (FindLastConvention() is { } convention)
+        if (FindLastConvention(method => types.IsRequireLock(method) || types.IsDisableLocking(method)) is { } convention)
         {
             return types.IsRequireLock(convention.TargetMethod)
                 ? (NameIn(convention).GetLocation(), [.. TemplatesOf(convention)])
@@ -38,8 +38,14 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         return (place.GetLocation(), [.. WrittenTemplate.In(locked, handler.GetLocation(), cancellationToken)]);
     }
 
+    /// <summary>The effective <c>Key</c> of idempotency, if the call or the handler shows it.</summary>
+    public IEnumerable<WrittenTemplate> FindKey(CancellationToken cancellationToken) =>
+        FindLastConvention(types.IsOfIdempotency) is { } convention
+            ? convention.Arguments.Skip(1).SelectMany(argument => argument.Descendants()).SelectMany(WrittenTemplate.KeyIn)
+            : WrittenTemplate.In(types.IdempotencyOn(Handler), "Key", (Argument(map, "handler") ?? map).Syntax.GetLocation(), cancellationToken);
+
     // The last convention wins: MapPost(…).RequireLock(…).DisableLocking().
-    private IInvocationOperation? FindLastConvention()
+    private IInvocationOperation? FindLastConvention(Func<IMethodSymbol, bool> isWanted)
     {
         IInvocationOperation? last = null;
         IOperation value = map;
@@ -51,7 +57,7 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
                     value = conversion;
                     break;
                 case IArgumentOperation { Parameter.Ordinal: 0, Parent: IInvocationOperation { TargetMethod.IsExtensionMethod: true } call }:
-                    if (types.IsRequireLock(call.TargetMethod) || types.IsDisableLocking(call.TargetMethod))
+                    if (isWanted(call.TargetMethod))
                         last = call;
                     value = call;
                     break;

@@ -30,12 +30,12 @@ internal sealed class MappedEndpointAnalyzer : DiagnosticAnalyzer
             return;
 
         var endpoint = new MappedEndpoint(call, types, endpoints);
-        if (endpoint.FindLock(context.CancellationToken) is not { } locked)
-            return;
+        var locked = endpoint.FindLock(context.CancellationToken);
+        if (locked is not null && endpoint.Name == "MapGet")
+            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, locked.Value.Place, "This endpoint", Rules.SayDisableLocking));
 
-        if (endpoint.Name == "MapGet")
-            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, locked.Place, "This endpoint", Rules.SayDisableLocking));
-        if (locked.Templates.Count == 0)
+        List<WrittenTemplate> templates = [.. locked?.Templates ?? [], .. endpoint.FindKey(context.CancellationToken)];
+        if (templates.Count == 0)
             return;
 
         var route = endpoint.Route();
@@ -43,6 +43,6 @@ internal sealed class MappedEndpointAnalyzer : DiagnosticAnalyzer
             route is null ? null : (route, [.. RouteParameters.Of(route)]),
             endpoint.Handler is { } handler ? new HandlerInputs(handler, isAction: false) : null,
             isAction: false);
-        PlaceholderMistake.Report(locked.Templates, placeholders.FindMistake, context.ReportDiagnostic);
+        PlaceholderMistake.Report(templates, placeholders.FindMistake, context.ReportDiagnostic);
     }
 }

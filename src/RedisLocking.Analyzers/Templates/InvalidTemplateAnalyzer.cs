@@ -24,6 +24,7 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
 
             // An attribute is an object creation too, except on lambdas and local functions.
             start.RegisterOperationAction(operation => Analyze(operation, types), OperationKind.ObjectCreation, OperationKind.Invocation);
+            start.RegisterOperationAction(operation => Report(operation, WrittenTemplate.KeyIn(operation.Operation)), OperationKind.SimpleAssignment);
             start.RegisterOperationAction(operation => AnalyzeFunction(operation, types), OperationKind.AnonymousFunction, OperationKind.LocalFunction);
         });
     }
@@ -49,6 +50,8 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
         };
         if (types.LockOn(symbol) is { } locked)
             Report(context, WrittenTemplate.In(locked, context.Operation.Syntax.GetLocation(), context.CancellationToken));
+        if (types.IdempotencyOn(symbol) is { } idempotent)
+            Report(context, WrittenTemplate.In(idempotent, "Key", context.Operation.Syntax.GetLocation(), context.CancellationToken));
     }
 
     private static void Report(OperationAnalysisContext context, IEnumerable<WrittenTemplate> templates)

@@ -37,6 +37,23 @@ internal readonly record struct WrittenTemplate(string Text, Location Location)
         }
     }
 
+    /// <summary>The template of an operation that sets <c>Key</c> of an <c>IdempotentAttribute</c> or an <c>IdempotencyPolicy</c>.</summary>
+    public static IEnumerable<WrittenTemplate> KeyIn(IOperation operation) =>
+        operation is ISimpleAssignmentOperation { Target: IPropertyReferenceOperation { Property.Name: "Key" } key, Value.ConstantValue.Value: string text } set
+        && key.Property.ContainingType.ToDisplayString() is "RedisLocking.IdempotentAttribute" or "RedisLocking.IdempotencyPolicy"
+            ? [new WrittenTemplate(text, set.Value.Syntax.GetLocation())]
+            : [];
+
+    /// <summary>The text of a setting of an attribute, such as <c>Key</c>. In another file, it gets the location <paramref name="elsewhere"/>.</summary>
+    public static IEnumerable<WrittenTemplate> In(AttributeData? attribute, string setting, Location elsewhere, CancellationToken cancellationToken)
+    {
+        if (attribute?.NamedArguments.FirstOrDefault(argument => argument.Key == setting).Value.Value is not string text)
+            return [];
+        var written = (attribute.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax)?.ArgumentList?.Arguments
+            .FirstOrDefault(argument => argument.NameEquals?.Name.Identifier.ValueText == setting)?.Expression;
+        return [new WrittenTemplate(text, written is not null && written.SyntaxTree == elsewhere.SourceTree ? written.GetLocation() : elsewhere)];
+    }
+
     private static IEnumerable<IOperation> Elements(IOperation value) => value switch
     {
         IArrayCreationOperation { Initializer: { } initializer } => initializer.ElementValues.SelectMany(Elements),

@@ -1,0 +1,50 @@
+using RedisLocking.Analyzers.Tests.Harness;
+
+namespace RedisLocking.Analyzers.Tests.Endpoints;
+
+[Tier.Unit]
+public sealed class KeyTests
+{
+    private const string Invalid = """Key = {|RL0001:"{header:x"|}""";
+    private const string Unknown = """Key = {|RL0002:"{body:order_id}"|}""";
+    private const string Unchecked = "Key = \"{body:order_id}\"";
+    private const string Map = """app.MapPost("/", (Payment payment) => 1)""";
+
+    [Theory]
+    [InlineData($"""app.MapPost("/", [Idempotent({Invalid})] () => 1);""")]
+    [InlineData($"""app.MapPost("/", Pay); [Idempotent({Invalid})] static int Pay() => 1;""")]
+    [InlineData($"{Map}.RequireIdempotency(new IdempotentAttribute {{ {Invalid} }});")]
+    [InlineData($"IdempotencyPolicy policy = new() {{ {Invalid} }};")]
+    [InlineData($"""app.MapPost("/", [Idempotent(RequireKey = false, {Unknown})] (Payment payment) => 1);""")]
+    [InlineData($"{Map}.RequireIdempotency(new IdempotentAttribute {{ {Unknown} }});")]
+    [InlineData($$"""{{Map}}.RequireIdempotency(new IdempotencyPolicy { {{Unknown}} }).RequireLock("a");""")]
+    [InlineData("""app.MapPost("/{id}", [Idempotent(Key = {|RL0002:"{route:key}"|})] () => 1);""")]
+    public Task A_wrong_key_of_a_mapped_endpoint_is_reported(string statements) => Verify.FoundAsync(Routes(statements));
+
+    [Theory]
+    [InlineData("""app.MapPost("/", [Idempotent(Key = "{body:request_id}:{body:requestId}:{header:x}:{form:y}")] (Payment payment) => 1);""")]
+    [InlineData("""app.MapPost("/", [Idempotent(Key = null)] (Payment payment) => 1);""")]
+    [InlineData($"""app.MapPost("/", [Idempotent({Unchecked})] (Payment payment) => 1).DisableIdempotency();""")]
+    [InlineData($"""app.MapPost("/", [Idempotent({Unchecked})] (Payment payment) => 1).RequireIdempotency();""")]
+    [InlineData($$"""app.MapGroup("/").RequireIdempotency(new IdempotencyPolicy { {{Unchecked}} }).MapPost("/", (Payment payment) => 1);""")]
+    [InlineData("""new Payment(default).Key = "{";""")]
+    public Task A_key_that_may_be_right_is_not(string statements) => Verify.FoundAsync(Routes(statements));
+
+    [Fact]
+    public Task The_key_of_an_action_is_checked_and_that_of_its_controller_is_only_parsed() => Verify.FoundAsync(
+        $$"""
+        public record Payment(Guid RequestId);
+        [Idempotent({{Invalid}})] public class Refunds : ControllerBase;
+        [Idempotent({{Unchecked}})] public class Payments : ControllerBase
+        {
+            [HttpPost("a"), Idempotent({{Unknown}})] public void Pay([FromBody] Payment payment) { }
+            [HttpPost("b"), Idempotent({{Invalid}})] public void Cancel() { }
+            [HttpPost("c"), Idempotent(Key = "{body:requestId}")] public void Refund([FromBody] Payment payment) { }
+            [HttpPost("d")] public void Other([FromBody] Payment payment) { }
+        }
+        """);
+
+    private static string Routes(string statements) =>
+        $"static class Routes {{ static void Add(WebApplication app) {{ {statements} }} }}"
+        + "record Payment(Guid RequestId) { public string? Key { get; set; } }";
+}
