@@ -21,7 +21,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor UnknownPlaceholder = Make(
         "RL0002",
         "A placeholder that nothing gives a value",
-        "The placeholder {0} of the lock template '{1}' {2}",
+        "{0} {1}",
         DiagnosticSeverity.Warning,
         "No parameter, property or route segment has this name. The application does not start, or refuses every request.");
 

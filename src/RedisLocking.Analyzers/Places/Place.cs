@@ -47,6 +47,8 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? ForLock
 
     public static readonly Place FastEndpointMethod = InsideOfEndpoint("a method of FastEndpoints", "put it on the class of the endpoint");
 
+    public static readonly Place FastEndpointRequest = FastEndpointMethod with { Kinds = ServiceOrMessage.Kinds, Name = "a request of FastEndpoints" };
+
     /// <summary>The declaration that a message suggests.</summary>
     public AttributePlaces Declaration => Kinds.HasFlag(AttributePlaces.Services) ? AttributePlaces.Services : Kinds;
 

@@ -25,6 +25,11 @@ internal sealed class TypePlaces(AnalyzedProject project)
             return Place.Component;
         if (family.Exists(IsEndpoint))
             return Place.Endpoint;
+
+        // A request that also runs through IMessageLocks may not need the registration for endpoints.
+        var isFastRequest = family.Exists(project.IsRequestOfFastEndpoint);
+        if (isFastRequest && attribute is AttributeKind.Locked)
+            return project.Names.Has("IMessageLocks", "ReadsLockAttributes") ? null : Place.Endpoint;
         if (CopiesAttributesOfUnknownTypes())
             return null;
         if (isRequest)
@@ -41,7 +46,7 @@ internal sealed class TypePlaces(AnalyzedProject project)
             return Place.Message;
 
         // Another project may derive a request or a controller from it.
-        return type.IsAbstract && project.Exports(type) ? null : ByShape(type);
+        return type.IsAbstract && project.Exports(type) ? null : isFastRequest ? Place.FastEndpointRequest : ByShape(type);
     }
 
     private static Place ByShape(INamedTypeSymbol type)

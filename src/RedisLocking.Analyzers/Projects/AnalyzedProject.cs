@@ -29,6 +29,12 @@ internal sealed class AnalyzedProject(Compilation compilation)
     /// <summary>The type, and the types of the project that inherit its attributes.</summary>
     public IEnumerable<INamedTypeSymbol> WithDerivedTypes(INamedTypeSymbol type) => type.IsSealed || type.IsStatic ? [type] : _derivedTypes.Value[type].Prepend(type);
 
+    /// <summary>Whether an endpoint of this project extends <c>Endpoint&lt;TRequest, …&gt;</c> of FastEndpoints with the type as its request.</summary>
+    public bool IsRequestOfFastEndpoint(INamedTypeSymbol type) =>
+        compilation.GetTypeByMetadataName("FastEndpoints.Endpoint`2") is { } endpoint
+        && _derivedTypes.Value[endpoint].SelectMany(TypeNames.WithBaseTypes)
+            .Any(parent => LockingTypes.Same(parent, endpoint) && LockingTypes.Same(parent.TypeArguments[0], type));
+
     /// <summary>Whether this is a library, and the projects that reference it can use the symbol.</summary>
     public bool Exports(ISymbol symbol) => !IsExecutable && IsVisible(symbol);
 

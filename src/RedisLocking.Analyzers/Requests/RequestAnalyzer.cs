@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
+using RedisLocking.Analyzers.Projects;
 using RedisLocking.Analyzers.Templates;
 
 namespace RedisLocking.Analyzers.Requests;
 
-/// <summary>RL0002 for MediatR requests. Their placeholders are paths of properties, as RedisLocking.MediatR reads them.</summary>
+/// <summary>RL0002 for wrappers, and for requests of MediatR and FastEndpoints. Their placeholders are paths of properties.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class RequestAnalyzer : DiagnosticAnalyzer
 {
@@ -17,20 +18,27 @@ internal sealed class RequestAnalyzer : DiagnosticAnalyzer
         context.EnableConcurrentExecution();
         context.RegisterCompilationStartAction(start =>
         {
-            var request = start.Compilation.GetTypeByMetadataName("MediatR.IBaseRequest");
-            var stream = start.Compilation.GetTypeByMetadataName("MediatR.IStreamRequest`1");
-            if (LockingTypes.Find(start.Compilation) is { } types && (request ?? stream) is not null)
-                start.RegisterSymbolAction(symbol => Analyze(symbol, types, request, stream), SymbolKind.NamedType);
+            var project = new AnalyzedProject(start.Compilation);
+            if (LockingTypes.Find(start.Compilation) is { } types)
+                start.RegisterSymbolAction(symbol => Analyze(symbol, types, project), SymbolKind.NamedType);
         });
     }
 
-    private static void Analyze(SymbolAnalysisContext context, LockingTypes types, INamedTypeSymbol? request, INamedTypeSymbol? stream)
+    private static void Analyze(SymbolAnalysisContext context, LockingTypes types, AnalyzedProject project)
     {
         // An abstract request is never sent. Its derived types are checked instead.
         var type = (INamedTypeSymbol)context.Symbol;
         if (type.TypeKind is not (TypeKind.Class or TypeKind.Struct) || type.IsAbstract || FindLock(type, types) is not { } locked)
             return;
-        if (!type.AllInterfaces.Any(implemented => LockingTypes.Same(implemented, request) || LockingTypes.Same(implemented, stream)))
+
+        foreach (var inner in WrittenTemplate.In(locked, "Inner", type.Locations[0], context.CancellationToken))
+        {
+            var location = types.LockOn(type) is not null ? inner.Location : type.Locations[0];
+            if (RequestPath.FindMistakeInInner(type, inner.Text) is { } mistake)
+                context.ReportDiagnostic(Diagnostic.Create(Rules.UnknownPlaceholder, location, "Inner of [Locked]", mistake));
+        }
+
+        if (!type.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest") && !project.IsRequestOfFastEndpoint(type))
             return;
 
         // If the type inherits the attribute, the template may be right for other types, so the mistake is reported on

@@ -1,4 +1,5 @@
 using Microsoft.CodeAnalysis;
+using RedisLocking.Analyzers.Projects;
 using RedisLocking.Analyzers.Templates;
 using RedisLocking.Core.Text;
 
@@ -12,7 +13,7 @@ internal static class RequestPath
         if (placeholder.Source is { } source)
         {
             return new PlaceholderMistake(
-                $"has the source '{source}'; the placeholders of a MediatR request are its properties, without a source",
+                $"has the source '{source}'; the placeholders of a request are its properties, without a source",
                 PlaceholderMistake.Rewrite(placeholder, null, placeholder.Path));
         }
 
@@ -33,6 +34,24 @@ internal static class RequestPath
         return IsSingleValue(owner) ? null : NoSingleValue(owner);
     }
 
+    /// <summary>Returns null if the property that <c>Inner</c> names may hold a request.</summary>
+    public static string? FindMistakeInInner(INamedTypeSymbol wrapper, string inner)
+    {
+        if (Readable(wrapper).FirstOrDefault(property => property.Name == inner) is not { } found)
+            return $"asks for '{inner}'; {wrapper.Name} {ListProperties(wrapper)}";
+
+        // A request may derive from any open type of the application.
+        var type = WithoutNull(found.Type);
+        var isClosed = type.IsSealed || type is IArrayTypeSymbol || type.ContainingNamespace?.ToDisplayString().Split('.')[0] == nameof(System);
+        var isData = IsSingleValue(type) || type.AllInterfaces.Prepend(type).Any(one => one.SpecialType is SpecialType.System_Collections_IEnumerable);
+        var isRequest = type is INamedTypeSymbol named
+            && (named.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest", "RedisLocking.ILockedMessage")
+                || named.InheritsAttribute("RedisLocking.LockedAttribute"));
+        return isClosed && isData && !isRequest
+            ? $"names a {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, which is never a request; name the property with the one request"
+            : null;
+    }
+
     private static PlaceholderMistake NoSuchProperty(LockPlaceholder placeholder, ITypeSymbol owner, string[] steps, int index, List<IPropertySymbol> properties)
     {
         var names = properties.Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
@@ -42,11 +61,12 @@ internal static class RequestPath
         return new PlaceholderMistake($"asks for '{steps[index]}'; {owner.Name} {OwnedNames.List("property", names)}", replacement);
     }
 
-    private static PlaceholderMistake NoSingleValue(ITypeSymbol type)
-    {
-        var names = Readable(type).Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
-        return new PlaceholderMistake($"is a {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, which is not a single value; name one of its parts: it {OwnedNames.List("property", names)}");
-    }
+    private static PlaceholderMistake NoSingleValue(ITypeSymbol type) =>
+        new($"is a {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, which is not a single value; "
+            + $"name one of its parts: it {ListProperties(type)}");
+
+    private static string ListProperties(ITypeSymbol type) =>
+        OwnedNames.List("property", [.. Readable(type).Select(property => property.Name).Distinct(StringComparer.Ordinal)]);
 
     private static ITypeSymbol WithoutNull(ITypeSymbol type) =>
         type is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T, TypeArguments: [var value] } ? value : type;

@@ -35,6 +35,7 @@ internal sealed record PlaceholderMistake(string What, string? Replacement = nul
         var properties = ImmutableDictionary<string, string?>.Empty;
         if (Replacement is not null)
             properties = properties.Add(PlaceholderKey, placeholder.Text).Add(ReplacementKey, Replacement);
-        return Diagnostic.Create(Rules.UnknownPlaceholder, template.Location, properties, placeholder.Text, template.Text, What);
+        return Diagnostic.Create(
+            Rules.UnknownPlaceholder, template.Location, properties, $"The placeholder {placeholder.Text} of the lock template '{template.Text}'", What);
     }
 }

@@ -12,7 +12,7 @@ public sealed class RequestTests
     [InlineData("{User..Name}", "asks for ''; User has the properties Name, Email")]
     [InlineData("{User}", "is a User, which is not a single value; name one of its parts: it has the properties Name, Email")]
     [InlineData("{Lines}", "is a string[], which is not a single value")]
-    [InlineData("{body:Id}", "has the source 'body'; the placeholders of a MediatR request are its properties, without a source")]
+    [InlineData("{body:Id}", "has the source 'body'; the placeholders of a request are its properties, without a source")]
     public async Task A_placeholder_that_is_no_property_is_reported(string placeholder, string mistake) =>
         (await Verify.FoundAsync(Request($$"""[Locked({|RL0002:"pay:{{placeholder}}"|})]""")))
             .ShouldHaveSingleItem().ShouldStartWith($"The placeholder {placeholder} of the lock template 'pay:{placeholder}' {mistake}");

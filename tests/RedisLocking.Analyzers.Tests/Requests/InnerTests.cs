@@ -1,0 +1,51 @@
+using RedisLocking.Analyzers.Tests.Harness;
+
+namespace RedisLocking.Analyzers.Tests.Requests;
+
+[Tier.Unit]
+public sealed class InnerTests
+{
+    private const string Types = """
+        record Pay : IRequest;
+        record struct OrderId(int Value) { public override string ToString() => ""; }
+        sealed class Batch : List<Pay>, IRequest;
+        class Open { public override string ToString() => ""; }
+        sealed record Plain(int Id);
+        """;
+
+    [Theory]
+    [InlineData("Pay[]")]
+    [InlineData("List<Pay>")]
+    [InlineData("IEnumerable<Pay>")]
+    [InlineData("string")]
+    [InlineData("Guid")]
+    [InlineData("bool")]
+    [InlineData("DayOfWeek")]
+    [InlineData("OrderId")]
+    public async Task A_property_that_is_never_a_request_is_reported(string type) =>
+        (await Verify.FoundAsync($$"""[Locked(Inner = {|RL0002:nameof(Command)|})] record Wrapper({{type}}? Command) : IRequest; {{Types}}"""))
+            .ShouldHaveSingleItem().ShouldStartWith($"Inner of [Locked] names a {type}");
+
+    [Theory]
+    [InlineData("Pay")]
+    [InlineData("T")]
+    [InlineData("object")]
+    [InlineData("IRequest<int>")]
+    [InlineData("Batch")]
+    [InlineData("Open")]
+    [InlineData("Plain")]
+    public Task A_property_that_may_be_a_request_is_not(string type) =>
+        Verify.FoundAsync($"[Locked(Inner = nameof(Command))] record Wrapper<T>({type} Command) : IRequest; {Types}");
+
+    [Fact]
+    public async Task A_name_that_is_no_property_is_reported_for_any_message() =>
+        (await Verify.FoundAsync(
+            """
+            [assembly: ReadsLockAttributes(AttributePlaces.Messages)]
+            [Locked(Inner = {|RL0002:"command"|})] record Wrapper(object Command);
+            """)).ShouldHaveSingleItem().ShouldBe("Inner of [Locked] asks for 'command'; Wrapper has the property Command");
+
+    [Fact]
+    public Task An_abstract_wrapper_is_checked_with_each_derived_type() => Verify.FoundAsync(
+        """[Locked(Inner = "Command")] abstract record Wrapper : IRequest; record Right(object Command) : Wrapper; record {|RL0002:Wrong|} : Wrapper;""");
+}
