@@ -21,7 +21,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor UnknownPlaceholder = Make(
         "RL0002",
         "A placeholder that nothing gives a value",
-        "The placeholder {0} of the lock template '{1}' {2}",
+        "{0} {1}",
         DiagnosticSeverity.Warning,
         "No parameter, property or route segment has this name. The application does not start, or refuses every request.");
 
@@ -81,6 +81,13 @@ internal static class Rules
         "Nothing is registered that gives {0} its effect on {1}; {2}",
         DiagnosticSeverity.Warning,
         "Without the registration, the application does not start, refuses the request, or runs it unprotected.");
+
+    public static readonly DiagnosticDescriptor OtherSpelling = Make(
+        "RL0011",
+        "A value that a template spells differently",
+        "{0} spells this {1} differently, so it does not take the same lock; write {2} in the string of LockName.Format",
+        DiagnosticSeverity.Warning,
+        "A lock that is taken by hand and the lock of an attribute exclude each other only if their names are equal.");
 
     private static DiagnosticDescriptor Make(string id, string title, string message, DiagnosticSeverity severity, string description, bool isEnabled = true) =>
         new(id, title, message, "RedisLocking", severity, isEnabled, description, $"{Page}#{id.ToLowerInvariant()}");

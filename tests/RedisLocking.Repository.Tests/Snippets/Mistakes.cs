@@ -3,6 +3,7 @@ using Medallion.Threading;
 using MediatR;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -80,6 +81,15 @@ internal static class Mistakes
         #endregion
     }
 
+    public static IDistributedLock SpelledDifferently(WebApplication app, ILockProvider locks, DateOnly today)
+    {
+        #region rl0011-wrong
+        app.MapPost("/days/{day}/close", [Locked("day:{day}")] (DateOnly day) => Results.Ok(day));
+        var sameDay = locks.Mutex(LockName.Format($"day:{today}"));   // write {today:O}
+        #endregion
+        return sameDay;
+    }
+
     private static IResult PayAsync(string id) => Results.Ok(id);
 
     private static IResult ShowAsync(string id) => Results.Ok(id);
@@ -111,5 +121,16 @@ public sealed class UnlockedReport(string path)
 {
     [Locked("report")]
     public Task WriteAsync(string text, CancellationToken ct) => File.WriteAllTextAsync(path, text, ct);
+}
+#endregion
+
+#region rl0009-call-wrong
+public sealed class PaymentsController : ControllerBase
+{
+    [HttpPost("v2/orders/{id}/pay"), Locked("order:{id}")]
+    public IActionResult Pay(string id) => Ok(id);
+
+    [HttpPost("v1/orders/{id}/pay")]   // add [Locked("order:{id}")]
+    public IActionResult PayOld(string id) => Pay(id);
 }
 #endregion
