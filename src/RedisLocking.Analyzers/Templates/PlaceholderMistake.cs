@@ -35,7 +35,8 @@ internal sealed record PlaceholderMistake(string What, string? Replacement = nul
         var properties = ImmutableDictionary<string, string?>.Empty;
         if (Replacement is not null)
             properties = properties.Add(PlaceholderKey, placeholder.Text).Add(ReplacementKey, Replacement);
-        return Diagnostic.Create(
-            Rules.UnknownPlaceholder, template.Location, properties, $"The placeholder {placeholder.Text} of the lock template '{template.Text}'", What);
+        var severity = template.IsKey ? DiagnosticSeverity.Info : DiagnosticSeverity.Warning;
+        var subject = $"The placeholder {placeholder.Text} of the lock template '{template.Text}'";
+        return Diagnostic.Create(Rules.UnknownPlaceholder, template.Location, severity, additionalLocations: null, properties, subject, What);
     }
 }

@@ -8,6 +8,9 @@ namespace RedisLocking.Analyzers.Templates;
 /// <summary>A constant template in the source code, with its location.</summary>
 internal readonly record struct WrittenTemplate(string Text, Location Location)
 {
+    /// <summary>Whether it is a <c>Key</c>. Clients may send one that the handler has no use for.</summary>
+    public bool IsKey { get; init; }
+
     /// <summary>The templates in the arguments of <c>new LockedAttribute(…)</c>, <c>RequireLock(…)</c> or <c>LockTemplate.Parse(…)</c>.</summary>
     public static IEnumerable<WrittenTemplate> In(ImmutableArray<IArgumentOperation> arguments) =>
         arguments
@@ -41,7 +44,7 @@ internal readonly record struct WrittenTemplate(string Text, Location Location)
     public static IEnumerable<WrittenTemplate> KeyIn(IOperation operation) =>
         operation is ISimpleAssignmentOperation { Target: IPropertyReferenceOperation { Property.Name: "Key" } key, Value.ConstantValue.Value: string text } set
         && key.Property.ContainingType.ToDisplayString() is "RedisLocking.IdempotentAttribute" or "RedisLocking.IdempotencyPolicy"
-            ? [new WrittenTemplate(text, set.Value.Syntax.GetLocation())]
+            ? [new WrittenTemplate(text, set.Value.Syntax.GetLocation()) { IsKey = true }]
             : [];
 
     /// <summary>The text of a setting of an attribute, such as <c>Key</c>. In another file, it gets the location <paramref name="elsewhere"/>.</summary>
@@ -51,7 +54,8 @@ internal readonly record struct WrittenTemplate(string Text, Location Location)
             return [];
         var written = (attribute.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax)?.ArgumentList?.Arguments
             .FirstOrDefault(argument => argument.NameEquals?.Name.Identifier.ValueText == setting)?.Expression;
-        return [new WrittenTemplate(text, written is not null && written.SyntaxTree == elsewhere.SourceTree ? written.GetLocation() : elsewhere)];
+        var location = written is not null && written.SyntaxTree == elsewhere.SourceTree ? written.GetLocation() : elsewhere;
+        return [new WrittenTemplate(text, location) { IsKey = setting is "Key" }];
     }
 
     private static IEnumerable<IOperation> Elements(IOperation value) => value switch

@@ -40,7 +40,7 @@ internal sealed class EndpointLocks
             var names = new NameReader(locked.Templates, new EndpointBindings(endpoint, _services), policy.WhenValueIsMissing);
             var methods = LockedMethods.Of(endpoint, locked, names);
             if (locked.ShowConflictInForm)
-                RefusedForms.Prepare(endpoint, methods);
+                RefusedForms.ThrowIfImpossible(endpoint, methods);
             return new EndpointLock(locked, names, methods, policy, _services, new RequestTags(Route(endpoint), policyName));
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)

@@ -8,27 +8,27 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// <summary>Shows a page again with its conflict, without running its handler. The <see cref="LockRejectedContext"/> is a feature of that request.</summary>
 internal sealed class RefusedForms : IAsyncPageFilter, IOrderedFilter
 {
-    private static readonly RefusedForms Filter = new();
+    public static readonly RefusedForms Filter = new();
 
     // After the page's own filters, which may load what the view needs. Before ours that note the start of the handler.
     public int Order => int.MaxValue - 1;
 
     /// <exception cref="FormatException">The endpoint cannot show a form without its lock.</exception>
-    public static void Prepare(Endpoint endpoint, LockedMethods methods)
+    public static void ThrowIfImpossible(Endpoint endpoint, LockedMethods methods)
     {
         const string option = $"{nameof(LockedAttribute.ShowConflictInForm)} of [Locked]";
         if (endpoint.Metadata.GetMetadata<PageActionDescriptor>() is not null)
-            endpoint.AddFilter(Filter);
-        else if (!IsBlazorPage(endpoint))
+            return;
+        if (!IsBlazorPage(endpoint))
             throw new FormatException($"{option} works only on a Razor Page or a Blazor page. Remove it, and write your own answer in OnRejected.");
-        else if (methods.Include(HttpMethods.Get))
+        if (methods.Include(HttpMethods.Get))
             throw new FormatException($"{option} shows the page as a GET does, which needs the lock too. Add Methods = [\"POST\"].");
     }
 
     public static bool IsShowing(HttpContext context) => context.Features.Get<LockRejectedContext>() is not null;
 
     /// <param name="refusal">The request and its conflict.</param>
-    /// <param name="page">Runs an endpoint that was prepared.</param>
+    /// <param name="page">Runs the endpoint.</param>
     public static async Task ShowAsync(LockRejectedContext refusal, RequestDelegate page)
     {
         var context = refusal.HttpContext;

@@ -1,7 +1,9 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Filters;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Requests;
+using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Frameworks;
@@ -15,14 +17,21 @@ internal sealed class ActionArguments(int order) : IAsyncActionFilter, IAsyncPag
 
     public int Order => order;
 
+    /// <summary>Adds all filters that the attributes of the endpoint need.</summary>
     public static Endpoint Show(Endpoint endpoint)
     {
-        if (EffectiveLock.Of(endpoint.Metadata) is not null)
+        if (EffectiveLock.Of(endpoint.Metadata) is { } locked)
         {
             endpoint.AddFilter(First, FilterScope.First);
             endpoint.AddFilter(Last);
+            if (locked.ShowConflictInForm)
+                endpoint.AddFilter(RefusedForms.Filter);
         }
 
+        if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null)
+            endpoint.AddFilter(HandlerStart.Filter);
+        if (FencedEndpoints.Includes(endpoint))
+            endpoint.AddFilter(HandlerFailure.Filter);
         return endpoint.With(run: null, new ShowsArguments());
     }
 

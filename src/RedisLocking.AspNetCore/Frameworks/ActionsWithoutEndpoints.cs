@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Mvc.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.SetUp;
 
 namespace RedisLocking.AspNetCore.Frameworks;
 
@@ -14,19 +15,32 @@ namespace RedisLocking.AspNetCore.Frameworks;
 /// Protects the actions and pages that <c>UseMvc</c> reaches. They have no endpoints, so each gets a stand-in, which its first resource filter runs.
 /// </summary>
 /// <remarks>The stand-in does not become the endpoint of the request, because MVC would then ask endpoint routing for its links.</remarks>
-internal sealed class ActionsWithoutEndpoints
+internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActionDescriptorProvider
 {
-    private static readonly ActionsWithoutEndpoints Mark = new();
+    // The provider with the least order sees the actions last, and before any request does.
+    public int Order => int.MinValue;
 
-    /// <summary>The stand-ins of all actions. There are none with endpoint routing, which forbids <c>UseMvc</c>.</summary>
-    public static IEnumerable<Endpoint> Find(IServiceProvider services) =>
-        services.GetService<IActionDescriptorCollectionProvider>() is { } actions && !services.GetRequiredService<IOptions<MvcOptions>>().Value.EnableEndpointRouting
-            ? actions.ActionDescriptors.Items.Select(static action => new Endpoint(RunActionAsync, new([.. action.EndpointMetadata, action, Mark]), action.DisplayName))
-            : [];
+    // Endpoint routing forbids UseMvc.
+    private bool IsNeeded => !services.GetRequiredService<IOptions<MvcOptions>>().Value.EnableEndpointRouting;
 
-    /// <param name="standIn">Its delegate runs our middleware around the one that <see cref="Find"/> has given it.</param>
-    /// <param name="prepare">Runs before the application's filters can read the body.</param>
-    public static void Attach(Endpoint standIn, Action<HttpContext> prepare) => standIn.AddFilter(new Filter(standIn, prepare), FilterScope.First);
+    /// <summary>The stand-ins of all actions, for the checks at the start.</summary>
+    public IEnumerable<Endpoint> Find() =>
+        services.GetService<IActionDescriptorCollectionProvider>() is { } actions && IsNeeded ? actions.ActionDescriptors.Items.Select(StandIn) : [];
+
+    public void OnProvidersExecuting(ActionDescriptorProviderContext context)
+    {
+        // It adds no action.
+    }
+
+    public void OnProvidersExecuted(ActionDescriptorProviderContext context)
+    {
+        // UseLocking and UseIdempotency run before UseMvc has chosen an action, so the middleware is always supplied here.
+        var middleware = new MissingMiddleware(services, supplies: true);
+        foreach (var standIn in IsNeeded ? context.Results.Select(StandIn).Where(EndpointFinisher.NeedsMiddleware).Select(ActionArguments.Show) : [])
+            standIn.AddFilter(new Filter(standIn, middleware), FilterScope.First);
+    }
+
+    private Endpoint StandIn(ActionDescriptor action) => new(RunActionAsync, new([.. action.EndpointMetadata, action, this]), action.DisplayName);
 
     private static async Task RunActionAsync(HttpContext context)
     {
@@ -38,11 +52,14 @@ internal sealed class ActionsWithoutEndpoints
         }
     }
 
-    private sealed class Filter(Endpoint standIn, Action<HttpContext> prepare) : IAuthorizationFilter, IAsyncResourceFilter, IOrderedFilter
+    private sealed class Filter(Endpoint standIn, MissingMiddleware middleware) : IAuthorizationFilter, IAsyncResourceFilter, IOrderedFilter
     {
+        // Created by the first request, because the start must not wait for the application's own Redis client.
+        private RequestDelegate? _guarded;
+
         public int Order => int.MinValue;
 
-        public void OnAuthorization(AuthorizationFilterContext context) => prepare(context.HttpContext);
+        public void OnAuthorization(AuthorizationFilterContext context) => middleware.KeepForm(standIn, context.HttpContext.Request);
 
         public Task OnResourceExecutionAsync(ResourceExecutingContext context, ResourceExecutionDelegate next)
         {
@@ -50,7 +67,7 @@ internal sealed class ActionsWithoutEndpoints
                 return next();
 
             context.HttpContext.Features.Set(next);
-            return standIn.RequestDelegate!(context.HttpContext);
+            return (_guarded ??= middleware.Guard(standIn).RequestDelegate!)(context.HttpContext);
         }
 
         // MapControllers works without endpoint routing too. Its conventions decide then, unless UseMvc has overtaken the endpoint.

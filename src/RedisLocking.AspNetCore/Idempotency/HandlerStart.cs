@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
-using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Filters;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Frameworks;
@@ -14,11 +13,9 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// </summary>
 internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
-    private static readonly HandlerStart LastFilter = new();
+    public static readonly HandlerStart Filter = new();
 
     public int Order => int.MaxValue;
-
-    public static void AddFilter(Endpoint endpoint) => endpoint.AddFilter(LastFilter);
 
     /// <inheritdoc cref="PendingAnswer.BeginHandlerAsync"/>
     public static ValueTask<bool> BeginAsync(HttpContext context) => PendingAnswer.Of(context)?.BeginHandlerAsync() ?? new(true);
@@ -58,8 +55,7 @@ internal sealed class HandlerStart : IAsyncActionFilter, IAsyncPageFilter, IOrde
             HalfAnswers.OnEnd(context.HttpContext, (await next().ConfigureAwait(false)).Exception);
     }
 
-    private static bool IsReported(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<ActionDescriptor>() is null ? endpoint.Metadata.GetMetadata<ShowsArguments>() is not null : endpoint.HasFilter(LastFilter);
+    private static bool IsReported(Endpoint endpoint) => endpoint.Metadata.GetMetadata<ShowsArguments>() is not null || endpoint.HasFilter(Filter);
 
     private static bool HasWrongToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
 

@@ -19,6 +19,7 @@ internal sealed class IdempotentEndpoints
     private readonly RazorPages _pages;
     private readonly IOptions<IdempotencyOptions> _options;
     private readonly AnswerStoreCheck _stores;
+    private readonly FirstReport _storesChecked = new();
     private readonly ILogger _logger;
     private readonly IHostEnvironment? _host;
     private readonly EndpointDataSource? _all;
@@ -56,19 +57,18 @@ internal sealed class IdempotentEndpoints
     public IdempotentEndpoint? Find(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null ? null : _known.GetValue(endpoint, _read).Endpoint;
 
-    /// <summary>Checks all endpoints before the server listens, so that a mistake stops the start, and prepares the idempotent ones.</summary>
+    /// <summary>Checks all endpoints before the server listens, so that a mistake stops the start.</summary>
     /// <exception cref="InvalidOperationException">Settings are wrong. The message names each endpoint.</exception>
     public void Check(IEnumerable<Endpoint> endpoints)
     {
         var mistakes = new List<string>();
-        var idempotent = new List<Endpoint>();
+        var hasAny = false;
         foreach (var endpoint in endpoints.Select(_pages.Load))
         {
             mistakes.AddRange(FindHandlerMistakes(endpoint));
             try
             {
-                if (Find(endpoint) is not null)
-                    idempotent.Add(endpoint);
+                hasAny |= Find(endpoint) is not null;
             }
             catch (InvalidOperationException mistake)
             {
@@ -79,8 +79,7 @@ internal sealed class IdempotentEndpoints
         if (mistakes.Count > 0)
             throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
 
-        idempotent.ForEach(HandlerStart.AddFilter);
-        if (idempotent.Count > 0)
+        if (hasAny && _storesChecked.TryTake())
             _stores.Run();
     }
 

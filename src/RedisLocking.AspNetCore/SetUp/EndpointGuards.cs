@@ -1,8 +1,10 @@
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.RazorPages.Infrastructure;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Frameworks;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
@@ -18,6 +20,7 @@ internal static class EndpointGuards
         services.AddSingleton(static provider => new RazorPages(provider.GetService<PageLoader>()));
         services.AddSingleton<RouteChoices>();
         services.AddSingleton<EndpointFinisher>();
+        services.AddSingleton<IActionDescriptorProvider, ActionsWithoutEndpoints>();
         services.AddSingleton<MatcherPolicy, EndpointGuard>();
         services.AddSingleton<IStartupFilter, SetUpCheck>();
     }

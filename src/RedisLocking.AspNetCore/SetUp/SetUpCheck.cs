@@ -39,11 +39,16 @@ internal sealed class SetUpCheck(
         var completed = mapped.ConvertAll(finisher.AddAttributes);
         ThrowIfAny(choices.FindMistakes(completed));
 
-        var guarded = completed.Where(EndpointFinisher.NeedsMiddleware).ToList();
-        var finished = guarded.ConvertAll(endpoint => finisher.ShowArguments(endpoint));
         var asMapped = mapped.ToHashSet();
-        finished = [.. finished.Where((endpoint, index) => asMapped.Contains(guarded[index]) || IsRight(endpoint)), .. ProtectActionsWithoutEndpoints()];
-        InteractivePages.Check(services, guarded);
+        List<Endpoint> finished = [];
+        foreach (var endpoint in completed.Concat(new ActionsWithoutEndpoints(services).Find()))
+        {
+            var shown = EndpointFinisher.NeedsMiddleware(endpoint) ? finisher.ShowArguments(endpoint) : endpoint;
+            if ((asMapped.Contains(endpoint) || IsRight(shown)) && EndpointFinisher.NeedsMiddleware(shown))
+                finished.Add(shown);
+        }
+
+        InteractivePages.Check(services, finished);
         foreach (var mistake in RouteChoices.FindSharedMethods(completed).Concat(mapped.Select(FastEndpointClasses.FindOverruled).OfType<string>()))
             logger.Unprotected(mistake);
         services.GetService<ValueCheck>()?.Run(finished);
@@ -53,26 +58,6 @@ internal sealed class SetUpCheck(
     {
         if (mistakes.ToList() is [_, ..] found)
             throw new InvalidOperationException(string.Join(Environment.NewLine, found));
-    }
-
-    // UseLocking and UseIdempotency run before UseMvc has chosen an action, so the middleware is always supplied here.
-    private IEnumerable<Endpoint> ProtectActionsWithoutEndpoints()
-    {
-        var supplied = new MissingMiddleware(services, supplies: true);
-        foreach (var action in ActionsWithoutEndpoints.Find(services))
-        {
-            var needsMiddleware = EndpointFinisher.NeedsMiddleware(action);
-            var standIn = needsMiddleware ? finisher.ShowArguments(action) : action;
-            var isRight = IsRight(standIn);
-            if (!needsMiddleware)
-                continue;
-
-            // Created by the first request, because the start must not wait for the application's own Redis client.
-            var guarded = new Lazy<Endpoint>(() => supplied.Guard(standIn), LazyThreadSafetyMode.PublicationOnly);
-            ActionsWithoutEndpoints.Attach(standIn.With(context => guarded.Value.RequestDelegate!(context)), context => supplied.KeepForm(standIn, context.Request));
-            if (isRight)
-                yield return standIn;
-        }
     }
 
     private bool IsRight(Endpoint endpoint)

@@ -21,7 +21,6 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
         if (FindMistake(endpoint) is { } mistake)
             return _ => throw new InvalidOperationException(mistake);
 
-        HandlerFailure.AddFilter(endpoint);
         var fenced = new FencedEndpoint(endpoint.Metadata.GetRequiredMetadata<IFencedWork>(), locks.Find(endpoint), EndpointLocks.Route(endpoint), run);
         return context => requests.RunAsync(context, fenced);
     }

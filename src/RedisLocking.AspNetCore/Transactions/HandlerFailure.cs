@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Filters;
-using RedisLocking.AspNetCore.Endpoints;
 
 namespace RedisLocking.AspNetCore.Transactions;
 
@@ -10,11 +9,9 @@ namespace RedisLocking.AspNetCore.Transactions;
 /// </summary>
 internal sealed class HandlerFailure : IAsyncActionFilter, IAsyncPageFilter, IExceptionFilter, IOrderedFilter
 {
-    private static readonly HandlerFailure Filter = new();
+    public static readonly HandlerFailure Filter = new();
 
     public int Order => int.MaxValue;
-
-    public static void AddFilter(Endpoint endpoint) => endpoint.AddFilter(Filter);
 
     public static bool HasHappened(HttpContext context) => context.Items.Remove(Filter);
 

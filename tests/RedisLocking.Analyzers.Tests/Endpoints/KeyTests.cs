@@ -1,3 +1,4 @@
+using Microsoft.CodeAnalysis;
 using RedisLocking.Analyzers.Tests.Harness;
 
 namespace RedisLocking.Analyzers.Tests.Endpoints;
@@ -43,6 +44,15 @@ public sealed class KeyTests
             [HttpPost("d")] public void Other([FromBody] Payment payment) { }
         }
         """);
+
+    [Fact]
+    public async Task A_key_that_the_handler_does_not_take_fails_no_build()
+    {
+        using var workspace = new AdhocWorkspace();
+        var code = Routes($"""app.MapPost("/", [Idempotent({Unchecked})] (Payment payment) => 1);""");
+
+        (await AnalyzedCode.FindAsync(AnalyzedCode.MakeProject(workspace, code, nullable: true))).ShouldHaveSingleItem().Severity.ShouldBe(DiagnosticSeverity.Info);
+    }
 
     private static string Routes(string statements) =>
         $"static class Routes {{ static void Add(WebApplication app) {{ {statements} }} }}"

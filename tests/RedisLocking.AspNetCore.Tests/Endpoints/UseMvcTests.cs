@@ -2,11 +2,16 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Filters;
+using Microsoft.AspNetCore.Mvc.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Primitives;
 using RedisLocking.AspNetCore.Tests.Hosting;
 using RedisLocking.AspNetCore.Tests.Idempotency;
+using RedisLocking.AspNetCore.Tests.Pages;
 using RedisLocking.AspNetCore.Tests.Transactions;
+using RedisLocking.AspNetCore.Tests.Values;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Endpoints;
@@ -42,7 +47,7 @@ public sealed class UseMvcTests
     }
 
     [Fact]
-    public async Task An_exception_rolls_back_and_reaches_the_middleware_of_the_application()
+    public async Task An_exception_that_reaches_the_middleware_of_the_application_rolls_back()
     {
         await using var app = await StartAsync<ShopController>(app =>
         {
@@ -55,6 +60,47 @@ public sealed class UseMvcTests
 
         (await failed.Content.ReadAsStringAsync(), app.Database().Steps).ShouldBe(("own error", "begin, guard order, write, rollback"));
         (await app.Http.PostAsync("shop/order", ["k"]).StatusAsync()).ShouldBe(200);
+    }
+
+    [Fact]
+    public async Task So_does_one_that_a_filter_answers_with_a_success()
+    {
+        await using var app = await StartAsync<ShopController>();
+        app.Database().FailOnce("write", new ArithmeticException());
+
+        (await app.Http.PostAsync("shop/order", ["k"]).StatusAsync()).ShouldBe(200);
+
+        app.Database().Steps.ShouldBe("begin, guard order, write, rollback");
+    }
+
+    [Fact]
+    public async Task An_action_keeps_its_lock_when_MVC_loads_its_actions_again()
+    {
+        using var changes = new Changes();
+        await using var app = await FencedApp.StartAsync(
+            app => app.UseMvcWithDefaultRoute(), services => AddMvc<ShopController>(services.AddSingleton<IActionDescriptorChangeProvider>(changes)));
+        var actions = app.Services.GetRequiredService<IActionDescriptorCollectionProvider>();
+        var before = actions.ActionDescriptors.Version;
+
+        changes.Raise();
+
+        actions.ActionDescriptors.Version.ShouldBeGreaterThan(before);
+        (await app.Http.PostAsync("shop/pay/8", null).TextAsync()).ShouldStartWith("order:8");
+    }
+
+    [Fact]
+    public async Task A_double_click_on_a_page_runs_once()
+    {
+        await using var app = await TestApp.StartBareAsync(
+            app => app.UseMvc(),
+            services => services.AddEndpointLocking().AddSingleton<SeenValue>().AddRazorPages(pages =>
+            {
+                pages.Conventions.Add(new OnlyPages(["/Join"]));
+                pages.Conventions.AddPageApplicationModelConvention("/Join", page => page.EndpointMetadata.Add(new IdempotentAttribute { Key = "{form:Name}" }));
+            }).AddMvcOptions(options => options.EnableEndpointRouting = false));
+        var form = await BrowserForm.OpenAsync(app, "join");
+
+        ((await form.SendAsync("ann")).IsReplay(), (await form.SendAsync("ann")).IsReplay()).ShouldBe((false, true));
     }
 
     [Fact]
@@ -77,10 +123,14 @@ public sealed class UseMvcTests
         (await app.Http.PostAsync("wrong/show", null).TextAsync()).ShouldBe("shown");
     }
 
-    private static Task<TestApp> StartAsync<TController>(Action<WebApplication>? map = null, bool withMiddleware = false) => FencedApp.StartAsync(
-        map ?? (app => app.UseMvcWithDefaultRoute()),
-        services => OneController.Add<TController>(services).AddMvcOptions(options => options.EnableEndpointRouting = false),
-        withMiddleware);
+    private static Task<TestApp> StartAsync<TController>(Action<WebApplication>? map = null, bool withMiddleware = false) =>
+        FencedApp.StartAsync(map ?? (app => app.UseMvcWithDefaultRoute()), AddMvc<TController>, withMiddleware);
+
+    private static void AddMvc<TController>(IServiceCollection services) => OneController.Add<TController>(services).AddMvcOptions(options =>
+    {
+        options.EnableEndpointRouting = false;
+        options.Filters.Add(new Forgiving());
+    });
 
     public sealed class ShopController : ControllerBase
     {
@@ -97,5 +147,21 @@ public sealed class UseMvcTests
         public IActionResult Pay() => Ok();
 
         public IActionResult Show() => Content("shown");
+    }
+
+    private sealed class Forgiving : IExceptionFilter
+    {
+        public void OnException(ExceptionContext context) => context.Result = context.Exception is ArithmeticException ? new OkResult() : null;
+    }
+
+    private sealed class Changes : IActionDescriptorChangeProvider, IDisposable
+    {
+        private readonly CancellationTokenSource _first = new();
+
+        public IChangeToken GetChangeToken() => new CancellationChangeToken(_first.IsCancellationRequested ? CancellationToken.None : _first.Token);
+
+        public void Raise() => _first.Cancel();
+
+        public void Dispose() => _first.Dispose();
     }
 }

@@ -60,12 +60,15 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         : FindPart(source, key) is { } part ? (part, [$"{Name}.{key}", key])
         : null;
 
+    private static object? ElementOf(List<object?> list, string index) =>
+        int.TryParse(index, CultureInfo.InvariantCulture, out var at) ? list.ElementAtOrDefault(at) : list is [var only] ? only : null;
+
     private HandlerInput From(string? source, string? name) => this with { Name = name ?? Name, Source = source };
 
     // A binder gives a single value to a list too.
     private HandlerInput Element(string index) =>
         (Type.GetElementType() ?? (Type.GenericTypeArguments is [var only] && Type.IsAssignableTo(typeof(IEnumerable)) ? only : null)) is { } element
-            ? Then(element, list => ((IEnumerable)list).Cast<object?>().ElementAtOrDefault(int.TryParse(index, CultureInfo.InvariantCulture, out var at) ? at : 0))
+            ? Then(element, list => ElementOf([.. ((IEnumerable)list).Cast<object?>()], index))
             : this;
 
     private HandlerInput? FindUnderOwnName(string source, string key)
