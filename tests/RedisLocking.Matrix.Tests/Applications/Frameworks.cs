@@ -1,0 +1,74 @@
+using System.Reflection;
+using System.Text.Json;
+using System.Xml.Linq;
+using FastEndpoints;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.Repositories;
+using Microsoft.AspNetCore.Mvc.ApplicationParts;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Matrix.Tests.Cells;
+using RedisLocking.Matrix.Tests.Handlers;
+
+namespace RedisLocking.Matrix.Tests.Applications;
+
+/// <summary>Registers the framework of an application, with its binder's settings.</summary>
+internal static class Frameworks
+{
+    public static void Add(IServiceCollection services, Plan plan, Assembly handlers)
+    {
+        var application = plan.Application;
+        services.AddRouting();
+        if (application.HasOpenApi)
+            services.AddOpenApi();
+        if (application.HasPages || application.UsesMvcRouter || application.Hosting is Hosting.Blazor)
+            AddDataProtection(services);
+
+        if (application.IsMvc)
+            AddMvc(services, plan, handlers);
+        else if (application.Hosting is Hosting.Blazor)
+            services.AddRazorComponents();
+        else if (application.Hosting is Hosting.FastEndpoints)
+            services.AddFastEndpoints(options => (options.DisableAutoDiscovery, options.Assemblies) = (true, [handlers]));
+        else
+            services.ConfigureHttpJsonOptions(options => Configure(options.SerializerOptions, application.JsonSettings));
+    }
+
+    public static void Configure(JsonSerializerOptions options, Binding binding)
+    {
+        if (binding is Binding.SnakeCase or Binding.AllJsonSettings)
+            options.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;
+        if (binding is Binding.LoweringConverter or Binding.AllJsonSettings)
+            options.Converters.Add(new LoweringConverter());
+        if (binding is Binding.LenientJson or Binding.AllJsonSettings)
+            (options.AllowTrailingCommas, options.ReadCommentHandling) = (true, JsonCommentHandling.Skip);
+    }
+
+    private static void AddMvc(IServiceCollection services, Plan plan, Assembly handlers)
+    {
+        var application = plan.Application;
+        services.AddSingleton(new ApplicationPartManager { ApplicationParts = { new AssemblyPart(handlers), new CompiledRazorAssemblyPart(handlers) } });
+        var mvc = application.HasPages ? services.AddRazorPages() : services.AddControllers();
+        mvc.AddMvcOptions(options => options.EnableEndpointRouting = !application.UsesMvcRouter);
+        mvc.AddJsonOptions(options => Configure(options.JsonSerializerOptions, application.JsonSettings));
+        if (application.Binding is Binding.Newtonsoft)
+            mvc.AddNewtonsoftJson();
+        if (application is { HasPages: true, Routing: Routing.TwoRoutesOfOneBuilder })
+        {
+            foreach (var endpoint in plan.Endpoints)
+                mvc.AddRazorPagesOptions(options => options.Conventions.AddPageRoute($"/{endpoint.Name}/Run", endpoint.Pattern("again")));
+        }
+    }
+
+    // Otherwise the start writes a key into the user's profile.
+    private static void AddDataProtection(IServiceCollection services) =>
+        services.AddDataProtection().AddKeyManagementOptions(options => options.XmlRepository = new KeysInMemory());
+
+    private sealed class KeysInMemory : IXmlRepository
+    {
+        private readonly List<XElement> _keys = [];
+
+        public IReadOnlyCollection<XElement> GetAllElements() => _keys;
+
+        public void StoreElement(XElement element, string friendlyName) => _keys.Add(element);
+    }
+}

@@ -1,0 +1,130 @@
+using System.Reflection;
+using FastEndpoints;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+using RedisLocking.Matrix.Tests.Cells;
+using RedisLocking.Matrix.Tests.Handlers;
+
+namespace RedisLocking.Matrix.Tests.Applications;
+
+/// <summary>Maps the handlers of an application. Without <paramref name="locks"/>, it makes the same calls but none of RedisLocking.</summary>
+internal sealed class Mapping(Plan plan, Assembly handlers, bool locks)
+{
+    private const string Conventional = "{controller}/{action}/{itemId?}";
+
+    // FastEndpoints keeps its configuration in statics, so only one of its applications may exist at a time.
+    private static readonly AsyncLocal<Mapping> OfFastEndpoints = new();
+
+    private readonly ApplicationCell _application = plan.Application;
+
+    public void Apply(WebApplication app)
+    {
+        if (_application.Hosting is Hosting.Blazor)
+            app.UseAntiforgery();
+        if (locks && _application.Pipeline is Pipeline.UseLocking)
+            app.UseLocking();
+        if (_application.HasOpenApi)
+            app.MapOpenApi();
+
+        if (_application.UsesMvcRouter)
+            app.UseMvc(AddMvcRoutes);
+        else
+            MapEndpoints(app);
+    }
+
+    private void AddMvcRoutes(IRouteBuilder routes)
+    {
+        if (_application.HasConventionalRoutes)
+            routes.MapRoute("first", Conventional);
+        if (_application is { HasConventionalRoutes: true, HasTwoRoutes: true })
+            routes.MapRoute("second", $"again/{Conventional}");
+    }
+
+    private void MapEndpoints(IEndpointRouteBuilder parent)
+    {
+        if (_application.Routing is Routing.NestedGroups || _application.Attachment is Attachment.RequireLockOnGroup)
+        {
+            var isNested = _application.Routing is Routing.NestedGroups;
+            var outer = parent.MapGroup(isNested ? "/outer" : "");
+            if (locks && _application.Attachment is Attachment.RequireLockOnGroup)
+                outer.RequireLock(plan.Endpoints[0].Lock);
+            parent = isNested ? outer.MapGroup("/inner") : outer;
+        }
+
+        var first = Map(parent, "");
+        if (_application.Routing is Routing.TwoRoutesOfTwoBuilders)
+        {
+            AttachToBuilder(first, Entrance.FirstRoute);
+            AttachToBuilder(Map(parent, "/again"), Entrance.SecondRoute);
+        }
+        else
+        {
+            AttachToBuilder(first, _application.HasTwoRoutes ? [Entrance.FirstRoute, Entrance.SecondRoute] : [Entrance.FirstRoute]);
+        }
+    }
+
+    /// <summary>Returns the builder of all mapped endpoints, or null if the application needs none.</summary>
+    private IEndpointConventionBuilder? Map(IEndpointRouteBuilder parent, string prefix)
+    {
+        if (_application.HasConventionalRoutes)
+            return parent.MapControllerRoute($"route{prefix}", $"{prefix}/{Conventional}");
+
+        var needsGroup = prefix.Length > 0 || (_application.ChoosesRoutes && _application.Hosting is Hosting.MinimalApi or Hosting.FastEndpoints);
+        var group = needsGroup ? parent.MapGroup(prefix) : null;
+        var target = group ?? parent;
+        switch (_application.Hosting)
+        {
+            case Hosting.MinimalApi:
+                MapMinimalHandlers(target);
+                return group;
+            case Hosting.FastEndpoints:
+                OfFastEndpoints.Value = this;
+                target.MapFastEndpoints(ConfigureFastEndpoints);
+                return group;
+            case Hosting.Blazor:
+                return target.MapRazorComponents<BlazorRoot>().AddAdditionalAssemblies(handlers);
+            default:
+                return _application.HasPages ? target.MapRazorPages() : target.MapControllers();
+        }
+    }
+
+    private void MapMinimalHandlers(IEndpointRouteBuilder target)
+    {
+        string[] prefixes = _application.Routing is Routing.TwoRoutesOfOneBuilder ? ["", "/again"] : [""];
+        foreach (var endpoint in plan.Endpoints)
+        {
+            var type = handlers.GetType(endpoint.Name, throwOnError: true)!;
+            var handler = (Delegate)type.GetProperty("Handler")!.GetValue(null)!;
+            foreach (var prefix in prefixes)
+                AttachToEndpoint(target.MapPost(endpoint.Pattern(prefix), handler).DisableAntiforgery(), type);
+        }
+    }
+
+    private static void ConfigureFastEndpoints(Config config)
+    {
+        config.Endpoints.Configurator = endpoint => endpoint.Options(builder => OfFastEndpoints.Value!.AttachToEndpoint(builder, endpoint.EndpointType));
+        if (!config.Serializer.Options.AllowTrailingCommas)
+            Frameworks.Configure(config.Serializer.Options, Binding.AllJsonSettings);
+    }
+
+    private void AttachToEndpoint(RouteHandlerBuilder builder, Type type)
+    {
+        if (locks && _application.Attachment is Attachment.WithLockAttributesOf or Attachment.OnRequestClass)
+            builder.WithLockAttributesOf(type);
+        if (locks && _application.Attachment is Attachment.RequireLockOnBuilder)
+            builder.RequireLock(plan.Endpoints.Single(endpoint => endpoint.Name == type.Name).Lock);
+    }
+
+    private void AttachToBuilder(IEndpointConventionBuilder? builder, params Entrance[] entrances)
+    {
+        if (locks && _application is { Attachment: Attachment.RequireLockOnBuilder, SharesTemplate: true })
+            builder!.RequireLock(plan.Endpoints[0].Lock);
+
+        var chosen = entrances.Where(entrance => entrance is Entrance.FirstRoute || _application.Attachment is Attachment.ForBothRoutes).ToList();
+        if (locks && _application.ChoosesRoutes && chosen.Count > 0)
+        {
+            foreach (var endpoint in plan.Endpoints)
+                builder!.ForRoute([.. chosen.Select(endpoint.WholeRoute)]).RequireLock(endpoint.Lock);
+        }
+    }
+}

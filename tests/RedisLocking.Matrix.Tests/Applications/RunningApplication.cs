@@ -1,0 +1,76 @@
+using System.Reflection;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Matrix.Tests.Cells;
+using RedisLocking.Matrix.Tests.Handlers;
+
+namespace RedisLocking.Matrix.Tests.Applications;
+
+/// <summary>What a client got, and the values with which a handler ran.</summary>
+internal sealed record Answer(int Status, string? ContentType, string Body, object?[] Runs)
+{
+    public bool IsAccepted => Status is >= 200 and < 400;
+
+    public bool Matches(Answer other) => (Status, ContentType, Body) == (other.Status, other.ContentType, other.Body) && Runs.SequenceEqual(other.Runs);
+
+    public override string ToString() => $"{Status} [{ContentType}] {Body}";
+}
+
+/// <summary>The application of a plan on a test server, with or without RedisLocking.</summary>
+internal sealed class RunningApplication : IAsyncDisposable
+{
+    private readonly Probe _probe = new();
+    private readonly WebApplication _app;
+    private readonly Mapping _mapping;
+    private HttpClient? _client;
+
+    public RunningApplication(Plan plan, Assembly handlers, bool locks)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = "Production" });
+        builder.WebHost.UseTestServer();
+        builder.Logging.AddProvider(Log);
+        builder.Services.AddSingleton(_probe);
+        Frameworks.Add(builder.Services, plan, handlers);
+        if (locks)
+            builder.Services.AddInMemoryLocking().AddEndpointLocking();
+        _app = builder.Build();
+        _mapping = new(plan, handlers, locks);
+    }
+
+    public StartLog Log { get; } = new();
+
+    public ILockProvider Locks => _app.Services.GetRequiredService<ILockProvider>();
+
+    public async Task StartAsync()
+    {
+        _mapping.Apply(_app);
+        await _app.StartAsync();
+        Log.Close();
+        _client = _app.GetTestClient();
+    }
+
+    public async Task<Answer> SendAsync(WrittenRequest request)
+    {
+        using var message = request.ToMessage();
+        try
+        {
+            using var response = await _client!.SendAsync(message);
+            return new((int)response.StatusCode, response.Content.Headers.ContentType?.ToString(), await response.Content.ReadAsStringAsync(), _probe.Take());
+        }
+        catch (Exception failure)
+        {
+            // The test server passes on the exception for which a real server answers 500.
+            return new(500, null, $"{failure.GetType().Name}: {failure.Message}", _probe.Take());
+        }
+    }
+
+    public Task<string> GetOpenApiAsync() => _client!.GetStringAsync("/openapi/v1.json");
+
+    public async ValueTask DisposeAsync()
+    {
+        _client?.Dispose();
+        await _app.DisposeAsync();
+    }
+}

@@ -1,0 +1,41 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Matrix.Tests.Cells;
+
+namespace RedisLocking.Matrix.Tests.Applications;
+
+internal sealed record LogLine(LogLevel Level, string Text);
+
+/// <summary>What RedisLocking logs while an application starts. A later line excuses nothing, because a handler may have run by then.</summary>
+internal sealed partial class StartLog : ILoggerProvider, ILogger
+{
+    private readonly ConcurrentQueue<LogLine> _lines = new();
+    private volatile bool _hasStarted;
+
+    public void Close() => _hasStarted = true;
+
+    /// <summary>The lines that name the endpoint, or that name its placeholder and no other endpoint.</summary>
+    public IEnumerable<LogLine> About(EndpointCell endpoint) =>
+        _lines.Where(line => Names(line, endpoint.Name) || (Names(line, endpoint.Placeholder) && !AnyEndpoint().IsMatch(line.Text)));
+
+    public ILogger CreateLogger(string categoryName) => categoryName.StartsWith("RedisLocking", StringComparison.Ordinal) ? this : NullLogger.Instance;
+
+    public bool IsEnabled(LogLevel logLevel) => !_hasStarted && logLevel >= LogLevel.Information;
+
+    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        if (IsEnabled(logLevel))
+            _lines.Enqueue(new(logLevel, formatter(state, exception)));
+    }
+
+    public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+    public void Dispose() => Close();
+
+    private static bool Names(LogLine line, string name) => line.Text.Contains(name, StringComparison.OrdinalIgnoreCase);
+
+    [GeneratedRegex(@"Item\d{3}", RegexOptions.IgnoreCase)]
+    private static partial Regex AnyEndpoint();
+}

@@ -1,0 +1,95 @@
+namespace RedisLocking.Matrix.Tests.Cells;
+
+internal enum Hosting
+{
+    MinimalApi,
+    ApiControllers,
+    AttributeRoutes,
+    ConventionalRoutes,
+    Pages,
+    UseMvcAttributeRoutes,
+    UseMvcConventionalRoutes,
+    UseMvcPages,
+    Blazor,
+    FastEndpoints,
+}
+
+internal enum Routing { OneRoute, NestedGroups, TwoRoutesOfOneBuilder, TwoRoutesOfTwoBuilders }
+
+internal enum Attachment
+{
+    OnHandler,
+    OnClass,
+    OnRequestClass,
+    WithLockAttributesOf,
+
+    /// <summary><c>RequireLock</c> on what the call of <c>Map…</c> returns.</summary>
+    RequireLockOnBuilder,
+
+    /// <summary><c>RequireLock</c> on the outermost group.</summary>
+    RequireLockOnGroup,
+
+    /// <summary><c>ForRoute</c> with the first route of the handler.</summary>
+    ForRoute,
+
+    /// <summary><c>ForRoute</c> with both routes of the handler.</summary>
+    ForBothRoutes,
+}
+
+internal enum Pipeline { AddEndpointLocking, UseLocking }
+
+internal enum Binding
+{
+    Default,
+    SnakeCase,
+    LoweringConverter,
+    LenientJson,
+
+    /// <summary>The three settings above together.</summary>
+    AllJsonSettings,
+    Newtonsoft,
+    LoweringSetter,
+    OwnBinder,
+}
+
+/// <summary>The coordinates that all endpoints of one application share.</summary>
+internal sealed record ApplicationCell(Hosting Hosting, Routing Routing, Attachment Attachment, Pipeline Pipeline, Binding Binding)
+{
+    public bool UsesMvcRouter => Hosting is Hosting.UseMvcAttributeRoutes or Hosting.UseMvcConventionalRoutes or Hosting.UseMvcPages;
+
+    public bool HasPages => Hosting is Hosting.Pages or Hosting.UseMvcPages;
+
+    public bool HasConventionalRoutes => Hosting is Hosting.ConventionalRoutes or Hosting.UseMvcConventionalRoutes;
+
+    public bool IsMvc => Hosting is not (Hosting.MinimalApi or Hosting.Blazor or Hosting.FastEndpoints);
+
+    public bool HasOpenApi => Hosting is Hosting.MinimalApi or Hosting.ApiControllers or Hosting.FastEndpoints;
+
+    /// <summary>Whether the framework looks for a value in several places of a request.</summary>
+    public bool SearchesForValues => Hosting is not (Hosting.MinimalApi or Hosting.ApiControllers or Hosting.Blazor);
+
+    public bool HasTwoRoutes => Routing is Routing.TwoRoutesOfOneBuilder or Routing.TwoRoutesOfTwoBuilders;
+
+    public bool ChoosesRoutes => Attachment is Attachment.ForRoute or Attachment.ForBothRoutes;
+
+    public bool ForgetsSecondRoute => Attachment is Attachment.ForRoute && HasTwoRoutes;
+
+    /// <summary>Whether one convention gives all endpoints the same template.</summary>
+    public bool SharesTemplate =>
+        Attachment is Attachment.RequireLockOnGroup
+        || (Attachment is Attachment.RequireLockOnBuilder && Hosting is not (Hosting.MinimalApi or Hosting.FastEndpoints));
+
+    /// <summary>FastEndpoints keeps its serializer in a static, so all of its applications have the same JSON settings.</summary>
+    public Binding JsonSettings => Hosting is Hosting.FastEndpoints ? Binding.AllJsonSettings : Binding;
+
+    public string JsonName => JsonSettings is Binding.SnakeCase or Binding.AllJsonSettings ? "item_id" : "itemId";
+
+    public string Prefix(Entrance entrance) => (Routing, entrance) switch
+    {
+        (Routing.NestedGroups, _) => "/outer/inner",
+        (_, Entrance.SecondRoute) => "/again",
+        _ => "",
+    };
+
+    public override string ToString() => $"{Hosting}, {Routing}, {Attachment}, {Pipeline}, {Binding}";
+}

@@ -1,0 +1,71 @@
+namespace RedisLocking.Matrix.Tests.Cells;
+
+/// <summary>Where and in which encoding a request carries a value.</summary>
+internal enum Carrier
+{
+    None,
+    Route,
+    Query,
+    QueryInCapitals,
+    QueryTwice,
+    PrefixedQuery,
+    BracketedQuery,
+    Header,
+    HeaderTwice,
+    Form,
+    FormTwice,
+    PrefixedForm,
+    BracketedForm,
+    Multipart,
+    PrefixedMultipart,
+    Json,
+    JsonInCapitals,
+    JsonWithEscapes,
+    JsonWithDuplicate,
+    JsonWithQuotedValue,
+    JsonWithTrailingComma,
+    JsonWithComment,
+    JsonWithByteOrderMark,
+    TextJson,
+    Utf16Json,
+    LargeJson,
+}
+
+internal enum Spelling { Documented, Unusual, Rare, Padded, DefaultOfType, Empty, WithBrace, WithControlCharacter, TooLong }
+
+internal enum Entrance { FirstRoute, SecondRoute }
+
+/// <summary>One request. <paramref name="Rival"/> carries a second, different value.</summary>
+internal sealed record RequestCell(EndpointCell Endpoint, Entrance Entrance, Carrier Carrier, Spelling Spelling, Carrier Rival)
+{
+    public ApplicationCell Application => Endpoint.Application;
+
+    /// <summary>Whether the request has one value, in the place that the placeholder names.</summary>
+    public bool IsPlain => Carrier == Endpoint.OwnCarrier && Rival is Carrier.None;
+
+    public IEnumerable<Enum> EndpointCoordinates =>
+    [
+        Application.Hosting, Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding,
+        Endpoint.Shape, Endpoint.Kind, Endpoint.WhenMissing, Endpoint.Accepts, Entrance,
+    ];
+
+    public IEnumerable<Enum> Coordinates => [.. EndpointCoordinates, Carrier, Spelling];
+
+    public override string ToString() => $"{Endpoint}; {Entrance}, {Carrier}, {Spelling}{(Rival is Carrier.None ? "" : $", another value in {Rival}")}";
+}
+
+internal static class Carriers
+{
+    /// <summary>The carriers of a second value.</summary>
+    public static readonly Carrier[] Rivals = [Carrier.None, Carrier.Route, Carrier.Query, Carrier.Form, Carrier.PrefixedForm, Carrier.Json];
+
+    public static bool IsQuery(this Carrier carrier) => carrier is >= Carrier.Query and <= Carrier.BracketedQuery;
+
+    public static bool IsHeader(this Carrier carrier) => carrier is Carrier.Header or Carrier.HeaderTwice;
+
+    public static bool IsForm(this Carrier carrier) => carrier is >= Carrier.Form and <= Carrier.PrefixedMultipart;
+
+    public static bool IsJson(this Carrier carrier) => carrier >= Carrier.Json;
+
+    public static bool IsTwice(this Carrier carrier) => carrier is Carrier.QueryTwice or Carrier.HeaderTwice or Carrier.FormTwice;
+}

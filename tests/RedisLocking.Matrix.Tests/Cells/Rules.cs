@@ -1,0 +1,110 @@
+namespace RedisLocking.Matrix.Tests.Cells;
+
+/// <summary>Says which combinations make sense. A rule states what a framework can express, never what RedisLocking gets right.</summary>
+internal static class Rules
+{
+    public static bool MakesSense(ApplicationCell application) => CanRoute(application) && CanAttach(application) && CanBind(application);
+
+    public static bool MakesSense(EndpointCell endpoint) => CanDeclare(endpoint) && CanAccept(endpoint) && IsAffectedByBinding(endpoint);
+
+    public static bool MakesSense(RequestCell request)
+    {
+        var (endpoint, entrance, carrier, spelling, rival) = request;
+        return (entrance is Entrance.FirstRoute || request.Application.HasTwoRoutes)
+            && CanCarry(endpoint, carrier)
+            && CanCarry(endpoint, rival)
+            && CanSpell(request)
+            && (!endpoint.RequiresRouteValue || carrier is Carrier.Route || rival is Carrier.Route)
+            && (rival is Carrier.None || (spelling is not Spelling.DefaultOfType && FitTogether(carrier, rival)));
+    }
+
+    private static bool CanRoute(ApplicationCell application) => application.Routing switch
+    {
+        Routing.NestedGroups => !application.UsesMvcRouter,
+        Routing.TwoRoutesOfOneBuilder => application.Hosting is not Hosting.ConventionalRoutes,
+
+        // FastEndpoints names its endpoints, so it cannot map them twice.
+        Routing.TwoRoutesOfTwoBuilders => !application.UsesMvcRouter && application.Hosting is not Hosting.FastEndpoints,
+        _ => true,
+    };
+
+    private static bool CanAttach(ApplicationCell application) => application.Attachment switch
+    {
+        Attachment.OnHandler => application.Hosting is Hosting.MinimalApi || (application.IsMvc && !application.HasPages),
+        Attachment.OnClass => application.IsMvc || application.Hosting is Hosting.Blazor,
+        Attachment.OnRequestClass => application.Hosting is Hosting.FastEndpoints,
+        Attachment.WithLockAttributesOf => application.Hosting is Hosting.MinimalApi or Hosting.FastEndpoints,
+        Attachment.ForBothRoutes => !application.UsesMvcRouter && application.HasTwoRoutes,
+        _ => !application.UsesMvcRouter,
+    };
+
+    private static bool CanBind(ApplicationCell application) => (application.Hosting, application.Binding) switch
+    {
+        (Hosting.FastEndpoints, var binding) => binding is Binding.AllJsonSettings or Binding.LoweringSetter,
+        (Hosting.Blazor, var binding) => binding is Binding.Default or Binding.LoweringSetter,
+        (_, Binding.Newtonsoft) => application.IsMvc,
+        (_, var binding) => binding is not Binding.AllJsonSettings,
+    };
+
+    private static bool CanDeclare(EndpointCell endpoint) => (endpoint.Application.Hosting, endpoint.Shape) switch
+    {
+        (Hosting.Blazor, Shape.Header or Shape.JsonBody or Shape.Model) => false,
+        (Hosting.Blazor, Shape.QueryParameter or Shape.Parameter) => endpoint.Kind is not Kind.Enumeration,
+
+        // A shared template also reaches the endpoints of Blazor itself, whose routes lack the parameter.
+        (Hosting.Blazor, Shape.RouteParameter) => endpoint.Kind is not (Kind.Enumeration or Kind.Date) && !endpoint.Application.SharesTemplate,
+
+        // Each handler of FastEndpoints has a model, so these shapes equal two others.
+        (Hosting.FastEndpoints, Shape.Model or Shape.FormModel) => false,
+        _ => true,
+    };
+
+    private static bool CanAccept(EndpointCell endpoint) => endpoint.Application.Hosting is Hosting.FastEndpoints
+        ? endpoint.Accepts is Accepts.AnyContentType || endpoint.Shape is Shape.JsonBody
+        : endpoint.Accepts is Accepts.DefaultContentTypes;
+
+    private static bool IsAffectedByBinding(EndpointCell endpoint) => (endpoint.Application.Binding, endpoint.Kind) switch
+    {
+        (Binding.Default or Binding.AllJsonSettings, _) => true,
+        (Binding.SnakeCase or Binding.LenientJson or Binding.Newtonsoft, _) or (Binding.LoweringConverter, Kind.Text) => endpoint.Shape is Shape.JsonBody,
+        (Binding.LoweringSetter, Kind.Text) =>
+            endpoint.Application.Hosting is Hosting.FastEndpoints || endpoint.Shape is Shape.FormModel or Shape.Model or Shape.JsonBody,
+        (Binding.OwnBinder, Kind.Text) =>
+            endpoint.Shape is Shape.QueryParameter || (endpoint.Application.IsMvc && endpoint.Shape is Shape.RouteParameter or Shape.FormField),
+        _ => false,
+    };
+
+    private static bool CanCarry(EndpointCell endpoint, Carrier carrier) => carrier switch
+    {
+        Carrier.Route => endpoint.HasRouteParameter,
+        Carrier.Json when endpoint.Application.Hosting is Hosting.FastEndpoints => true,
+        _ when carrier.IsJson() => endpoint.Shape is Shape.JsonBody,
+        _ when carrier.IsHeader() => endpoint.Shape is Shape.Header,
+        Carrier.None or Carrier.Query or Carrier.Form => true,
+        _ => endpoint.Shape is not (Shape.JsonBody or Shape.Header),
+    };
+
+    private static bool CanSpell(RequestCell request) => Values.Text(request.Endpoint.Kind, request.Spelling) is not null && request.Spelling switch
+    {
+        Spelling.Documented => true,
+        _ when request.Carrier is Carrier.None => false,
+
+        // Only there is it certain that the handler's default is the one that the client has sent.
+        Spelling.DefaultOfType => request.Carrier == request.Endpoint.OwnCarrier,
+        Spelling.Empty => request.Carrier is not Carrier.Route,
+
+        // A header has only ASCII, and a server trims it.
+        Spelling.Rare or Spelling.Padded => !request.Carrier.IsHeader(),
+        _ => true,
+    };
+
+    private static bool FitTogether(Carrier carrier, Carrier rival) =>
+        carrier is not Carrier.None
+        && carrier != rival
+        && !carrier.IsTwice()
+        && !(carrier.IsJson() && (rival.IsJson() || rival.IsForm()))
+        && !(carrier.IsForm() && rival.IsJson())
+        && !(carrier is Carrier.QueryInCapitals && rival is Carrier.Query)
+        && !(carrier is Carrier.Multipart && rival is Carrier.Form)
+        && !(carrier is Carrier.PrefixedMultipart && rival is Carrier.PrefixedForm);
+}

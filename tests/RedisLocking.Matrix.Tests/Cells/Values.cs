@@ -1,0 +1,53 @@
+using System.Globalization;
+
+namespace RedisLocking.Matrix.Tests.Cells;
+
+/// <summary>The values that requests carry, and the spelling that docs/locked.md gives them in the name of a lock.</summary>
+internal static class Values
+{
+    private const string Id = "5f0c1a52-3f0e-4f6b-9d8e-0a4b3a3a7c11";
+
+    private static readonly Dictionary<Kind, Row> Rows = new()
+    {
+        [Kind.Text] = new("string", "", "ann", "Ann", "Änn: B&b", null, "bob"),
+        [Kind.Number] = new("int", ":int", "7", "07", "+7", "0", "8"),
+        [Kind.OptionalNumber] = new("int?", ":int", "7", "007", "0x7", "0", "8"),
+        [Kind.Fraction] = new("decimal", ":decimal", "1.5", "1.50", "15e-1", "0", "2.5"),
+        [Kind.Guid] = new("Guid", ":guid", Id, Id.ToUpperInvariant(), Id.Replace("-", ""), Guid.Empty.ToString(), Id.Replace('5', '6')),
+        [Kind.Enumeration] = new("DayOfWeek", "", "Tuesday", "2", "tuesday", "0", "5"),
+        [Kind.Date] = new("DateOnly", "", "2030-01-02", "2030-1-2", "2 Jan 2030", null, "2030-03-04"),
+    };
+
+    public static string TypeName(Kind kind) => Rows[kind].TypeName;
+
+    public static string RouteConstraint(Kind kind) => Rows[kind].RouteConstraint;
+
+    public static string Rival(Kind kind) => Rows[kind].Rival;
+
+    /// <summary>The text that a client sends, or null if the kind has no such spelling.</summary>
+    public static string? Text(Kind kind, Spelling spelling) => (spelling, kind) switch
+    {
+        (Spelling.Documented, _) => Rows[kind].Documented,
+        (Spelling.Unusual, _) => Rows[kind].Unusual,
+        (Spelling.Rare, _) => Rows[kind].Rare,
+        (Spelling.Padded, _) => $" {Rows[kind].Documented}",
+        (Spelling.DefaultOfType, _) => Rows[kind].Default,
+        (Spelling.Empty, _) => "",
+        (Spelling.WithBrace, Kind.Text) => "a{n",
+        (Spelling.WithControlCharacter, Kind.Text) => "a\tn",
+        (Spelling.TooLong, Kind.Text) => new string('a', 1100),
+        _ => null,
+    };
+
+    /// <summary>The value in the name of its lock, or null if it is missing. A type's default is missing unless the client has sent it.</summary>
+    public static string? InName(object? value, RequestCell request) => value switch
+    {
+        null or "" => null,
+        ValueType when request.Spelling is not Spelling.DefaultOfType && value.Equals(Activator.CreateInstance(value.GetType())) => null,
+        decimal number => number.ToString("0.#########", CultureInfo.InvariantCulture),
+        DateOnly date => date.ToString("O", CultureInfo.InvariantCulture),
+        _ => Convert.ToString(value, CultureInfo.InvariantCulture),
+    };
+
+    private sealed record Row(string TypeName, string RouteConstraint, string Documented, string Unusual, string Rare, string? Default, string Rival);
+}

@@ -1,0 +1,140 @@
+using RedisLocking.Matrix.Tests.Cells;
+
+namespace RedisLocking.Matrix.Tests.Handlers;
+
+/// <summary>Writes the C# of one handler, with the attributes and parameters that a user would write.</summary>
+internal sealed class HandlerSource(EndpointCell endpoint)
+{
+    private readonly ApplicationCell _application = endpoint.Application;
+    private readonly string _name = endpoint.Name;
+    private readonly string _type = Values.TypeName(endpoint.Kind);
+
+    public string AssemblyAttributes =>
+        _application.HasPages ? $"""[assembly: RazorCompiledItem(typeof({_name}View), "mvc.1.0.razor-page", "/Pages/{_name}/Run.cshtml")]""" : "";
+
+    public string Types => Model + _application.Hosting switch
+    {
+        Hosting.MinimalApi => MinimalHandler,
+        Hosting.Pages or Hosting.UseMvcPages => Page,
+        Hosting.Blazor => Component,
+        Hosting.FastEndpoints => FastEndpoint,
+        _ => Controller,
+    };
+
+    private bool BindsItself => _application is { Hosting: Hosting.MinimalApi, Binding: Binding.OwnBinder };
+
+    private bool HasModel => endpoint.Shape is Shape.FormModel or Shape.Model or Shape.JsonBody || BindsItself;
+
+    private string Value => HasModel ? "input?.ItemId" : "itemId";
+
+    private string[] Routes => _application.Routing is Routing.TwoRoutesOfOneBuilder ? [endpoint.Pattern(), endpoint.Pattern("/again")] : [endpoint.Pattern()];
+
+    private string Parameter => $"{Source} {(HasModel ? $"{_name}Input input" : $"{_type} itemId")}";
+
+    /// <summary>The attribute of the parameter. It is left out where the framework finds the value without it.</summary>
+    private string Source => (endpoint.Shape, _application.Hosting) switch
+    {
+        _ when _application is { IsMvc: true, Binding: Binding.OwnBinder } => "[ModelBinder(typeof(LoweringBinder))]",
+        (Shape.Header, _) => $"""[FromHeader(Name = "{EndpointCell.HeaderName}")]""",
+        (Shape.FormField or Shape.FormModel, Hosting.MinimalApi or Hosting.ApiControllers) => "[FromForm]",
+        (Shape.Model, Hosting.MinimalApi) => "[AsParameters]",
+        (Shape.Model, Hosting.ApiControllers) => "[FromQuery]",
+        (Shape.JsonBody, not (Hosting.MinimalApi or Hosting.ApiControllers)) => "[FromBody]",
+        _ => "",
+    };
+
+    private string Model => !HasModel && _application.Hosting is not Hosting.FastEndpoints ? "" : $$"""
+        {{Locked(Attachment.OnRequestClass)}}
+        public class {{_name}}Input
+        {
+            private {{_type}} _itemId;
+            {{(endpoint.Shape is Shape.Header ? $"[FastEndpoints.FromHeader(\"{EndpointCell.HeaderName}\")]" : "")}}
+            public {{_type}} ItemId { get => _itemId; set => _itemId = {{StoredValue}}; }
+            {{(BindsItself ? BindAsync : "")}}
+        }
+        """;
+
+    private string StoredValue => _application.Binding is Binding.LoweringSetter ? "value?.ToLowerInvariant()" : "value";
+
+    private string BindAsync => $$"""
+        public static ValueTask<{{_name}}Input> BindAsync(HttpContext http) =>
+            new(new {{_name}}Input { ItemId = http.Request.Query["itemId"].ToString().ToLowerInvariant() });
+        """;
+
+    private string MinimalHandler => $$"""
+        {{Locked(Attachment.WithLockAttributesOf)}}
+        public class {{_name}}
+        {
+            public static Delegate Handler => Run;
+            {{Locked(Attachment.OnHandler)}}
+            public static string Run(HttpContext http, {{Parameter}}) => Probe.Record(http, {{Value}});
+        }
+        """;
+
+    private string Controller => $$"""
+        {{Locked(Attachment.OnClass)}} {{(_application.Hosting is Hosting.ApiControllers ? "[ApiController]" : "")}}
+        public class {{_name}}Controller : ControllerBase
+        {
+            {{Locked(Attachment.OnHandler)}} {{(_application.HasConventionalRoutes ? "[HttpPost]" : ForEachRoute("HttpPost"))}}
+            public IActionResult Run({{Parameter}}) => Ok(Probe.Record(HttpContext, {{Value}}));
+        }
+        """;
+
+    // The view is what the Razor compiler makes of a page without markup.
+    private string Page => $$"""
+        {{(endpoint.HasRouteParameter ? $"[RazorCompiledItemMetadata(\"RouteTemplate\", \"{endpoint.RouteParameter}\")]" : "")}}
+        public class {{_name}}View : Page
+        {
+            public {{_name}} Model => null;
+            public override Task ExecuteAsync() => Task.CompletedTask;
+        }
+        {{Locked(Attachment.OnClass)}} [IgnoreAntiforgeryToken]
+        public class {{_name}} : PageModel
+        {
+            {{(endpoint.Shape is Shape.FormModel or Shape.Model ? PageWithProperty : PageWithParameter)}}
+        }
+        """;
+
+    private string PageWithParameter => $"public IActionResult OnPost({Parameter}) => Content(Probe.Record(HttpContext, {Value}));";
+
+    private string PageWithProperty => $$"""
+        [BindProperty] public {{_name}}Input Input { get; set; }
+        {{(endpoint.Shape is Shape.Model ? $"public void OnGet({_type} itemId) {{ }}" : "")}}
+        public IActionResult OnPost() => Content(Probe.Record(HttpContext, Input?.ItemId));
+        """;
+
+    private string Component => $$"""
+        {{Locked(Attachment.OnClass)}} {{ForEachRoute("Blazor.Route")}} [Microsoft.AspNetCore.Antiforgery.RequireAntiforgeryToken(false)]
+        public class {{_name}} : BlazorPage
+        {
+            [Blazor.{{ComponentSource}}] public {{(HasModel ? $"{_name}Input Input" : $"{_type} ItemId")}} { get; set; }
+            protected override object Value => {{(HasModel ? "Input?.ItemId" : "ItemId")}};
+        }
+        """;
+
+    private string ComponentSource => endpoint.Shape switch
+    {
+        Shape.RouteParameter => "Parameter",
+        Shape.FormField or Shape.FormModel => "SupplyParameterFromForm",
+        _ => "SupplyParameterFromQuery",
+    };
+
+    private string FastEndpoint => $$"""
+        {{Locked(Attachment.WithLockAttributesOf)}}
+        public class {{_name}} : FastEndpoints.Endpoint<{{_name}}Input>
+        {
+            public override void Configure()
+            {
+                Post("{{string.Join("\", \"", Routes)}}");
+                AllowAnonymous();
+                {{(endpoint.Accepts is Accepts.AnyContentType ? "Description(b => FastEndpoints.RouteHandlerBuilderExtensions.ClearDefaultAccepts(b));" : "")}}
+            }
+            public override Task HandleAsync({{_name}}Input input, CancellationToken ct) => Send.StringAsync(Probe.Record(HttpContext, input.ItemId));
+        }
+        """;
+
+    private string ForEachRoute(string attribute) => string.Concat(Routes.Select(route => $"[{attribute}(\"{route}\")]"));
+
+    private string Locked(Attachment place) =>
+        _application.Attachment == place ? $"""[Locked("{endpoint.Lock.Templates[0]}", WhenValueIsMissing = WhenValueIsMissing.{endpoint.WhenMissing})]""" : "";
+}

@@ -1,0 +1,24 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RedisLocking.Matrix.Tests.Handlers;
+
+/// <summary>Records the values with which the handlers of one application run. An application gets one request at a time.</summary>
+public sealed class Probe
+{
+    private readonly List<object?> _values = [];
+
+    /// <summary>Records a run, and returns the handler's answer.</summary>
+    public static string Record(HttpContext http, object? value)
+    {
+        http.RequestServices.GetRequiredService<Probe>()._values.Add(value);
+        return $"ran with <{value}>";
+    }
+
+    internal object?[] Take()
+    {
+        object?[] values = [.. _values];
+        _values.Clear();
+        return values;
+    }
+}

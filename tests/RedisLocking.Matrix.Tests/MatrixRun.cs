@@ -1,0 +1,53 @@
+using System.Globalization;
+using RedisLocking.Matrix.Tests.Cells;
+using RedisLocking.Matrix.Tests.Oracle;
+
+namespace RedisLocking.Matrix.Tests;
+
+/// <summary>Plays the matrix once for all tests. <c>MATRIX_SEED</c> is the first seed, and <c>MATRIX_SEEDS</c> is the number of seeds.</summary>
+public sealed class MatrixRun : IAsyncLifetime
+{
+    private readonly int _firstSeed = Setting("MATRIX_SEED");
+    private readonly int _seeds = Setting("MATRIX_SEEDS");
+    private int _applications;
+    private int _endpoints;
+
+    internal Report Report { get; } = new();
+
+    internal string Seeds => $"MATRIX_SEED={_firstSeed} MATRIX_SEEDS={_seeds}";
+
+    internal string Summary => $"{Seeds}: {_applications} applications, {_endpoints} endpoints, {Report.Summary}";
+
+    public async ValueTask InitializeAsync()
+    {
+        foreach (var seed in Enumerable.Range(_firstSeed, _seeds))
+        {
+            var plans = new Sampler(seed).Plans();
+            _applications += plans.Count;
+            _endpoints += plans.Sum(plan => plan.Endpoints.Count);
+
+            // The applications of one hosting run in turn, because those of FastEndpoints share statics.
+            await Parallel.ForEachAsync(plans.GroupBy(plan => plan.Application.Hosting).Reverse(), async (hosting, _) =>
+            {
+                foreach (var plan in hosting)
+                    await CompareAsync(plan);
+            });
+        }
+    }
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private async Task CompareAsync(Plan plan)
+    {
+        try
+        {
+            await new Comparison(plan, Report).RunAsync();
+        }
+        catch (Exception failure)
+        {
+            Report.Fail(Fault.ComparisonThrows, plan.Application, failure.ToString());
+        }
+    }
+
+    private static int Setting(string name) => int.Parse(Environment.GetEnvironmentVariable(name) ?? "1", CultureInfo.InvariantCulture);
+}

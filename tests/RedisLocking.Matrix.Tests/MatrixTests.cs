@@ -1,0 +1,53 @@
+using RedisLocking.Matrix.Tests.Cells;
+using RedisLocking.Matrix.Tests.Oracle;
+
+namespace RedisLocking.Matrix.Tests;
+
+/// <summary>Compares generated applications with themselves, with and without RedisLocking. <see cref="Allowances"/> lists the exceptions.</summary>
+[Tier.Unit]
+public sealed class MatrixTests(MatrixRun run, ITestOutputHelper output) : IClassFixture<MatrixRun>
+{
+    private static readonly Type[] EndpointDimensions =
+    [
+        typeof(Hosting), typeof(Routing), typeof(Attachment), typeof(Pipeline), typeof(Binding),
+        typeof(Shape), typeof(Kind), typeof(WhenValueIsMissing), typeof(Accepts), typeof(Entrance),
+    ];
+
+    [Fact]
+    public void No_handler_runs_with_a_value_whose_lock_is_held_elsewhere() => ShouldNotFind(Fault.RunsUnlockedSilently);
+
+    [Fact]
+    public void A_warning_replaces_the_lock_only_where_that_is_expected() => ShouldNotFind(Fault.RunsUnlockedAfterWarning);
+
+    [Fact]
+    public void A_held_lock_gives_409_and_a_request_releases_its_lock() => ShouldNotFind(Fault.ConflictIsNot409, Fault.LockStaysHeld);
+
+    [Fact]
+    public void Only_a_wrong_ForRoute_stops_the_start() => ShouldNotFind(Fault.StartFails);
+
+    [Fact]
+    public void Without_contention_an_accepted_request_gets_the_same_answer() => ShouldNotFind(Fault.AnswerChanges);
+
+    [Fact]
+    public void The_OpenAPI_document_only_gains_entries() => ShouldNotFind(Fault.OpenApiLosesEntry);
+
+    [Fact]
+    public void Each_value_of_each_dimension_runs_a_handler()
+    {
+        output.WriteLine(run.Summary);
+
+        ShouldNotFind(Fault.ComparisonThrows, Fault.MatrixDoesNotReachHandler);
+        ValuesOf([.. EndpointDimensions, typeof(Carrier), typeof(Spelling)]).Except(run.Report.CoordinatesThatRan).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Each_way_to_build_an_endpoint_meets_a_conflict() => ValuesOf(EndpointDimensions).Except(run.Report.CoordinatesThatConflicted).ShouldBeEmpty();
+
+    private static IEnumerable<Enum> ValuesOf(Type[] dimensions) => dimensions.SelectMany(dimension => Enum.GetValues(dimension).Cast<Enum>());
+
+    private void ShouldNotFind(params Fault[] faults)
+    {
+        if (Failure.Describe(run.Report.Failures.Where(failure => faults.Contains(failure.Fault))) is { Length: > 0 } failures)
+            Assert.Fail($"{run.Seeds}\n{failures}");
+    }
+}

@@ -1,0 +1,72 @@
+using System.Text;
+using RedisLocking.Matrix.Tests.Cells;
+
+namespace RedisLocking.Matrix.Tests.Oracle;
+
+internal enum Fault
+{
+    RunsUnlockedSilently,
+
+    /// <summary>The start has warned, but <see cref="Allowances"/> expects a lock.</summary>
+    RunsUnlockedAfterWarning,
+    ConflictIsNot409,
+    LockStaysHeld,
+    StartFails,
+    AnswerChanges,
+    OpenApiLosesEntry,
+    ComparisonThrows,
+
+    /// <summary>A fault of the matrix: even without RedisLocking, the plainest request does not bring its value to the handler.</summary>
+    MatrixDoesNotReachHandler,
+}
+
+/// <summary>A broken invariant. <paramref name="Request"/> is null if the whole application breaks it.</summary>
+internal sealed record Failure(Fault Fault, ApplicationCell Application, RequestCell? Request, string Details)
+{
+    private IEnumerable<Enum> Coordinates => Request?.Coordinates ?? [Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding];
+
+    /// <summary>One paragraph for each kind of failure, with the shortest example of each hosting.</summary>
+    public static string Describe(IEnumerable<Failure> failures)
+    {
+        var kinds =
+            from failure in failures
+            orderby failure.Details.Length, failure.Details, $"{failure.Request}"
+            group failure by (failure.Fault, failure.Application, failure.Request?.Endpoint, failure.Request?.Entrance) into route
+            from failure in route
+            group failure by (failure.Fault, Cause: failure.LikelyCause(route.Select(one => one.Request!))) into kind
+            orderby kind.Key.Fault, kind.Count() descending, kind.Key.Cause
+            select (kind.Key, Hostings: kind.GroupBy(one => one.Application.Hosting).OrderBy(one => one.Key).ToList());
+
+        var text = new StringBuilder();
+        foreach (var (kind, hostings) in kinds)
+        {
+            text.AppendLine($"== {kind.Fault}, {kind.Cause}: {string.Join(", ", hostings.Select(one => $"{one.Count()} {one.Key}"))}");
+            foreach (var hosting in hostings)
+                text.AppendLine($"  {hosting.Key}, with {SharedCoordinates(hosting)}").Append(hosting.First().Example());
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>The simplest request that fails on the same route explains the others.</summary>
+    private string LikelyCause(IEnumerable<RequestCell> failed) => Request switch
+    {
+        null => "the application",
+        _ when failed.Any(one => one is { IsPlain: true, Spelling: Spelling.Documented }) => $"even the plain request, {Application.Attachment}",
+        _ when failed.Any(one => one.IsPlain) && Fault is not Fault.AnswerChanges => "another spelling",
+        { Rival: not Carrier.None } when !failed.Any(one => one.Carrier == Request.Carrier && one.Rival is Carrier.None) => "two values",
+        _ => $"a value in {Request.Carrier}",
+    };
+
+    private string Example() => string.Concat(
+        from line in $"{(object?)Request ?? Application}\n{Details}".Replace("\r\n", "\\r\\n").Split('\n')
+        select $"      {(line.Length > 400 ? $"{line[..400]}…" : line)}\n");
+
+    /// <summary>The dimensions in which the failures have at most three values, because those point to the cause.</summary>
+    private static string SharedCoordinates(IEnumerable<Failure> failures) => string.Join("; ",
+        from coordinate in failures.SelectMany(one => one.Coordinates).Distinct()
+        where coordinate is not Hosting
+        group coordinate by coordinate.GetType() into dimension
+        where dimension.Count() <= 3 && dimension.Count() < Enum.GetValues(dimension.Key).Length
+        select string.Join('|', dimension.Order()));
+}

@@ -1,0 +1,49 @@
+using System.Collections.Concurrent;
+using RedisLocking.Matrix.Tests.Cells;
+
+namespace RedisLocking.Matrix.Tests.Oracle;
+
+/// <summary>Collects what all applications did.</summary>
+internal sealed class Report
+{
+    private readonly ConcurrentQueue<Failure> _failures = new();
+    private readonly ConcurrentDictionary<string, int> _allowed = new();
+    private readonly ConcurrentDictionary<Enum, bool> _ran = new();
+    private readonly ConcurrentDictionary<Enum, bool> _conflicted = new();
+    private int _cells;
+    private int _requests;
+    private int _conflicts;
+
+    public IEnumerable<Failure> Failures => _failures;
+
+    public ICollection<Enum> CoordinatesThatRan => _ran.Keys;
+
+    public ICollection<Enum> CoordinatesThatConflicted => _conflicted.Keys;
+
+    public string Summary => string.Join('\n', [
+        $"{_cells} cells, {_requests} requests, {_conflicts} conflicts, {_failures.Count} failures",
+        .. _allowed.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => $"{one.Value,6} allowed, {one.Key}")]);
+
+    public void CountRequest() => Interlocked.Increment(ref _requests);
+
+    public void CountCell(RequestCell cell, bool hasRun)
+    {
+        Interlocked.Increment(ref _cells);
+        CountRequest();
+        foreach (var coordinate in hasRun ? cell.Coordinates : [])
+            _ran[coordinate] = true;
+    }
+
+    public void CountConflict(RequestCell cell)
+    {
+        Interlocked.Increment(ref _conflicts);
+        foreach (var coordinate in cell.EndpointCoordinates)
+            _conflicted[coordinate] = true;
+    }
+
+    public void Allow(string reason) => _allowed.AddOrUpdate(reason, 1, (_, count) => count + 1);
+
+    public void Fail(Fault fault, ApplicationCell application, string details) => _failures.Enqueue(new(fault, application, null, details));
+
+    public void Fail(Fault fault, RequestCell cell, string details) => _failures.Enqueue(new(fault, cell.Application, cell, details));
+}
