@@ -102,4 +102,8 @@ internal static partial class RequestLog
     [LoggerMessage(29, LogLevel.Warning,
         "No request to {Route} has had a value for {Placeholder} yet, and one has succeeded without a key. Check that Key names what clients send")]
     public static partial void SucceededWithoutKey(this ILogger logger, string route, string placeholder);
+
+    [LoggerMessage(30, LogLevel.Error,
+        "ForRoute(\"{Route}\") seems only to show a form, but its lock or key needs what is sent. Choose the route to which the form is sent")]
+    public static partial void OnlyShowsForm(this ILogger logger, string route);
 }

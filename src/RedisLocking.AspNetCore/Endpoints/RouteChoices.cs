@@ -39,10 +39,13 @@ internal sealed class RouteChoices(IServiceProvider services)
             .Concat(FindOtherRoutes(endpoints, PageOrActionOf));
 
     /// <summary>The same for other handlers. One method may serve different things, so this does not stop the start.</summary>
-    public static IEnumerable<string> FindSharedMethods(List<Endpoint> endpoints) => FindOtherRoutes(
-        endpoints, static endpoint => PageOrActionOf(endpoint) is null ? FastEndpoint.Of(endpoint)?.Class ?? (object?)endpoint.Metadata.GetMetadata<MethodInfo>() : null);
+    public static IEnumerable<string> FindSharedMethods(List<Endpoint> endpoints) => FindOtherRoutes(endpoints, MethodOf);
 
-    private static IEnumerable<ChosenRoutes> ChoicesOf(Endpoint endpoint) => endpoint.Metadata.GetOrderedMetadata<ChosenRoutes>().Where(chosen => chosen.Names(endpoint));
+    private static IEnumerable<ChosenRoutes> ChoicesOf(Endpoint endpoint) =>
+        endpoint.Metadata.GetOrderedMetadata<ChosenRoutes>().Where(chosen => chosen.Names(endpoint));
+
+    private static MemberInfo? MethodOf(Endpoint endpoint) =>
+        PageOrActionOf(endpoint) is null ? FastEndpoint.Of(endpoint)?.Class ?? (MemberInfo?)endpoint.Metadata.GetMetadata<MethodInfo>() : null;
 
     private static object? PageOrActionOf(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<PageActionDescriptor>()?.RelativePath
@@ -61,7 +64,10 @@ internal sealed class RouteChoices(IServiceProvider services)
 
         var handlers = ofBuilder.Where(chosen.Names).Select(PageOrActionOf).OfType<object>().ToHashSet();
         foreach (var other in ofBuilder.Where(endpoint => PageOrActionOf(endpoint) is { } handler && handlers.Contains(handler) && !ChoicesOf(endpoint).Any()))
-            yield return $"ForRoute chooses '{other.DisplayName}', but not its other route. Pass \"{ChosenRoutes.TextOf(other.RoutePattern)}\" to ForRoute too.";
+        {
+            var route = ChosenRoutes.TextOf(other.RoutePattern);
+            yield return $"ForRoute chooses '{other.DisplayName}', but not its other route. Pass \"{route}\" to ForRoute too.";
+        }
     }
 
     // The routes of one builder that no call has chosen are reported above.
@@ -80,7 +86,8 @@ internal sealed class RouteChoices(IServiceProvider services)
     private static string? Lacking(object added, EndpointMetadataCollection other) => added switch
     {
         LockedAttribute when !other.Any(static one => one is LockedAttribute or DisableLockingAttribute) => "RequireLock or DisableLocking",
-        IdempotentAttribute when !other.Any(static one => one is IdempotentAttribute or DisableIdempotencyAttribute) => "RequireIdempotency or DisableIdempotency",
+        IdempotentAttribute when !other.Any(static one => one is IdempotentAttribute or DisableIdempotencyAttribute) =>
+            "RequireIdempotency or DisableIdempotency",
         _ => null,
     };
 }

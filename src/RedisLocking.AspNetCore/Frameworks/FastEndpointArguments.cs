@@ -25,7 +25,7 @@ internal class FastEndpointArguments : DispatchProxy
     /// <summary>Returns the same endpoint under native AOT, or if this version of FastEndpoints has no place for the pre-processors.</summary>
     public static Endpoint Show(Endpoint endpoint, FastEndpoint fast)
     {
-        if (!RuntimeFeature.IsDynamicCodeSupported || PreProcessor is null || fast.PreProcessors is not { } processors || endpoint.RequestDelegate is not { } run)
+        if (!RuntimeFeature.IsDynamicCodeSupported || PreProcessor is null || (fast.PreProcessors, endpoint.RequestDelegate) is not ({ } processors, { } run))
             return endpoint;
 
         if (!processors.OfType<FastEndpointArguments>().Any())

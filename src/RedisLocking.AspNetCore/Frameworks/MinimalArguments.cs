@@ -39,9 +39,11 @@ internal sealed class MinimalArguments(IServiceProvider services)
         // With a filter, ASP.NET Core skips the handler if the status is an error already, as it is for an error page.
         return endpoint.With(context => context.Response.StatusCode < StatusCodes.Status400BadRequest ? filtered(context) : RunUnfilteredAsync(context), shows);
 
-        async Task RunUnfilteredAsync(HttpContext context) =>
-            await (await StopAsync(context, arguments: default).ConfigureAwait(false) is { } answer ? answer.ExecuteAsync(context) : endpoint.RequestDelegate!(context))
-                .ConfigureAwait(false);
+        async Task RunUnfilteredAsync(HttpContext context)
+        {
+            var answer = await StopAsync(context, arguments: default).ConfigureAwait(false);
+            await (answer?.ExecuteAsync(context) ?? endpoint.RequestDelegate!(context)).ConfigureAwait(false);
+        }
     }
 
     private static bool HasPlaceholder(IReadOnlyList<object> metadata) =>

@@ -36,14 +36,16 @@ internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposabl
             throw NoLease();
 
         Func<ILockLease?> current = request is not null && request.Lease == lease ? () => request.Lease : () => lease;
-        return lease is IReadWriteLease || (lease is null && request!.Lock.Policy.Mode != LockMode.Exclusive) ? new ReadWrite(current) : new InjectedLease(current);
+        var hasMode = lease is null ? request!.Lock.Policy.Mode != LockMode.Exclusive : lease is IReadWriteLease;
+        return hasMode ? new ReadWrite(current) : new InjectedLease(current);
     }
 
     public void ThrowIfLost() => Current.ThrowIfLost();
 
     public ValueTask<bool> ReleaseAsync() => Current.ReleaseAsync();
 
-    public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) => Current.DetachAsync(ttl, cancellationToken);
+    public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+        Current.DetachAsync(ttl, cancellationToken);
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

@@ -26,7 +26,8 @@ internal sealed class LockedRequest : LockLeaseFeature
 
     /// <exception cref="UnusableRequestException">The request names no lock, and no binder could change that.</exception>
     /// <exception cref="LockTemplateValueException">The same, because of one value.</exception>
-    public LockedRequest(HttpContext context, EndpointLock endpointLock, RequestValues values, RequestAcquirer acquirer, RunningRequest running, TimeProvider time)
+    public LockedRequest(
+        HttpContext context, EndpointLock endpointLock, RequestValues values, RequestAcquirer acquirer, RunningRequest running, TimeProvider time)
         : base(endpointLock.Locked)
     {
         (_context, _values, _acquirer, _time, _wait) = (context, values, acquirer, time, endpointLock.Policy.Wait);

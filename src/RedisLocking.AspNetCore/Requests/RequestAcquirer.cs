@@ -9,7 +9,8 @@ namespace RedisLocking.AspNetCore.Requests;
 /// <summary>Takes locks for a request, or gives the answer that refuses it. It counts and logs the result.</summary>
 internal sealed class RequestAcquirer(LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger)
 {
-    private static readonly Refusal HungUp = new(static (context, _) => Task.FromResult(context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest));
+    private static readonly Refusal HungUp =
+        new(static (context, _) => Task.FromResult(context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest));
 
     /// <summary>Returns neither a lease nor a refusal if the policy is to proceed without the store.</summary>
     public async ValueTask<(ILockLease? Lease, Refusal? Refusal)> AcquireAsync(
@@ -55,7 +56,8 @@ internal sealed class RequestAcquirer(LockRejections rejections, RequestMetrics 
     private Refusal Conflict(EndpointLock endpointLock)
     {
         logger.Refused(endpointLock.Tags.Route);
-        return new Refusal((context, page) => rejections.ConflictAsync(
-            context, endpointLock.Policy.RetryAfter, page is not null && endpointLock.Locked.ShowConflictInForm ? refusal => RefusedForms.ShowAsync(refusal, page) : null));
+        var (retryAfter, showsForm) = (endpointLock.Policy.RetryAfter, endpointLock.Locked.ShowConflictInForm);
+        return new Refusal((context, page) =>
+            rejections.ConflictAsync(context, retryAfter, showsForm && page is not null ? refusal => RefusedForms.ShowAsync(refusal, page) : null));
     }
 }

@@ -27,7 +27,8 @@ internal static class FastEndpointClasses
 
     /// <summary>Gives an endpoint that has no setting of its own the lock of its request class.</summary>
     public static Endpoint WithLockOfRequest(Endpoint endpoint) =>
-        FastEndpoint.Of(endpoint) is { LockOfRequest: { } locked } fast && !endpoint.Metadata.Any(static one => one is LockedAttribute or DisableLockingAttribute)
+        FastEndpoint.Of(endpoint) is { LockOfRequest: { } locked } fast
+        && !endpoint.Metadata.Any(static one => one is LockedAttribute or DisableLockingAttribute)
             ? endpoint.With(run: null, locked, new LockOfRequest(fast.Request!))
             : endpoint;
 
@@ -35,7 +36,8 @@ internal static class FastEndpointClasses
     public static string? FindOverruled(Endpoint endpoint) =>
         FastEndpoint.Of(endpoint) is { LockOfRequest: { } ofRequest } fast
         && EffectiveLock.Of(endpoint.Metadata) is { } own && !own.Templates.SequenceEqual(ofRequest.Templates, StringComparer.Ordinal)
-            ? $"The endpoint {fast.Class?.FullName} has a lock of its own, so it does not take that of its request {fast.Request!.Name}. Name all locks in one [Locked]."
+            ? $"The endpoint {fast.Class?.FullName} has a lock of its own, so it does not take that of its request {fast.Request!.Name}. "
+                + "Name all locks in one [Locked]."
             : null;
 
     // The endpoint may have another attribute, such as that of its group.

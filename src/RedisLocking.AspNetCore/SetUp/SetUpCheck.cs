@@ -89,7 +89,10 @@ internal sealed class SetUpCheck(
             // A quorum has no store for answers, and needs none for [Locked].
             var idempotent = endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null);
             if (idempotent is not null && !WaitsForClient && services.GetService<IAnswerStore>() is null)
-                throw new InvalidOperationException($"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.Services.AddRedisLocking(…).");
+            {
+                throw new InvalidOperationException($"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. "
+                    + "Register one, or call builder.Services.AddRedisLocking(…).");
+            }
         }
 
         var fenced = endpoints.Where(FencedEndpoints.Includes).Select(endpoint => services.GetRequiredService<FencedEndpoints>().FindMistake(endpoint));

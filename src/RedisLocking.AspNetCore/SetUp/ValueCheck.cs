@@ -42,7 +42,7 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         foreach (var route in ofBodies.Where(static one => ChosenRoutes.Include(one.Endpoint)).GroupBy(RouteOf, StringComparer.OrdinalIgnoreCase))
         {
             if (!route.Any(TakesBody))
-                logger.Unprotected($"ForRoute(\"{route.Key}\") seems only to show a form, but its lock or key needs what is sent. Choose the route to which the form is sent.");
+                logger.OnlyShowsForm(route.Key);
         }
     }
 
@@ -54,14 +54,15 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
     // An action that names no HTTP method serves them all. No model has the hidden field of a key.
     private static bool TakesBody(Template template) => template.Endpoint.Metadata switch
     {
-        var all when all.GetMetadata<CompiledPageActionDescriptor>() is { } page => page.HandlerMethods.Any(static one => IdempotentEndpoint.Includes(one.HttpMethod)),
+        var all when all.GetMetadata<CompiledPageActionDescriptor>() is { } page =>
+            page.HandlerMethods.Any(static one => IdempotentEndpoint.Includes(one.HttpMethod)),
         var all when all.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is [_, ..] methods => methods.Any(IdempotentEndpoint.Includes),
         var all when all.GetMetadata<ControllerActionDescriptor>() is { } action => template.IsKey ? action.Parameters.Count > 0 : template.Reader.IsChecked,
         _ => true,
     };
 
     private static string AdviceFor(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null ? "Blazor does not show them, so take the lock in the page's handler or lock a message"
+        endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null ? "Take the lock in the handler of the Blazor page, or lock a message"
         : endpoint.IsHubOrGrpc() ? "Take the lock in the method, or lock a message that it sends"
         : endpoint.Metadata.GetMetadata<ShowsArguments>() is null && FastEndpoint.Of(endpoint) is not null ? "Lock a command that the handler sends"
         : FastEndpoint.Of(endpoint) is not null ? "Give the request class a property for the value, or lock a command that the handler sends"

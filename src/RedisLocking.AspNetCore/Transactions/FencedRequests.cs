@@ -23,7 +23,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
     {
         var feature = endpoint.Lock is null ? null : context.Features.Get<ILockLeaseFeature>();
         var lease = (feature as LockedRequest)?.Running.Lease ?? feature?.Lease;
-        return lease is not null || feature is LockedRequest || (IdempotentEndpoint.Includes(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context))
+        var mayBeLocked = lease is not null || feature is LockedRequest;
+        return mayBeLocked || (IdempotentEndpoint.Includes(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context))
             ? RunFencedAsync(context, endpoint, lease, PendingAnswer.Of(context))
             : endpoint.Run(context);
     }

@@ -57,7 +57,7 @@ internal sealed class NameReader
             {
                 var isSent = !string.IsNullOrWhiteSpace(read[index].Text);
                 if (readers[index].ReadBound(arguments, isSent) is { } text && text != read[index].Text)
-                    (read[index], differs) = (new PlaceholderValue(text, isSent ? read[index].Text : text), true);
+                    (read[index], differs) = (new PlaceholderValue(text, isSent ? read[index].Text : text, IsOtherValue: true), true);
             }
         }
 

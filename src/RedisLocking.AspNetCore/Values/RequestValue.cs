@@ -96,8 +96,9 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
             var sent = isMvc && values is ["true", "false"] ? "true" : Single(values);
             var (preferred, found) = First(_ofBinder, context.Request, body.Form);
             var culture = isMvc ? (preferred ?? place)?.CultureInMvc(body.Form) : null;
-            var text = TextOf(new SentText(found is [{ } first, ..] ? first : sent, culture ?? CultureInfo.InvariantCulture));
-            return (preferred ?? place) is null ? default : new PlaceholderValue(string.IsNullOrWhiteSpace(text) ? sent : text, sent);
+            var taken = found is [{ } first, ..] ? first : sent;
+            var text = TextOf(new SentText(taken, culture ?? CultureInfo.InvariantCulture));
+            return (preferred ?? place) is null ? default : new PlaceholderValue(string.IsNullOrWhiteSpace(text) ? sent : text, sent, taken != sent);
         }
 
         private static (ValuePlace? Place, StringValues Values) First(ValuePlace[] places, HttpRequest request, IFormCollection? form)

@@ -51,7 +51,9 @@ public sealed class KeyTests
         using var workspace = new AdhocWorkspace();
         var code = Routes($"""app.MapPost("/", [Idempotent({Unchecked})] (Payment payment) => 1);""");
 
-        (await AnalyzedCode.FindAsync(AnalyzedCode.MakeProject(workspace, code, nullable: true))).ShouldHaveSingleItem().Severity.ShouldBe(DiagnosticSeverity.Info);
+        var found = await AnalyzedCode.FindAsync(AnalyzedCode.MakeProject(workspace, code, nullable: true));
+
+        found.ShouldHaveSingleItem().Severity.ShouldBe(DiagnosticSeverity.Info);
     }
 
     private static string Routes(string statements) =>

@@ -96,7 +96,8 @@ public sealed class UseMvcTests
             services => services.AddEndpointLocking().AddSingleton<SeenValue>().AddRazorPages(pages =>
             {
                 pages.Conventions.Add(new OnlyPages(["/Join"]));
-                pages.Conventions.AddPageApplicationModelConvention("/Join", page => page.EndpointMetadata.Add(new IdempotentAttribute { Key = "{form:Name}" }));
+                pages.Conventions.AddPageApplicationModelConvention(
+                    "/Join", page => page.EndpointMetadata.Add(new IdempotentAttribute { Key = "{form:Name}" }));
             }).AddMvcOptions(options => options.EnableEndpointRouting = false));
         var form = await BrowserForm.OpenAsync(app, "join");
 

@@ -76,7 +76,8 @@ public sealed class LeaseEndTests
     {
         await using var locks = new InMemoryLockProvider();
         await using var app = await TestApp.StartAsync(
-            app => app.MapGet("/", async (ILockLease lease) => (await (mode is LockMode.Read ? lease.UpgradeAsync(TimeSpan.Zero) : lease.DowngradeAsync())).Name.Value)
+            app => app.MapGet("/", async (ILockLease lease) =>
+                    (await (mode is LockMode.Read ? lease.UpgradeAsync(TimeSpan.Zero) : lease.DowngradeAsync())).Name.Value)
                 .RequireLock("a", new LockPolicy { Mode = mode }),
             services: services => services.AddSingleton<ILockProvider>(locks));
 

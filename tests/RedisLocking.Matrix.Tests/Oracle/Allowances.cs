@@ -18,6 +18,7 @@ internal static class Allowances
         ("a name that is too long", [400], (request, _) => request.Spelling is Spelling.TooLong),
         ("a body above MaxBodyBytes", [413], (request, _) => request.Carrier is Carrier.LargeJson),
         ("a value that is sent twice", [400], (request, _) => request.Carrier.IsTwice()),
+        ("a body that the binder cannot read either", [400, 415], (request, value) => value is null && HasOddBody(request)),
         ("a body that cannot be read, where the arguments cannot be seen", [400, 415], (request, _) => HidesArguments(request) && request.Carrier.IsJson()),
     ];
 
@@ -43,6 +44,13 @@ internal static class Allowances
         _ when ChangesHiddenValue(request) => "a Blazor model that changes its value",
         _ => null,
     };
+
+    // Without [ApiController], MVC calls the handler with no model then.
+    private static bool HasOddBody(RequestCell request) =>
+        request.Endpoint.Placeholder.Contains("body:", StringComparison.Ordinal)
+        && (request.Carrier is Carrier.JsonWithTrailingComma or Carrier.JsonWithComment or Carrier.Utf16Json
+            || request.Carrier.IsForm()
+            || request.Rival.IsForm());
 
     private static bool HidesArguments(RequestCell request) => request.Application.Hosting is Hosting.Blazor;
 

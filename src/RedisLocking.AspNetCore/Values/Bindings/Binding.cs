@@ -62,7 +62,8 @@ internal sealed class Binding
     private static bool IsBuiltIn(Type type) =>
         type.IsEnum || type.IsPrimitive || type == typeof(string) || (type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable)));
 
-    private bool IsTextOf(object value, string text, bool isJsonLiteral) => value.Equals(TryParse(new SentText(text, CultureInfo.InvariantCulture, isJsonLiteral)));
+    private bool IsTextOf(object value, string text, bool isJsonLiteral) =>
+        value.Equals(TryParse(new SentText(text, CultureInfo.InvariantCulture, isJsonLiteral)));
 
     private object? TryParse(SentText sent)
     {

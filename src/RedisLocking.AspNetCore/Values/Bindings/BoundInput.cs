@@ -28,7 +28,8 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
     }
 
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A value type needs no constructor.")]
-    private static object? DefaultOf(Type type) => type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
+    private static object? DefaultOf(Type type) =>
+        type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
 
     private bool? WasFound(BoundArguments arguments) =>
         keys is [] || arguments.ModelState is not { } found ? null : keys.Any(key => found[key] is { AttemptedValue: [_, ..], Errors: [] });

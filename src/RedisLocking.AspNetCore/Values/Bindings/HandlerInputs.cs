@@ -18,7 +18,7 @@ internal static class HandlerInputs
     public static IEnumerable<HandlerInput> Of(Endpoint endpoint, IServiceProvider services) =>
         endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action ? OfAction(action)
         : endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is { } page ? OfComponent(page.Type)
-        : FastEndpoint.Of(endpoint) is { } fast ? fast.Inputs(endpoint, FastEndpoint.FindJsonOptions(services)?.PropertyNamingPolicy)
+        : FastEndpoint.Of(endpoint) is { } fast ? fast.Inputs(FastEndpoint.FindJsonOptions(services)?.PropertyNamingPolicy)
         : OfMinimalApi(endpoint.Metadata);
 
     private static IEnumerable<HandlerInput> OfAction(ActionDescriptor action)

@@ -83,6 +83,7 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
             ? Binding.AsSent
             : Binding.Of(type, isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient));
         var isGuessed = binding == Binding.AsSent || !isOtherSerializer || IsSameEverywhere(type);
-        return new HandlerValue(isGuessed ? binding : null, Places: [], binding is null || input.Read is null ? [] : [new BoundInput(input, binding, keys: [])]);
+        BoundInput[] bound = binding is null || input.Read is null ? [] : [new BoundInput(input, binding, keys: [])];
+        return new HandlerValue(isGuessed ? binding : null, Places: [], bound);
     }
 }

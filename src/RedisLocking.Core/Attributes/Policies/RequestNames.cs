@@ -59,7 +59,7 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
         else if (Array.TrueForAll(values, static value => value.Text == value.Former))
             Add(template.Format(texts));
         else
-            AddBoth(template, texts, former: TryFormat(template, Array.ConvertAll(values, static value => value.Former)));
+            AddBoth(template, values, texts);
     }
 
     private static LockName? TryFormat(LockTemplate template, string?[] texts)
@@ -75,9 +75,11 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
     }
 
     // One usable spelling is enough. A GUID may be sent in braces, and the text of an application's type may have some.
-    private void AddBoth(LockTemplate template, string?[] texts, LockName? former)
+    private void AddBoth(LockTemplate template, PlaceholderValue[] values, string?[] texts)
     {
-        var name = former is null ? template.Format(texts) : TryFormat(template, texts) ?? former;
+        var former = TryFormat(template, Array.ConvertAll(values, static value => value.Former));
+        var isSpelling = former is not null && !Array.Exists(values, static value => value.IsOtherValue);
+        var name = isSpelling ? TryFormat(template, texts) ?? former! : template.Format(texts);
         Add(name);
         if (former is null || former == name)
             return;
@@ -90,4 +92,5 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
 /// <summary>The value of a placeholder. Both texts are null if there is none.</summary>
 /// <param name="Text">Its <see cref="ValueText"/>.</param>
 /// <param name="Former">Its text in releases before 0.4.</param>
-internal readonly record struct PlaceholderValue(string? Text, string? Former);
+/// <param name="IsOtherValue">Whether the two texts may be different values, so that the former cannot stand in for an unusable one.</param>
+internal readonly record struct PlaceholderValue(string? Text, string? Former, bool IsOtherValue = false);

@@ -132,7 +132,8 @@ public sealed class LateLockTests
     public async Task A_message_that_locks_the_same_value_runs_under_it()
     {
         await using var app = await TestApp.StartBareAsync(
-            app => app.MapPost("/", [Locked("{body:name}")] (LowerCase user, IMessageLocks locks) => locks.RunAsync(new Register(user.Name!), _ => Task.FromResult("ran"))),
+            app => app.MapPost("/", [Locked("{body:name}")] (LowerCase user, IMessageLocks locks) =>
+                locks.RunAsync(new Register(user.Name!), _ => Task.FromResult("ran"))),
             services => services.AddEndpointLocking().AddInMemoryLocking());
 
         (await app.Http.PostJsonAsync("", Ann).TextAsync()).ShouldBe("ran");
@@ -150,6 +151,7 @@ public sealed class LateLockTests
         [HttpPost("trim"), Locked("{query:name}")]
         public string Trim(string name) => lease.Name.Value == name ? name : "another lease";
 
-        public override void OnActionExecuting(ActionExecutingContext context) => context.ActionArguments["name"] = ((string)context.ActionArguments["name"]!).Trim();
+        public override void OnActionExecuting(ActionExecutingContext context) =>
+            context.ActionArguments["name"] = ((string)context.ActionArguments["name"]!).Trim();
     }
 }

@@ -86,7 +86,7 @@ public sealed class MinimalApiTests
     {
         await using var app = await TestApp.StartAsync(app =>
         {
-            foreach (var host in new[] { "a.example", "b.example" })
+            foreach (var host in (string[])["a.example", "b.example"])
                 app.MapPost("/{id}", [Locked("{id}")] (int id) => host).RequireHost(host);
         });
 

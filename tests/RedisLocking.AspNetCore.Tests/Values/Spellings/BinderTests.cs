@@ -158,6 +158,7 @@ public sealed class BinderTests
     {
         public bool CanRead(InputFormatterContext context) => true;
 
-        public Task<InputFormatterResult> ReadAsync(InputFormatterContext context) => InputFormatterResult.SuccessAsync(new Holder<DayOfWeek>(DayOfWeek.Sunday));
+        public Task<InputFormatterResult> ReadAsync(InputFormatterContext context) =>
+            InputFormatterResult.SuccessAsync(new Holder<DayOfWeek>(DayOfWeek.Sunday));
     }
 }
