@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Mvc.ModelBinding;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.SetUp;
 
 namespace RedisLocking.AspNetCore.ApiDescriptions;
 
@@ -26,7 +27,8 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         int[] ofKey = [.. ofLock, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status422UnprocessableEntity];
         foreach (var description in context.Results)
         {
-            object[] metadata = [.. description.ActionDescriptor.EndpointMetadata, description.ActionDescriptor];
+            var described = new Endpoint(requestDelegate: null, new([.. description.ActionDescriptor.EndpointMetadata, description.ActionDescriptor]), null);
+            var metadata = FastEndpointClasses.WithLockOfRequest(described).Metadata;
             if (EffectiveLock.Of(metadata) is { } locked && IsTakenBy(description.HttpMethod, locked))
                 AddProblems(description, ofLock);
             if (IdempotentEndpoints.Effective(metadata) is { } idempotent && (description.HttpMethod is not { } method || IdempotentEndpoint.Includes(method)))

@@ -65,7 +65,7 @@ internal static partial class RequestLog
     public static partial void AnswerBesideCommit(this ILogger logger, string route, string message);
 
     [LoggerMessage(20, LogLevel.Warning,
-        "It is unknown how handlers parse these values, so two spellings of one value, such as 7 and 07, take two locks: {Placeholders}. {Advice}. "
+        "It is unknown what handlers get for these values, so one value may take two locks, as for 7 and 07: {Placeholders}. {Advice}. "
         + "A constraint of the route gives a type too. If the value is text, add the modifier trim")]
     public static partial void UnknownTypes(this ILogger logger, string placeholders, string advice);
 

@@ -10,8 +10,8 @@ internal sealed class RefusedForms : IAsyncPageFilter, IOrderedFilter
 {
     public static readonly RefusedForms Filter = new();
 
-    // After the page's own filters, which may load what the view needs. Before ours that note the start of the handler.
-    public int Order => int.MaxValue - 1;
+    // After the page's own filters, which may load what the view needs.
+    public int Order => int.MaxValue;
 
     /// <exception cref="FormatException">The endpoint cannot show a form without its lock.</exception>
     public static void ThrowIfImpossible(Endpoint endpoint, LockedMethods methods)

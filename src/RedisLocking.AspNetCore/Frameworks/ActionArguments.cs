@@ -11,21 +11,21 @@ namespace RedisLocking.AspNetCore.Frameworks;
 /// <summary>Shows a locked request the arguments of its action or page.</summary>
 internal sealed class ActionArguments(int order) : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
-    // The application's filters run under the right lock, and may change the arguments again. Our other filters come after the second.
+    // The application's filters run under the right lock, and may change the arguments again.
     private static readonly ActionArguments First = new(int.MinValue);
-    private static readonly ActionArguments Last = new(int.MaxValue - 2);
+    private static readonly ActionArguments Last = new(int.MaxValue);
 
     public int Order => order;
 
-    /// <summary>Adds all filters that the attributes of the endpoint need.</summary>
+    /// <summary>Adds all filters that the attributes of the endpoint need. Among those of one order, the scope decides.</summary>
     public static Endpoint Show(Endpoint endpoint)
     {
         if (EffectiveLock.Of(endpoint.Metadata) is { } locked)
         {
             endpoint.AddFilter(First, FilterScope.First);
-            endpoint.AddFilter(Last);
+            endpoint.AddFilter(Last, FilterScope.Last - 2);
             if (locked.ShowConflictInForm)
-                endpoint.AddFilter(RefusedForms.Filter);
+                endpoint.AddFilter(RefusedForms.Filter, FilterScope.Last - 1);
         }
 
         if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null)

@@ -11,8 +11,8 @@ using RedisLocking.AspNetCore.Values;
 namespace RedisLocking.AspNetCore.Frameworks;
 
 /// <summary>
-/// Stands for two pre-processors of FastEndpoints. The first shows a locked request its arguments. The last tells an idempotent request that
-/// its handler begins.
+/// Stands for a first and a last pre-processor of FastEndpoints. Both show a locked request its arguments, which the application's pre-processors
+/// may change. The last also tells an idempotent request that its handler begins.
 /// </summary>
 [SuppressMessage("Performance", "CA1852", Justification = "The proxy derives from it.")]
 internal class FastEndpointArguments : DispatchProxy
@@ -40,10 +40,15 @@ internal class FastEndpointArguments : DispatchProxy
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
-        var context = (HttpContext)FastEndpoint.Get(args![0], "HttpContext")!;
-        return context.Features.Get<Progress>() is not { } progress ? Task.CompletedTask
-            : _isLast ? BeginAsync(context, progress)
-            : CheckAsync(context, progress, FastEndpoint.Get(args[0], "Request"), FastEndpoint.Get(args[0], "ValidationFailures") as ICollection);
+        var (context, request) = ((HttpContext)FastEndpoint.Get(args![0], "HttpContext")!, FastEndpoint.Get(args[0], "Request"));
+        if (context.Features.Get<Progress>() is not { } progress)
+            return Task.CompletedTask;
+
+        // FastEndpoints also calls its pre-processors for a request that it is about to refuse.
+        if (!_isLast)
+            progress.IsInvalid = FastEndpoint.Get(args[0], "ValidationFailures") is ICollection { Count: > 0 } && (request is null || progress.StopsAtFailures);
+        var isAnswered = _isLast ? progress.IsInvalid || context.Response.HasStarted : progress is { IsInvalid: true, IsLockOfRequest: true };
+        return isAnswered ? Task.CompletedTask : CheckAsync(context, progress, request);
     }
 
     // Only an exception keeps later pre-processors from running. A post-processor may swallow it, so it does not carry the refusal.
@@ -67,18 +72,11 @@ internal class FastEndpointArguments : DispatchProxy
             await answer.ExecuteAsync(context).ConfigureAwait(false);
     }
 
-    // FastEndpoints also calls its pre-processors for a request that it is about to refuse.
-    private static async Task CheckAsync(HttpContext context, Progress progress, object? request, ICollection? failures)
+    private async Task CheckAsync(HttpContext context, Progress progress, object? request)
     {
-        progress.IsInvalid = failures is { Count: > 0 } && (request is null || progress.StopsAtFailures);
-        if (!(progress.IsInvalid && progress.IsLockOfRequest))
-            progress.StopIf(await LockedRequest.CheckAsync(context, new BoundArguments { Owner = request }).ConfigureAwait(false));
-    }
-
-    private static async Task BeginAsync(HttpContext context, Progress progress)
-    {
-        if (!progress.IsInvalid && !context.Response.HasStarted)
-            progress.StopIf(await HandlerStart.BeginAsync(context).ConfigureAwait(false) ? null : Results.Empty);
+        progress.StopIf(await LockedRequest.CheckAsync(context, new BoundArguments { Owner = request }).ConfigureAwait(false));
+        if (_isLast && !await HandlerStart.BeginAsync(context).ConfigureAwait(false))
+            progress.StopIf(Results.Empty);
     }
 
     private sealed record Progress(bool StopsAtFailures, bool IsLockOfRequest)

@@ -32,7 +32,7 @@ internal sealed class LockedRequest : LockLeaseFeature
     {
         (_context, _values, _acquirer, _time, _wait) = (context, values, acquirer, time, endpointLock.Policy.Wait);
         (Lock, Running, MayGetLease) = (endpointLock, running, endpointLock.Names.IsChecked);
-        running.Names = endpointLock.Names.DependsOnBinder(values) ? null : endpointLock.Names.Name(values);
+        running.Names = endpointLock.Names.Guess(values);
     }
 
     public EndpointLock Lock { get; }
@@ -43,7 +43,7 @@ internal sealed class LockedRequest : LockLeaseFeature
     /// <summary>The single leases, for <see cref="ILockLeaseAccessor"/>. Empty if there is only one.</summary>
     public IReadOnlyList<ILockLease> Parts { get; private set; } = [];
 
-    /// <summary>Null until the binder has found the values that seemed to be missing.</summary>
+    /// <summary>Null until the binder has found the values that seemed missing or unusable.</summary>
     public RequestNames? Names => Running.Names;
 
     /// <summary>Whether the request is refused unless the binder finds a value.</summary>

@@ -66,7 +66,7 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         : endpoint.IsHubOrGrpc() ? "Take the lock in the method, or lock a message that it sends"
         : endpoint.Metadata.GetMetadata<ShowsArguments>() is null && FastEndpoint.Of(endpoint) is not null ? "Lock a command that the handler sends"
         : FastEndpoint.Of(endpoint) is not null ? "Give the request class a property for the value, or lock a command that the handler sends"
-        : "Let the handler take the value as a parameter or in a model, or lock a message that it sends";
+        : "Let the handler take the value as a parameter or in a model, with a type that has its own ToString. Or lock a message that it sends";
 
     private List<Template> TemplatesOf(Endpoint endpoint)
     {

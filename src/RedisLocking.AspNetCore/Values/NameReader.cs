@@ -64,7 +64,7 @@ internal sealed class NameReader
         return differs;
     }
 
-    /// <exception cref="UnusableRequestException">A value is missing because the body could not be read.</exception>
+    /// <exception cref="UnusableRequestException">A value is missing because the body is invalid.</exception>
     /// <exception cref="LockTemplateValueException">A value is missing or invalid.</exception>
     public RequestNames Name(RequestValues values)
     {
@@ -77,16 +77,29 @@ internal sealed class NameReader
         return names;
     }
 
-    /// <summary>Whether the request must be refused unless the binder finds the values that seem to be missing.</summary>
-    public bool DependsOnBinder(RequestValues values) =>
-        IsChecked
-        && (_whenMissing is WhenValueIsMissing.Reject || values.Unreadable is not null)
-        && Array.Exists(values.OfTemplates, static read => Array.Exists(read, static value => string.IsNullOrWhiteSpace(value.Text)))
-        && Missing(values).All(static value => value.IsChecked);
+    /// <summary>Same as <see cref="Name"/>, but returns null if the binder may still make usable values of those that are not.</summary>
+    /// <inheritdoc cref="Name" path="/exception"/>
+    public RequestNames? Guess(RequestValues values)
+    {
+        try
+        {
+            // Some endpoints never have their values before binding, and must not pay for an exception.
+            return NeedsBinder(values) ? null : Name(values);
+        }
+        catch (LockTemplateValueException unusable) when (Values.Any(value => value.IsChecked && value.Placeholder == unusable.Placeholder))
+        {
+            return null;
+        }
+    }
 
     private static bool MayHaveBody(HttpContext context) =>
         FormBody.IsForm(context.Request)
         || (context.Request.ContentLength != 0 && context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody is not false);
+
+    private bool NeedsBinder(RequestValues values) =>
+        (_whenMissing is WhenValueIsMissing.Reject || values.Unreadable is not null)
+        && Array.Exists(values.OfTemplates, static read => Array.Exists(read, static value => string.IsNullOrWhiteSpace(value.Text)))
+        && Missing(values).All(static value => value.IsChecked);
 
     private IEnumerable<RequestValue> Missing(RequestValues values) =>
         from pair in Values.Zip(values.OfTemplates.SelectMany(static read => read))
@@ -127,8 +140,7 @@ internal sealed class NameReader
                 {
                     all[template][index] = readers[index].Read(context, body);
                 }
-                catch (Exception failure) when (failure is UnusableRequestException or LockTemplateValueException
-                    && readers[index] is { IsChecked: true, Placeholder.Source: "body" })
+                catch (Exception failure) when (failure is UnusableRequestException or LockTemplateValueException && readers[index].IsChecked)
                 {
                     unreadable ??= failure;
                 }
@@ -141,5 +153,5 @@ internal sealed class NameReader
 
 /// <summary>The values of one request.</summary>
 /// <param name="OfTemplates">For each template, those of its placeholders.</param>
-/// <param name="Unreadable">Why the body gave no value. The binder may understand more than we do.</param>
+/// <param name="Unreadable">Why a value could not be read. The binder may understand more than we do.</param>
 internal readonly record struct RequestValues(PlaceholderValue[][] OfTemplates, Exception? Unreadable);

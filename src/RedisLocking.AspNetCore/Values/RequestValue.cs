@@ -77,7 +77,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
 
     private string TextOf(SentText sent) => string.IsNullOrWhiteSpace(sent.Text) ? sent.Text : ofHandler.Binding?.TextOf(sent) ?? sent.Text;
 
-    // If there are several values, it depends on the handler's binding which one it uses. None of them can name the lock.
+    // If there are several values, only the binder can tell which one the handler gets.
     private string Single(StringValues values) =>
         values.Count <= 1 ? values.ToString() : throw new LockTemplateValueException(placeholder, "occurs more than once");
 
@@ -125,8 +125,9 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
             return new PlaceholderValue(text, text);
         }
 
+        // A token may have one value under both names.
         private static StringValues Claims(ClaimsPrincipal user, string type) =>
-            new([.. user.FindAll(type).Select(claim => claim.Value)]);
+            new([.. user.FindAll(type).Select(claim => claim.Value).Distinct(StringComparer.Ordinal)]);
     }
 
     private sealed class FromBody(LockPlaceholder placeholder, HandlerValue bound, JsonValue value) : RequestValue(placeholder, bound)

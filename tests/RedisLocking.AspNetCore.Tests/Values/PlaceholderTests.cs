@@ -44,6 +44,14 @@ public sealed class PlaceholderTests
         (await NameAsync(placeholder, http => http.GetAsync("things/7"), new Claim(type, "me"))).ShouldBe("me");
 
     [Fact]
+    public async Task Claim_that_the_token_has_twice()
+    {
+        var claim = new Claim(ClaimTypes.NameIdentifier, "me");
+
+        (await NameAsync("{claim:sub}", http => http.GetAsync("things/7"), claim, claim)).ShouldBe("me");
+    }
+
+    [Fact]
     public async Task Form()
     {
         await using var app = await TestApp.StartAsync(app =>

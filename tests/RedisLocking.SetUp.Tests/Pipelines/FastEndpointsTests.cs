@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using FastEndpoints;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -31,9 +32,12 @@ public sealed class FastEndpointsTests
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
         await using var other = await app.Services.GetRequiredService<ILockProvider>().Mutex("cart:2").AcquireAsync(TimeSpan.Zero);
 
-        (await (await http.PostAsJsonAsync("checkout", new Cart(1))).Content.ReadAsStringAsync()).ShouldBe("cart:1");
-        (await http.PostAsJsonAsync("checkout?id=02", new Cart(1))).StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        (await (await http.PostAsJsonAsync("checkout?id=x", new Cart(1))).Content.ReadAsStringAsync()).ShouldContain("\"errors\"");
+        (await (await http.PostAsJsonAsync("checkout", new { Id = 1 })).Content.ReadAsStringAsync()).ShouldBe("cart:1");
+        (await http.PostAsJsonAsync("checkout?id=02", new { Id = 1 })).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await http.PostAsJsonAsync("checkout", new { Id = -2 })).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await (await http.PostAsJsonAsync("checkout?id=x", new { Id = 1 })).Content.ReadAsStringAsync()).ShouldContain("\"errors\"");
+        app.Services.GetRequiredService<IApiDescriptionGroupCollectionProvider>().ApiDescriptionGroups.Items.SelectMany(group => group.Items)
+            .Single(api => api.RelativePath == "checkout").SupportedResponseTypes.ShouldContain(response => response.StatusCode == 409);
     }
 
     [Theory]
@@ -61,7 +65,7 @@ public sealed class FastEndpointsTests
     {
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0"]);
         builder.Logging.ClearProviders();
-        var services = builder.Services.AddInMemoryLocking().AddProblemDetails()
+        var services = builder.Services.AddInMemoryLocking().AddProblemDetails().AddEndpointsApiExplorer()
             .AddEndpointLocking(idempotency: options => options.AddPolicy("at-most-once", new IdempotencyPolicy { AtMostOnce = true }));
         services.AddFastEndpoints(options => (options.DisableAutoDiscovery, options.Assemblies) = (true, [typeof(Pay).Assembly]));
         #region pipelines-commands-add
@@ -104,7 +108,16 @@ public sealed class FastEndpointsTests
     }
 
     [Locked("cart:{Id}")]
-    public sealed record Cart(int Id);
+    public sealed class Cart
+    {
+        public int Id { get; set; }
+    }
+
+    public sealed class DropSign : IPreProcessor<Cart>
+    {
+        public Task PreProcessAsync(IPreProcessorContext<Cart> context, CancellationToken ct) =>
+            Task.FromResult(context.Request?.Id = Math.Abs(context.Request.Id));
+    }
 
     public sealed class Checkout(ILockLeaseAccessor held) : Endpoint<Cart>
     {
@@ -112,6 +125,7 @@ public sealed class FastEndpointsTests
         {
             Post("/checkout");
             AllowAnonymous();
+            PreProcessor<DropSign>();
         }
 
         public override Task HandleAsync(Cart req, CancellationToken ct) => Send.StringAsync(held.Lease!.Name.Value, cancellation: ct);

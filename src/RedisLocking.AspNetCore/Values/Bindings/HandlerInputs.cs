@@ -32,10 +32,13 @@ internal static class HandlerInputs
     private static HandlerInput OfMvc(ParameterDescriptor parameter)
     {
         var (name, binding) = (parameter.Name, parameter.BindingInfo);
+
+        // MVC adds the default of a parameter only when it calls the handler.
+        var fallback = parameter is IParameterInfoParameterDescriptor { ParameterInfo: { HasDefaultValue: true } optional } ? optional.DefaultValue : null;
         var input = new HandlerInput(name, parameter.ParameterType, SourceOf(binding)) { HasOwnBinder = binding?.BinderType is not null };
         input = parameter is IPropertyInfoParameterDescriptor { PropertyInfo: var property }
             ? (input with { Read = static arguments => arguments.Owner }).Part(property)
-            : input with { Read = arguments => arguments.ByName?.TryGetValue(name, out var value) is true ? value : null };
+            : input with { Read = arguments => arguments.ByName?.TryGetValue(name, out var value) is true ? value : fallback };
         return input with { Name = binding?.BinderModelName ?? name };
     }
 

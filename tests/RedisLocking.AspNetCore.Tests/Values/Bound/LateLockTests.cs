@@ -90,6 +90,19 @@ public sealed class LateLockTests
         app.Locks.Granted.ShouldBe([" ann", "ann"]);
     }
 
+    [Theory]
+    [InlineData("default?id=abc", "7")]
+    [InlineData("default?id=8&id=9", "8")]
+    [InlineData("last?id=8", "9")]
+    public async Task So_is_one_that_only_MVC_chooses(string path, string value)
+    {
+        await using var app = await TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<ChoosingController>(services));
+
+        (await app.Http.PostAsync(path, null).TextAsync()).ShouldBe(value);
+
+        app.Locks.Granted.Last().ShouldBe(value);
+    }
+
     [Fact]
     public async Task It_guards_the_fenced_transaction()
     {
@@ -153,5 +166,20 @@ public sealed class LateLockTests
 
         public override void OnActionExecuting(ActionExecutingContext context) =>
             context.ActionArguments["name"] = ((string)context.ActionArguments["name"]!).Trim();
+    }
+
+    public sealed class ChoosingController : ControllerBase
+    {
+        [HttpPost("default"), Locked("{id}")]
+        public IActionResult Default(int id = 7) => Ok(id);
+
+        [HttpPost("last"), Locked("{id}"), Nine(Order = int.MaxValue)]
+        public IActionResult Last(int id) => Ok(id);
+    }
+
+    [AttributeUsage(AttributeTargets.Method)]
+    private sealed class NineAttribute : ActionFilterAttribute
+    {
+        public override void OnActionExecuting(ActionExecutingContext context) => context.ActionArguments["id"] = 9;
     }
 }
