@@ -28,7 +28,7 @@ internal sealed class MinimalArguments(IServiceProvider services)
     /// <summary>Returns the same endpoint if it has no value to check, or if its copy cannot be told from that of another one.</summary>
     public Endpoint Show(Endpoint endpoint)
     {
-        if (!HasPlaceholder(endpoint.Metadata)
+        if (!HasValueToCheck(endpoint)
             || Identity.Of(endpoint) is not { } identity
             || FindCopies(identity) is not [{ RequestDelegate: { } filtered } copy]
             || copy.Metadata.GetMetadata<ShowsArguments>() is not { } shows)
@@ -45,9 +45,6 @@ internal sealed class MinimalArguments(IServiceProvider services)
             await (answer?.ExecuteAsync(context) ?? endpoint.RequestDelegate!(context)).ConfigureAwait(false);
         }
     }
-
-    private static bool HasPlaceholder(IReadOnlyList<object> metadata) =>
-        EffectiveLock.Of(metadata)?.Templates.Any(static template => template?.Contains('{', StringComparison.Ordinal) is true) is true;
 
     /// <summary>Returns the answer if the handler must not run.</summary>
     private static async ValueTask<IResult?> StopAsync(HttpContext context, BoundArguments arguments) =>
@@ -69,6 +66,18 @@ internal sealed class MinimalArguments(IServiceProvider services)
         }
     }
 
+    private bool HasValueToCheck(Endpoint endpoint)
+    {
+        try
+        {
+            return services.GetService<EndpointLocks>()?.Find(endpoint.With(run: null, new ShowsArguments())) is { Names.IsChecked: true };
+        }
+        catch (InvalidOperationException)
+        {
+            return false; // The lock is wrong, which is reported elsewhere.
+        }
+    }
+
     private Endpoint[] FindCopies(Identity identity)
     {
         lock (_gate)
@@ -87,7 +96,7 @@ internal sealed class MinimalArguments(IServiceProvider services)
     // The attributes are not there yet when a group's convention runs, but they are when its filter is created.
     private void AddFilter(EndpointBuilder endpoint) => endpoint.FilterFactories.Add((handler, next) =>
     {
-        if (!HasPlaceholder([.. endpoint.Metadata]) || !endpoint.Metadata.Contains(handler.MethodInfo))
+        if (EffectiveLock.Of([.. endpoint.Metadata]) is null || !endpoint.Metadata.Contains(handler.MethodInfo))
             return next;
 
         endpoint.Metadata.Add(new ShowsArguments());

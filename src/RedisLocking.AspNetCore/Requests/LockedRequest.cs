@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
@@ -93,6 +94,7 @@ internal sealed class LockedRequest : LockLeaseFeature
         return await TakeAsync(missing, isInOrder ? _wait : TimeSpan.Zero, names).ConfigureAwait(false);
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<Refusal?> TakeAsync(IReadOnlyList<LockName> missing, TimeSpan wait, RequestNames? corrected = null)
     {
         if (missing.Count > 0)

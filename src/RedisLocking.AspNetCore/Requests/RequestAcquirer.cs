@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
@@ -13,6 +14,7 @@ internal sealed class RequestAcquirer(LockRejections rejections, RequestMetrics 
         new(static (context, _) => Task.FromResult(context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest));
 
     /// <summary>Returns neither a lease nor a refusal if the policy is to proceed without the store.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<(ILockLease? Lease, Refusal? Refusal)> AcquireAsync(
         HttpContext context, EndpointLock endpointLock, IReadOnlyList<LockName> names, TimeSpan wait)
     {
