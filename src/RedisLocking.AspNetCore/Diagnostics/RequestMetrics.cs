@@ -30,6 +30,8 @@ internal sealed class RequestMetrics
 
     public long Now() => _time.GetTimestamp();
 
+    public TimeSpan Since(long timestamp) => _time.GetElapsedTime(timestamp);
+
     public void Asked(RequestTags tags, string result, long since)
     {
         Count(tags, result);

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
@@ -21,17 +20,15 @@ internal sealed class LockedRequest : LockLeaseFeature
     private readonly HttpContext _context;
     private readonly RequestValues _values;
     private readonly RequestAcquirer _acquirer;
-    private readonly TimeProvider _time;
     private TimeSpan _wait;
     private Stack<AbortOnLoss>? _aborts;
 
     /// <exception cref="UnusableRequestException">The request names no lock, and no binder could change that.</exception>
     /// <exception cref="LockTemplateValueException">The same, because of one value.</exception>
-    public LockedRequest(
-        HttpContext context, EndpointLock endpointLock, RequestValues values, RequestAcquirer acquirer, RunningRequest running, TimeProvider time)
+    public LockedRequest(HttpContext context, EndpointLock endpointLock, RequestValues values, RequestAcquirer acquirer, RunningRequest running)
         : base(endpointLock.Locked)
     {
-        (_context, _values, _acquirer, _time, _wait) = (context, values, acquirer, time, endpointLock.Policy.Wait);
+        (_context, _values, _acquirer, _wait) = (context, values, acquirer, endpointLock.Policy.Wait);
         (Lock, Running, MayGetLease) = (endpointLock, running, endpointLock.Names.IsChecked);
         running.Names = endpointLock.Names.Guess(values);
     }
@@ -63,8 +60,20 @@ internal sealed class LockedRequest : LockLeaseFeature
             ? request.CorrectAsync()
             : default;
 
-    /// <summary>Takes the locks of the values as they were sent. Returns null if the request may go on.</summary>
-    public ValueTask<Refusal?> AcquireAsync() => Names is { All: [_, ..] names } ? TakeAsync(names, _wait) : default;
+    /// <summary>Notes the result of an attempt to take locks. Returns null if the request may go on.</summary>
+    public Refusal? Note(RequestAttempt attempt)
+    {
+        if (attempt.Lease is not { } lease)
+            return Stop(attempt.Refusal);
+
+        if (_wait > TimeSpan.Zero)
+            _wait = attempt.Waited < _wait ? _wait - attempt.Waited : TimeSpan.Zero;
+        if (Lock.Policy.WhenLost == WhenLost.Abort)
+            (_aborts ??= []).Push(new AbortOnLoss(_context, lease));
+        Running.Add(lease);
+        ShowLease();
+        return null;
+    }
 
     /// <summary>Call it when the endpoint has returned.</summary>
     public async ValueTask StopAbortsAsync()
@@ -82,53 +91,42 @@ internal sealed class LockedRequest : LockLeaseFeature
         }
         catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
         {
-            return Refuse(_acquirer.Invalid(Lock, unusable));
+            return Stop(_acquirer.Invalid(Lock, unusable));
         }
 
         var guessed = Names ?? new RequestNames(Lock.Policy.WhenValueIsMissing);
         LockName[] missing = [.. names.Current.Except(guessed.All)];
         names.Succeed(guessed);
+        if (missing.Length == 0)
+        {
+            Running.Names = names;
+            ShowLease();
+            return null;
+        }
 
         // All requests wait for locks in the order of their names. One that waited against that order could deadlock.
         var isInOrder = missing.All(name => guessed.All.All(held => NameOrder.Compare(held.Value, name.Value) < 0));
-        return await TakeAsync(missing, isInOrder ? _wait : TimeSpan.Zero, names).ConfigureAwait(false);
-    }
+        var attempt = await _acquirer.AcquireAsync(_context, Lock, missing, isInOrder ? _wait : TimeSpan.Zero).ConfigureAwait(false);
+        if (attempt.Lease is not { } lease)
+            return Stop(attempt.Refusal);
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<Refusal?> TakeAsync(IReadOnlyList<LockName> missing, TimeSpan wait, RequestNames? corrected = null)
-    {
-        if (missing.Count > 0)
-        {
-            var askedAt = _time.GetTimestamp();
-            var (lease, refusal) = await _acquirer.AcquireAsync(_context, Lock, missing, wait).ConfigureAwait(false);
-            if (lease is null)
-                return Refuse(refusal);
+        Running.Names = names;
+        Note(attempt);
 
-            if (_wait > TimeSpan.Zero)
-                _wait -= TimeSpan.FromTicks(Math.Min(_wait.Ticks, _time.GetElapsedTime(askedAt).Ticks));
-            await HoldAsync(lease, isLate: corrected is not null).ConfigureAwait(false);
-        }
-
-        Running.Names = corrected ?? Names;
-        if (Running.Lease is { } all)
-            (Lease, Parts) = (Names!.ForHandler(all), corrected is null || all.Parts.Count == 0 ? all.Parts : all.Singles());
+        // The transaction of a fenced endpoint begins before the binder.
+        if (Running.IsFenced && TransactionFlow.Open is { } transaction)
+            await transaction.DependOnAsync(lease, Lock.Policy.CanGuard(), _context.RequestAborted).ConfigureAwait(false);
         return null;
     }
 
-    private Task HoldAsync(ILockLease lease, bool isLate)
+    private void ShowLease()
     {
-        if (Lock.Policy.WhenLost == WhenLost.Abort)
-            (_aborts ??= []).Push(new AbortOnLoss(_context, lease));
-        Running.Add(lease);
-
-        // The transaction of a fenced endpoint begins before the binder.
-        return isLate && Running.IsFenced && TransactionFlow.Open is { } transaction
-            ? transaction.DependOnAsync(lease, Lock.Policy.CanGuard(), _context.RequestAborted)
-            : Task.CompletedTask;
+        if (Running.Lease is { } all)
+            (Lease, Parts) = (Names!.ForHandler(all), all.Parts.Count > 1 ? all.Singles() : all.Parts);
     }
 
     // Without a refusal, the store is down and the policy is to proceed.
-    private Refusal? Refuse(Refusal? refusal)
+    private Refusal? Stop(Refusal? refusal)
     {
         (MayGetLease, IsRefused) = (false, refusal is not null);
         if (IsRefused)

@@ -17,11 +17,9 @@ internal sealed class LockingMiddleware(
     LockedRun run,
     RequestMetrics metrics,
     IOptions<LockingOptions> options,
-    ILogger<LockingMiddleware> logger,
-    TimeProvider? time = null)
+    ILogger<LockingMiddleware> logger)
 {
     private readonly int _maxBodyBytes = options.Value.MaxBodyBytes;
-    private readonly TimeProvider _time = time ?? TimeProvider.System;
 
     // A request that takes no lock costs two look-ups and no async frame.
     public Task InvokeAsync(HttpContext context) => context.GetEndpoint() is { } endpoint ? RunAsync(context, endpoint) : next(context);
@@ -50,7 +48,7 @@ internal sealed class LockingMiddleware(
         try
         {
             var values = await endpointLock.Names.ReadAsync(context, _maxBodyBytes).ConfigureAwait(false);
-            request = new LockedRequest(context, endpointLock, values, acquirer, run.Describe(context, endpoint, endpointLock), _time);
+            request = new LockedRequest(context, endpointLock, values, acquirer, run.Describe(context, endpoint, endpointLock));
         }
         catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
         {
@@ -58,7 +56,10 @@ internal sealed class LockingMiddleware(
             return;
         }
 
-        if (await request.AcquireAsync().ConfigureAwait(false) is { } refusal)
+        var refusal = request.Names is { All: [_, ..] guessed }
+            ? request.Note(await acquirer.AcquireAsync(context, endpointLock, guessed, endpointLock.Policy.Wait).ConfigureAwait(false))
+            : null;
+        if (refusal is not null)
             await refusal.ExecuteAsync(context, page => RunWithoutLockAsync(page, endpointLock)).ConfigureAwait(false);
         else if (request.Lease is not null || request.MayGetLease)
             await run.RunAsync(context, request.NeedsBinder ? bound => RunBinderAsync(bound, request) : next, request).ConfigureAwait(false);

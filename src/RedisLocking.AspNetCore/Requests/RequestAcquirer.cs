@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
@@ -13,10 +12,7 @@ internal sealed class RequestAcquirer(LockRejections rejections, RequestMetrics 
     private static readonly Refusal HungUp =
         new(static (context, _) => Task.FromResult(context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest));
 
-    /// <summary>Returns neither a lease nor a refusal if the policy is to proceed without the store.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<(ILockLease? Lease, Refusal? Refusal)> AcquireAsync(
-        HttpContext context, EndpointLock endpointLock, IReadOnlyList<LockName> names, TimeSpan wait)
+    public async ValueTask<RequestAttempt> AcquireAsync(HttpContext context, EndpointLock endpointLock, IReadOnlyList<LockName> names, TimeSpan wait)
     {
         var (tags, policy) = (endpointLock.Tags, endpointLock.Policy);
         var askedAt = metrics.Now();
@@ -24,7 +20,7 @@ internal sealed class RequestAcquirer(LockRejections rejections, RequestMetrics 
         {
             var lease = (await endpointLock.TryAcquireAsync(names, wait, context.RequestAborted).ConfigureAwait(false)).Lease;
             metrics.Asked(tags, lease is null ? RequestResults.Conflict : RequestResults.Granted, askedAt);
-            return (lease, lease is null ? Conflict(endpointLock) : null);
+            return lease is null ? new(Refusal: Conflict(endpointLock)) : new(lease, Waited: metrics.Since(askedAt));
         }
         catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed && !failure.IsOtherKind)
         {
@@ -36,13 +32,13 @@ internal sealed class RequestAcquirer(LockRejections rejections, RequestMetrics 
         {
             metrics.Asked(tags, RequestResults.Unavailable, askedAt);
             logger.RefusedUnavailable(tags.Route, failure);
-            return (null, Unavailable(policy));
+            return new(Refusal: Unavailable(policy));
         }
         catch (OperationCanceledException) when (context.HasClientHungUp())
         {
             metrics.Asked(tags, RequestResults.Cancelled, askedAt);
             logger.GivenUp(tags.Route);
-            return (null, HungUp);
+            return new(Refusal: HungUp);
         }
     }
 
@@ -63,3 +59,6 @@ internal sealed class RequestAcquirer(LockRejections rejections, RequestMetrics 
             rejections.ConflictAsync(context, retryAfter, showsForm && page is not null ? refusal => RefusedForms.ShowAsync(refusal, page) : null));
     }
 }
+
+/// <summary>Has neither a lease nor a refusal if the policy is to proceed without the store.</summary>
+internal readonly record struct RequestAttempt(ILockLease? Lease = null, Refusal? Refusal = null, TimeSpan Waited = default);
