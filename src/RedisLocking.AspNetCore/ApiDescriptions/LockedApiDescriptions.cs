@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Mvc.ModelBinding;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
-using RedisLocking.AspNetCore.SetUp;
 
 namespace RedisLocking.AspNetCore.ApiDescriptions;
 
@@ -28,7 +27,7 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         foreach (var description in context.Results)
         {
             var described = new Endpoint(requestDelegate: null, new([.. description.ActionDescriptor.EndpointMetadata, description.ActionDescriptor]), null);
-            var metadata = FastEndpointClasses.WithLockOfRequest(described).Metadata;
+            var metadata = EffectiveLock.WithLockOfRequest(described).Metadata;
             if (EffectiveLock.Of(metadata) is { } locked && IsTakenBy(description.HttpMethod, locked))
                 AddProblems(description, ofLock);
             if (IdempotentEndpoints.Effective(metadata) is { } idempotent && (description.HttpMethod is not { } method || IdempotentEndpoint.Includes(method)))

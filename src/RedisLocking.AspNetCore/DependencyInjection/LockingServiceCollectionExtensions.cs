@@ -7,7 +7,6 @@ using RedisLocking.AspNetCore.ApiDescriptions;
 using RedisLocking.AspNetCore.Configuration;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
-using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.SetUp;

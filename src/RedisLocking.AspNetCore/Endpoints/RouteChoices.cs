@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Routing;
-using RedisLocking.AspNetCore.Frameworks;
+using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 

@@ -23,7 +23,7 @@ internal sealed class MinimalArguments(IServiceProvider services)
 {
     private readonly Lock _gate = new();
     private IReadOnlyList<Endpoint>? _mapped;
-    private ILookup<Identity, Endpoint>? _copies;
+    private ILookup<Identity?, Endpoint>? _copies;
 
     /// <summary>Returns the same endpoint if it has no value to check, or if its copy cannot be told from that of another one.</summary>
     public Endpoint Show(Endpoint endpoint)
@@ -86,7 +86,8 @@ internal sealed class MinimalArguments(IServiceProvider services)
             {
                 var group = new RouteGroupContext { Prefix = RoutePatternFactory.Parse(""), Conventions = [AddFilter], ApplicationServices = services };
                 _mapped = source.Endpoints;
-                _copies = Copy(source, group).Where(static copy => Identity.Of(copy) is not null).ToLookup(static copy => Identity.Of(copy)!);
+                var unique = _mapped.GroupBy(Identity.Of).Where(static alike => alike.Key is not null && alike.Count() == 1).Select(static alike => alike.Key);
+                _copies = Copy(source, group).Join(unique, Identity.Of, static one => one, static (copy, _) => copy).ToLookup(Identity.Of);
             }
 
             return [.. _copies?[identity] ?? []];

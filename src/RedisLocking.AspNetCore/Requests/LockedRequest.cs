@@ -47,8 +47,7 @@ internal sealed class LockedRequest : LockLeaseFeature
     /// <summary>Whether the request is refused unless the binder finds a value.</summary>
     public bool NeedsBinder => Names is null && MayGetLease;
 
-    /// <summary>Whether <see cref="CheckAsync"/> can still take a lock.</summary>
-    public bool MayGetLease { get; private set; }
+    public override ILockLease? WithFormerNames => Running.Lease;
 
     public bool IsRefused { get; private set; }
 

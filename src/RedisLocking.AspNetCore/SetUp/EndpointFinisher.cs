@@ -4,6 +4,7 @@ using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Frameworks;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Transactions;
+using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
@@ -16,7 +17,7 @@ internal sealed class EndpointFinisher(IServiceProvider services, RouteChoices c
         EffectiveLock.Of(endpoint.Metadata) is not null || IdempotentEndpoints.Effective(endpoint.Metadata) is not null || FencedEndpoints.Includes(endpoint);
 
     /// <summary>Adds the attributes that belong to the endpoint, and that its framework has not given it. Returns the same object if there are none.</summary>
-    public Endpoint AddAttributes(Endpoint endpoint) => FastEndpointClasses.WithLockOfRequest(choices.Complete(endpoint));
+    public Endpoint AddAttributes(Endpoint endpoint) => EffectiveLock.WithLockOfRequest(choices.Complete(endpoint));
 
     /// <summary>Lets the framework call us between its binder and its handler, if it can.</summary>
     /// <param name="endpoint">An endpoint that needs middleware.</param>

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Mvc.RazorPages.Infrastructure;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Endpoints;
-using RedisLocking.AspNetCore.Frameworks;
 
 namespace RedisLocking.AspNetCore.SetUp;
 

@@ -1,7 +1,7 @@
 using System.Reflection;
 using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Endpoints;
-using RedisLocking.AspNetCore.Frameworks;
+using RedisLocking.AspNetCore.Values;
 using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
@@ -24,13 +24,6 @@ internal static class FastEndpointClasses
         if (type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Except(endpoint.Metadata.GetOrderedMetadata<IFencedWork>()).Any())
             yield return Dropped(type, AttributeWithoutReader.Fenced);
     }
-
-    /// <summary>Gives an endpoint that has no setting of its own the lock of its request class.</summary>
-    public static Endpoint WithLockOfRequest(Endpoint endpoint) =>
-        FastEndpoint.Of(endpoint) is { LockOfRequest: { } locked } fast
-        && !endpoint.Metadata.Any(static one => one is LockedAttribute or DisableLockingAttribute)
-            ? endpoint.With(run: null, locked, new LockOfRequest(fast.Request!))
-            : endpoint;
 
     /// <summary>Returns null unless the lock of the request class is lost, because the endpoint has another.</summary>
     public static string? FindOverruled(Endpoint endpoint) =>

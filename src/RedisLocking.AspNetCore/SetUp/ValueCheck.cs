@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
-using RedisLocking.AspNetCore.Frameworks;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Values;
 

@@ -2,8 +2,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Idempotency;
+using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
-using RedisLocking.AspNetCore.Requests;
 using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Transactions;
@@ -22,8 +22,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
     public Task RunAsync(HttpContext context, FencedEndpoint endpoint)
     {
         var feature = endpoint.Lock is null ? null : context.Features.Get<ILockLeaseFeature>();
-        var lease = (feature as LockedRequest)?.Running.Lease ?? feature?.Lease;
-        var mayBeLocked = lease is not null || feature is LockedRequest;
+        var lease = (feature as LockLeaseFeature)?.WithFormerNames ?? feature?.Lease;
+        var mayBeLocked = lease is not null || feature is LockLeaseFeature { MayGetLease: true };
         return mayBeLocked || (IdempotentEndpoint.Includes(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context))
             ? RunFencedAsync(context, endpoint, lease, PendingAnswer.Of(context))
             : endpoint.Run(context);

@@ -9,6 +9,7 @@ public sealed class AspNetCoreLayerTests
         ["Endpoints", "Rejections"],
         ["Idempotency"],
         ["ApiDescriptions", "Requests", "Transactions"],
+        ["Frameworks"],
         ["SetUp"],
         ["DependencyInjection"]);
 

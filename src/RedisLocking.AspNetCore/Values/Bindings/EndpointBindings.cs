@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Formatters;
@@ -9,7 +10,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using RedisLocking.AspNetCore.Frameworks;
 using MinimalJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
 
 namespace RedisLocking.AspNetCore.Values;
@@ -23,9 +23,8 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         [.. HandlerInputs.Of(endpoint, services).Select(input => endpoint.Metadata.GetMetadata<ShowsArguments>() is null ? input with { Read = null } : input)];
 
     /// <summary>The options of the endpoint's own binder.</summary>
-    public JsonSerializerOptions Json => IsMvc
-        ? Options<JsonOptions>().JsonSerializerOptions
-        : (FastEndpoint.Of(endpoint) is null ? null : FastEndpoint.FindJsonOptions(services)) ?? Options<MinimalJsonOptions>().SerializerOptions;
+    public JsonSerializerOptions Json =>
+        IsMvc ? Options<JsonOptions>().JsonSerializerOptions : (IsFastEndpoint ? FastEndpoint.FindJsonOptions(services) : null) ?? MinimalJson;
 
     /// <summary>The class whose properties the placeholders name. Null if they name values of the request.</summary>
     /// <exception cref="FormatException">The object of that class cannot be seen.</exception>
@@ -38,10 +37,25 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     public bool IsMvc { get; } = endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null;
 
-    public HandlerValue FindInBody(string path) =>
-        Array.Find(_inputs, static input => input is { Source: "body", HasOwnBinder: false }) is { } body
-            ? new JsonBindings(Json, IsMvc && !Options<MvcOptions>().InputFormatters.OfType<SystemTextJsonInputFormatter>().Any()).Find(body, path)
-            : HandlerValue.Unknown;
+    private bool IsFastEndpoint => FastEndpoint.Of(endpoint) is not null;
+
+    private JsonSerializerOptions MinimalJson => Options<MinimalJsonOptions>().SerializerOptions;
+
+    public HandlerValue FindInBody(string path)
+    {
+        if (Array.Find(_inputs, static input => input is { Source: "body", HasOwnBinder: false }) is not { } body)
+            return HandlerValue.Unknown;
+
+        var isOtherSerializer = IsMvc && !Options<MvcOptions>().InputFormatters.OfType<SystemTextJsonInputFormatter>().Any();
+        var found = new JsonBindings(Json, isOtherSerializer).Find(body, path);
+        if (!IsFastEndpoint || found.Binding == Binding.NotInModel)
+            return found;
+
+        // The guess also names stored answers, so it must not change. The converters of FastEndpoints count after binding.
+        var accepted = new HandlerInput("", endpoint.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType ?? typeof(object), "body");
+        var guess = new JsonBindings(MinimalJson, isOtherSerializer: false).Find(accepted, path).Binding;
+        return found with { Binding = guess == Binding.NotInModel ? null : guess };
+    }
 
     /// <param name="key">The name of the value.</param>
     /// <param name="sources">Where the placeholder looks for it.</param>

@@ -3,10 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using RedisLocking.AspNetCore.Values;
 using RedisLocking.Core.Attributes.Messages;
 
-namespace RedisLocking.AspNetCore.Frameworks;
+namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>Reads the definition of an endpoint of FastEndpoints, whose assembly this package does not reference.</summary>
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "If a member was trimmed, the arguments cannot be seen, and the start says so.")]

@@ -1,9 +1,8 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using RedisLocking.AspNetCore.Requests;
 using RedisLocking.Core.Locks;
 
-namespace RedisLocking.AspNetCore.Leases;
+namespace RedisLocking.AspNetCore.Requests;
 
 /// <summary>
 /// The request's lease for dependency injection. A container disposes the objects that it creates, and a handler may open

@@ -7,9 +7,9 @@ using Microsoft.AspNetCore.Mvc.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Endpoints;
-using RedisLocking.AspNetCore.SetUp;
+using RedisLocking.AspNetCore.Frameworks;
 
-namespace RedisLocking.AspNetCore.Frameworks;
+namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>
 /// Protects the actions and pages that <c>UseMvc</c> reaches. They have no endpoints, so each gets a stand-in, which its first resource filter runs.

@@ -1,4 +1,4 @@
-namespace RedisLocking.AspNetCore.Frameworks;
+namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>Marks an endpoint whose framework calls us between its binder and its handler.</summary>
 internal sealed class ShowsArguments;
