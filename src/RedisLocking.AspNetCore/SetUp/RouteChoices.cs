@@ -4,9 +4,10 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Routing;
+using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Values;
 
-namespace RedisLocking.AspNetCore.Endpoints;
+namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>Compares the calls of <c>ForRoute</c> with the finished application.</summary>
 internal sealed class RouteChoices(IServiceProvider services)

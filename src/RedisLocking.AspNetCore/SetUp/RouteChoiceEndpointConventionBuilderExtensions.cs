@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.SetUp;
 
 namespace Microsoft.AspNetCore.Builder;
 
