@@ -55,7 +55,8 @@ internal static class BlockingCallers
                 AllKinds(new RedisLockProvider(ConnectionMultiplexer.Connect(redis), options));
                 break;
             case "together":
-                var client = ConnectionMultiplexer.Connect(redis);
+                // The old libraries have no deadline but that of the client, whose default of 5 s a busy machine can miss.
+                var client = ConnectionMultiplexer.Connect(redis, settings => settings.SyncTimeout = (int)Patience.TotalMilliseconds);
                 var ours = new RedisLockProvider(client, options);
                 FreeLocksOfRedLock(ours.TogetherWith(RedLockFactory.Create([new RedLockMultiplexer(client)])));
 
