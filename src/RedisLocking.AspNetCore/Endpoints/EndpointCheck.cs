@@ -19,6 +19,12 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
     public void Start(EndpointDataSource endpoints)
     {
         ThrowIfWrong(endpoints.Endpoints);
+        Watch(endpoints);
+    }
+
+    /// <summary>Logs the mistakes of endpoints that change later.</summary>
+    public void Watch(EndpointDataSource endpoints)
+    {
         var changes = ChangeToken.OnChange(endpoints.GetChangeToken, () => Report(endpoints));
         if (Interlocked.CompareExchange(ref _changes, changes, null) is not null)
             changes.Dispose(); // UseLocking was called in several branches. One check of the endpoints is enough.

@@ -32,7 +32,7 @@ internal sealed class SetUpCheck(
         var mapped = source.Endpoints.Select(services.GetRequiredService<RazorPages>().Load).ToList();
         ThrowIfWrong(mapped, missing.Supplies);
         if (missing.Supplies)
-            services.GetRequiredService<EndpointCheck>().Start(source);
+            services.GetRequiredService<EndpointCheck>().Watch(source);
 
         choices.Learn(mapped);
         var completed = mapped.ConvertAll(finisher.AddAttributes);

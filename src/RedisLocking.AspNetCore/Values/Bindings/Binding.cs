@@ -45,22 +45,29 @@ internal sealed class Binding
         new Binding(parse, type) is ({ _isBuiltIn: true } or { _hasOwnText: true, Parses: true } or { _wrapped: not null }) and var usable ? usable : null;
 
     /// <summary>A text that the binder refuses stays as it is.</summary>
-    public string TextOf(SentText sent) => TryParse(sent) is { } value ? TextOfBound(value) ?? sent.Text : sent.Text;
+    public string TextOf(SentText sent) => TryParse(sent) is { } value ? TextOf(value, sent.IsJsonLiteral) ?? sent.Text : sent.Text;
 
-    /// <summary>Returns null if the value has no text that stands for it alone.</summary>
-    public string? TextOfBound(object value)
+    /// <summary>Returns null if no text identifies the value.</summary>
+    public string? TextOfBound(object value) => TextOf(value, isJsonLiteral: null);
+
+    private static bool IsBuiltIn(Type type) =>
+        type.IsEnum || type.IsPrimitive || type == typeof(string) || (type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable)));
+
+    // After binding, it is unknown whether JSON had the value as a string or as a literal.
+    private string? TextOf(object value, bool? isJsonLiteral)
     {
         if (_isBuiltIn)
             return ValueText.Of(value);
 
         // The ToString of an application's type may hide a part of the value, and two values must not get one lock.
-        if (_hasOwnText && ValueText.Of(value) is { } text && (IsTextOf(value, text, isJsonLiteral: false) || IsTextOf(value, text, isJsonLiteral: true)))
+        if (_hasOwnText && ValueText.Of(value) is { } text
+            && (isJsonLiteral is { } asSent ? IsTextOf(value, text, asSent) : IsTextOf(value, text, false) || IsTextOf(value, text, true)))
+        {
             return text;
+        }
+
         return _wrapped?.GetValue(value) is { } inner ? ValueText.Of(inner) : null;
     }
-
-    private static bool IsBuiltIn(Type type) =>
-        type.IsEnum || type.IsPrimitive || type == typeof(string) || (type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable)));
 
     private bool IsTextOf(object value, string text, bool isJsonLiteral) =>
         value.Equals(TryParse(new SentText(text, CultureInfo.InvariantCulture, isJsonLiteral)));
