@@ -46,7 +46,7 @@ public static class LockingServiceCollectionExtensions
         var options = services.AddOptions<LockingOptions>().ValidateOnStart();
         if (configure is not null)
             options.Configure(configure);
-        if (services.Any(service => service.ServiceType == typeof(LockedRun)))
+        if (services.Any(service => service.ServiceType == typeof(RequestLocker)))
             return services;
 
         services.AddSingleton<IValidateOptions<LockingOptions>, LockingOptionsValidator>();
@@ -59,8 +59,7 @@ public static class LockingServiceCollectionExtensions
         services.AddSingleton<EndpointLocks>();
         services.AddSingleton<EndpointCheck>();
         services.AddSingleton<ValueCheck>();
-        services.AddSingleton<RequestAcquirer>();
-        services.AddSingleton<LockedRun>();
+        services.AddSingleton<RequestLocker>();
         services.AddSingleton<FencedEndpoints>();
         services.AddSingleton<FencedRequests>();
         services.AddHttpContextAccessor().AddSingleton<HttpCaller, CurrentHttpCaller>();

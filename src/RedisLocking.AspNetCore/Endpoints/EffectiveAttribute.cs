@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.RazorPages;
@@ -15,22 +14,9 @@ internal static class EffectiveAttribute<TOn, TOff>
     /// <summary>What a convention adds to switch the attribute off. It is never taken for the attribute of a class.</summary>
     public static readonly TOff OffByConvention = new();
 
-    // Routing asks for each request, and the decision needs reflection.
-    private static readonly ConditionalWeakTable<IReadOnlyList<object>, object> Winners = [];
-
     /// <summary>The attribute that applies. Null if there is none, or if it is switched off.</summary>
-    public static TOn? Of(IReadOnlyList<object> metadata)
-    {
-        TOn? last = null;
-        var hasOff = false;
-        for (var index = 0; index < metadata.Count; index++)
-        {
-            last = metadata[index] as TOn ?? last;
-            hasOff |= metadata[index] is TOff;
-        }
-
-        return last is not null && hasOff ? Winners.GetValue(metadata, FindWinner) as TOn : last;
-    }
+    public static TOn? Of(IReadOnlyList<object> metadata) =>
+        metadata.OfType<TOn>().LastOrDefault() is var last && last is not null && metadata.OfType<TOff>().Any() ? FindWinner(metadata) as TOn : last;
 
     // ASP.NET Core lists the inherited attributes of a member after its own, so a base class would overrule the class that derives from it.
     private static object FindWinner(IReadOnlyList<object> metadata)

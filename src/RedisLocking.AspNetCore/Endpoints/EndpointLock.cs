@@ -20,6 +20,8 @@ internal sealed class EndpointLock(
 
     public RequestTags Tags => tags;
 
+    public bool IsFenced { get; init; }
+
     /// <summary>For a value that the name needs and the request lacks.</summary>
     public FirstReport MissingValue { get; } = new();
 

@@ -10,8 +10,8 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// <summary>Finds the lock of an endpoint. The result is cached as long as the endpoint exists.</summary>
 internal sealed class EndpointLocks
 {
-    private readonly ConditionalWeakTable<Endpoint, Known> _known = [];
-    private readonly ConditionalWeakTable<Endpoint, Known>.CreateValueCallback _learn;
+    private readonly ConditionalWeakTable<Endpoint, EndpointLock?> _known = [];
+    private readonly ConditionalWeakTable<Endpoint, EndpointLock?>.CreateValueCallback _learn;
     private readonly IServiceProvider _services;
     private readonly IOptions<LockPolicies> _policies;
 
@@ -19,13 +19,13 @@ internal sealed class EndpointLocks
     {
         _services = services;
         _policies = policies;
-        _learn = endpoint => new Known(EffectiveLock.Of(endpoint.Metadata) is { } locked ? Make(endpoint, locked) : null);
+        _learn = endpoint => EffectiveLock.Of(endpoint.Metadata) is { } locked ? Make(endpoint, locked) : null;
     }
 
     /// <summary>The lock of the endpoint. Null if it takes none.</summary>
     /// <exception cref="InvalidOperationException">The lock of the endpoint is wrong. This is found at startup.</exception>
     public EndpointLock? Find(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<LockedAttribute>() is null ? null : _known.GetValue(endpoint, _learn).Lock;
+        endpoint.Metadata.GetMetadata<LockedAttribute>() is null ? null : _known.GetValue(endpoint, _learn);
 
     private EndpointLock Make(Endpoint endpoint, LockedAttribute locked)
     {
@@ -41,7 +41,10 @@ internal sealed class EndpointLocks
             var methods = LockedMethods.Of(endpoint, locked, names);
             if (locked.ShowConflictInForm)
                 RefusedForms.ThrowIfImpossible(endpoint, methods);
-            return new EndpointLock(locked, names, methods, policy, _services, new RequestTags(Route(endpoint), policyName));
+            return new EndpointLock(locked, names, methods, policy, _services, new RequestTags(Route(endpoint), policyName))
+            {
+                IsFenced = endpoint.Metadata.GetMetadata<IFencedWork>() is not null,
+            };
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)
         {
@@ -51,11 +54,9 @@ internal sealed class EndpointLocks
 
     private (LockPolicy Policy, string Name) Policy(Endpoint endpoint, LockedAttribute locked)
     {
-        var own = endpoint.Metadata.GetOrderedMetadata<OwnPolicy>().LastOrDefault(own => own.Locked == locked);
-        return own is not null ? (own.Policy, "own") : (_policies.Value.For(locked), locked.Policy ?? "default");
+        var inline = endpoint.Metadata.GetOrderedMetadata<InlinePolicy>().LastOrDefault(inline => inline.Locked == locked);
+        return inline is not null ? (inline.Policy, "own") : (_policies.Value.For(locked), locked.Policy ?? "default");
     }
 
     public static string Route(Endpoint endpoint) => (endpoint as RouteEndpoint)?.RoutePattern.RawText ?? endpoint.DisplayName ?? "";
-
-    private sealed record Known(EndpointLock? Lock);
 }

@@ -27,7 +27,7 @@ public static class LockingEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(policy);
         var locked = new LockedAttribute(template);
         builder.RequireLock(locked);
-        builder.Add(endpoint => endpoint.Metadata.Add(new OwnPolicy(locked, policy)));
+        builder.Add(endpoint => endpoint.Metadata.Add(new InlinePolicy(locked, policy)));
         return builder;
     }
 

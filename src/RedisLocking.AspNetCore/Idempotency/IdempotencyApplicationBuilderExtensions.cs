@@ -26,22 +26,26 @@ public static class IdempotencyApplicationBuilderExtensions
         var services = app.ApplicationServices;
         if (services.GetService<IdempotentEndpoints>() is not { } idempotent)
             throw new InvalidOperationException("UseIdempotency needs the services that builder.Services.AddEndpointLocking() adds.");
-        if (!ProviderCreation.MayBlock(services) && (services.GetService<ILockProvider>() is null || services.GetService<IAnswerStore>() is null))
-            throw new InvalidOperationException($"UseIdempotency needs an {nameof(ILockProvider)} and an {nameof(IAnswerStore)}: call builder.Services.AddRedisLocking(…), or AddInMemoryLocking() for one process.");
+        ProviderCreation.IfReady(services, () => ThrowIfNoStore(services));
 
         return app.Use(next =>
         {
             // When the pipeline is built, all endpoints are mapped and the server does not listen yet.
             if (services.GetService<EndpointDataSource>() is { } endpoints)
                 idempotent.Check(endpoints.Endpoints);
-            if (!ProviderCreation.MayBlock(services))
-                return Create();
 
-            // The start must not wait for the application's own Redis client, so the first idempotent request does.
+            // The start must not wait for the application's own Redis client. The first idempotent request does that.
             RequestDelegate? created = null;
-            return context => context.GetEndpoint() is { } endpoint && idempotent.Find(endpoint) is not null ? (created ??= Create())(context) : next(context);
+            ProviderCreation.IfReady(services, () => created = Create());
+            return created ?? (context => context.GetEndpoint() is { } endpoint && idempotent.Find(endpoint) is not null ? (created ??= Create())(context) : next(context));
 
             RequestDelegate Create() => ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, next).InvokeAsync;
         });
+    }
+
+    private static void ThrowIfNoStore(IServiceProvider services)
+    {
+        if (services.GetService<ILockProvider>() is null || services.GetService<IAnswerStore>() is null)
+            throw new InvalidOperationException($"UseIdempotency needs an {nameof(ILockProvider)} and an {nameof(IAnswerStore)}: call builder.Services.AddRedisLocking(…), or AddInMemoryLocking() for one process.");
     }
 }

@@ -24,7 +24,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(policy);
         var idempotent = new IdempotentAttribute();
         builder.RequireIdempotency(idempotent);
-        builder.Add(endpoint => endpoint.Metadata.Add(new OwnIdempotencyPolicy(idempotent, policy)));
+        builder.Add(endpoint => endpoint.Metadata.Add(new InlineIdempotencyPolicy(idempotent, policy)));
         return builder;
     }
 

@@ -54,13 +54,13 @@ public sealed class IdempotencyOptions
         var policy = attribute.Policy is null ? DefaultPolicy
             : _policies.TryGetValue(attribute.Policy, out var named) ? named
             : throw new ArgumentException($"There is no idempotency policy '{attribute.Policy}'; {(_policies.Count == 0 ? "none is named" : $"named are '{string.Join("', '", _policies.Keys.Order(StringComparer.Ordinal))}'")}.");
-        if (attribute.OwnWait is < -1)
-            throw new ArgumentException($"{nameof(IdempotentAttribute.WaitMilliseconds)} of [Idempotent] must be 0 or more, or -1 to wait until the first request ends; it is {attribute.OwnWait}.");
+        if (attribute.ExplicitWait is < -1)
+            throw new ArgumentException($"{nameof(IdempotentAttribute.WaitMilliseconds)} of [Idempotent] must be 0 or more, or -1 to wait until the first request ends; it is {attribute.ExplicitWait}.");
         return policy with
         {
             Key = attribute.Key ?? policy.Key,
-            RequireKey = attribute.OwnRequireKey ?? policy.RequireKey,
-            Wait = attribute.OwnWait is { } wait ? TimeSpan.FromMilliseconds(wait) : policy.Wait,
+            RequireKey = attribute.ExplicitRequireKey ?? policy.RequireKey,
+            Wait = attribute.ExplicitWait is { } wait ? TimeSpan.FromMilliseconds(wait) : policy.Wait,
         };
     }
 }

@@ -24,19 +24,19 @@ public sealed class IdempotentAttribute : Attribute
     /// <value>Default: not set, the policy's value applies.</value>
     public bool RequireKey
     {
-        get => OwnRequireKey ?? true;
-        set => OwnRequireKey = value;
+        get => ExplicitRequireKey ?? true;
+        set => ExplicitRequireKey = value;
     }
 
     /// <summary>How long to wait for a running request with the same key, in milliseconds. Overrides <see cref="IdempotencyPolicy.Wait"/>.</summary>
     /// <value>0 or more. -1 waits until that request ends. Default: not set, the policy's value applies.</value>
     public int WaitMilliseconds
     {
-        get => OwnWait ?? 0;
-        set => OwnWait = value;
+        get => ExplicitWait ?? 0;
+        set => ExplicitWait = value;
     }
 
-    internal bool? OwnRequireKey { get; private set; }
+    internal bool? ExplicitRequireKey { get; private set; }
 
-    internal int? OwnWait { get; private set; }
+    internal int? ExplicitWait { get; private set; }
 }

@@ -13,8 +13,8 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Finds the settings of an endpoint. They are forgotten together with the endpoint.</summary>
 internal sealed class IdempotentEndpoints
 {
-    private readonly ConditionalWeakTable<Endpoint, Known> _known = [];
-    private readonly ConditionalWeakTable<Endpoint, Known>.CreateValueCallback _read;
+    private readonly ConditionalWeakTable<Endpoint, IdempotentEndpoint?> _known = [];
+    private readonly ConditionalWeakTable<Endpoint, IdempotentEndpoint?>.CreateValueCallback _read;
     private readonly IServiceProvider _services;
     private readonly RazorPages _pages;
     private readonly IOptions<IdempotencyOptions> _options;
@@ -40,7 +40,7 @@ internal sealed class IdempotentEndpoints
         _logger = logger;
         _host = host;
         _all = all;
-        _read = endpoint => new Known(Effective(endpoint.Metadata) is { } idempotent ? Read(endpoint, idempotent) : null);
+        _read = endpoint => Effective(endpoint.Metadata) is { } idempotent ? Read(endpoint, idempotent) : null;
     }
 
     /// <summary>The attribute that applies; null if there is none, or if the endpoint switches it off.</summary>
@@ -50,12 +50,12 @@ internal sealed class IdempotentEndpoints
     /// <summary>The policy of an endpoint with this attribute.</summary>
     /// <exception cref="ArgumentException">The attribute is wrong.</exception>
     public static IdempotencyPolicy Policy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent, IdempotencyOptions options) =>
-        OwnPolicy(metadata, idempotent) ?? options.For(idempotent);
+        InlinePolicy(metadata, idempotent) ?? options.For(idempotent);
 
     /// <summary>The settings of the endpoint; null if it is not idempotent.</summary>
     /// <exception cref="InvalidOperationException">The settings are wrong.</exception>
     public IdempotentEndpoint? Find(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null ? null : _known.GetValue(endpoint, _read).Endpoint;
+        endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null ? null : _known.GetValue(endpoint, _read);
 
     /// <summary>Checks all endpoints before the server listens, so that a mistake stops the start.</summary>
     /// <exception cref="InvalidOperationException">Settings are wrong. The message names each endpoint.</exception>
@@ -83,8 +83,8 @@ internal sealed class IdempotentEndpoints
             _stores.Run();
     }
 
-    private static IdempotencyPolicy? OwnPolicy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent) =>
-        metadata.OfType<OwnIdempotencyPolicy>().LastOrDefault(own => own.Idempotent == idempotent)?.Policy;
+    private static IdempotencyPolicy? InlinePolicy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent) =>
+        metadata.OfType<InlineIdempotencyPolicy>().LastOrDefault(inline => inline.Idempotent == idempotent)?.Policy;
 
     private IdempotentEndpoint Read(Endpoint endpoint, IdempotentAttribute idempotent)
     {
@@ -93,7 +93,7 @@ internal sealed class IdempotentEndpoints
 
         try
         {
-            var name = OwnPolicy(endpoint.Metadata, idempotent) is not null ? "own" : idempotent.Policy ?? "default";
+            var name = InlinePolicy(endpoint.Metadata, idempotent) is not null ? "own" : idempotent.Policy ?? "default";
             var policy = Policy(endpoint.Metadata, idempotent, _options.Value);
             if (policy is { AtMostOnce: true, WhenUnavailable: WhenUnavailable.Proceed })
                 throw Mistake("Its policy has AtMostOnce, but WhenUnavailable.Proceed would run a request again. Remove one of them.", innerException: null);
@@ -119,8 +119,6 @@ internal sealed class IdempotentEndpoints
             _logger.TwinsLookAlike(EndpointLocks.Route(endpoint));
         return identity;
     }
-
-    private sealed record Known(IdempotentEndpoint? Endpoint);
 
     /// <summary>Finds idempotency attributes on handler methods of pages. They have no effect there, because ASP.NET Core chooses the method after all middleware.</summary>
     private static IEnumerable<string> FindHandlerMistakes(Endpoint endpoint) =>

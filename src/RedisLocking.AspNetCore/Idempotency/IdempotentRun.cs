@@ -18,12 +18,12 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         var captured = CapturedResponse.Begin(context, policy.MaxAnswerBytes, lifetime.FollowClient);
         var inner = new OpenRelease(captured);
         pending.OpenRelease = isInnermost ? inner : null;
-        var commits = MessageCommits.Enter();
+        var request = new RunningRequest(tags.Route);
         KeptAnswer? answer;
         var reply = StoreReply.NotAsked;
         try
         {
-            answer = await RunEndpointAsync(context, next, pending, captured, lifetime).ConfigureAwait(false);
+            answer = await RunEndpointAsync(context, request, next, pending, captured, lifetime).ConfigureAwait(false);
             if (answer is not null && HandlerStart.WasPrevented(context, endpoint.Endpoint, answer))
                 pending.Discard();
             if (answer is not null && AnswerRules.ShouldStore(pending.State, policy, answer))
@@ -44,12 +44,12 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             IsStopped = lifetime.IsStopped,
             IsPassedOn = captured.IsPassedOn,
             IsInnermost = isInnermost,
-            HasMessageCommitted = commits.First is not null,
+            HasMessageCommitted = request.CommittedMessage is not null,
         });
         metrics.CountIdempotent(tags, delivery.Result);
         Log(delivery.Problem, pending, tags);
         if (delivery.IsBesideCommit && endpoint.AnswerBesideCommit.TryTake())
-            logger.AnswerBesideCommit(tags.Route, commits.First!.Name);
+            logger.AnswerBesideCommit(tags.Route, request.CommittedMessage!.Name);
 
         // The key is released last, so that a repeated request does not meet the lock of this one.
         await inner.Answered.ConfigureAwait(false);
@@ -97,14 +97,15 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
     /// The endpoint's answer, without its body if that is cut off. Null if the endpoint was stopped. Many results then return as if they
     /// were complete, so nothing of them counts.
     /// </summary>
-    private static async Task<KeptAnswer?> RunEndpointAsync(HttpContext context, RequestDelegate next, PendingAnswer pending, CapturedResponse captured, RunLifetime lifetime)
+    private static async Task<KeptAnswer?> RunEndpointAsync(
+        HttpContext context, RunningRequest request, RequestDelegate next, PendingAnswer pending, CapturedResponse captured, RunLifetime lifetime)
     {
         try
         {
             var cancelledBeforeStart = false;
             context.Response.OnStarting(() => Task.FromResult(cancelledBeforeStart = lifetime.WasCancelled));
             context.Features.Set(new IdempotencyFeature(pending.Caller, pending));
-            await next(context).ConfigureAwait(false);
+            await request.RunAsync(() => next(context)).ConfigureAwait(false);
             if (pending.State.IsHeldBack || (lifetime.IsLost && !pending.State.IsCommitted))
                 return null;
             if (lifetime.IsAborted)

@@ -1,12 +1,11 @@
 using Microsoft.AspNetCore.Http;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
-using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
+using RedisLocking.AspNetCore.Responses;
 using RedisLocking.AspNetCore.Values;
 using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.Transactions;
-using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.AspNetCore.Requests;
@@ -15,41 +14,35 @@ namespace RedisLocking.AspNetCore.Requests;
 /// The locks of one request. It takes those of the values that it has sent, so that middleware and binders run under them. Those are a guess.
 /// If the handler gets other values, the request also takes their locks before the handler runs.
 /// </summary>
-internal sealed class LockedRequest : LockLeaseFeature
+internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 {
     private readonly HttpContext _context;
     private readonly RequestValues _values;
-    private readonly RequestAcquirer _acquirer;
+    private readonly RequestLocker _locker;
     private TimeSpan _wait;
     private Stack<AbortOnLoss>? _aborts;
+    private HeldResponse? _response;
+    private long _grantedAt;
 
     /// <exception cref="UnusableRequestException">The request names no lock, and no binder could change that.</exception>
     /// <exception cref="LockTemplateValueException">The same, because of one value.</exception>
-    public LockedRequest(HttpContext context, EndpointLock endpointLock, RequestValues values, RequestAcquirer acquirer, RunningRequest running)
-        : base(endpointLock.Locked)
+    public LockedRequest(HttpContext context, EndpointLock endpointLock, RequestValues values, RequestLocker locker)
+        : base(endpointLock.Tags.Route, locker.Logger)
     {
-        (_context, _values, _acquirer, _wait) = (context, values, acquirer, endpointLock.Policy.Wait);
-        (Lock, Running, MayGetLease) = (endpointLock, running, endpointLock.Names.IsChecked);
-        running.Names = endpointLock.Names.Guess(values);
+        (_context, _values, _locker, _wait) = (context, values, locker, endpointLock.Policy.Wait);
+        (Lock, Policy, IsFenced) = (endpointLock, endpointLock.Policy, endpointLock.IsFenced);
+        (Transactions, MayGetLease) = (locker.TransactionsOf(context), endpointLock.Names.IsChecked);
+        Names = endpointLock.Names.Guess(values); // Null until the binder has found the values that seemed missing or unusable.
     }
 
     public EndpointLock Lock { get; }
 
-    /// <summary>It has all leases of the request, also those that the handler does not get.</summary>
-    public RunningRequest Running { get; }
-
-    /// <summary>The single leases, for <see cref="ILockLeaseAccessor"/>. Empty if there is only one.</summary>
-    public IReadOnlyList<ILockLease> Parts { get; private set; } = [];
-
-    /// <summary>Null until the binder has found the values that seemed missing or unusable.</summary>
-    public RequestNames? Names => Running.Names;
-
     /// <summary>Whether the request is refused unless the binder finds a value.</summary>
     public bool NeedsBinder => Names is null && MayGetLease;
 
-    public override ILockLease? WithFormerNames => Running.Lease;
-
     public bool IsRefused { get; private set; }
+
+    ILockLease? ILockLeaseFeature.Lease => LeaseOfHandler;
 
     public static LockedRequest? Of(HttpContext? context) => context?.Features.Get<ILockLeaseFeature>() as LockedRequest;
 
@@ -69,16 +62,32 @@ internal sealed class LockedRequest : LockLeaseFeature
             _wait = attempt.Waited < _wait ? _wait - attempt.Waited : TimeSpan.Zero;
         if (Lock.Policy.WhenLost == WhenLost.Abort)
             (_aborts ??= []).Push(new AbortOnLoss(_context, lease));
-        Running.Add(lease);
-        ShowLease();
+        Hold(Names!, lease);
         return null;
     }
 
-    /// <summary>Call it when the endpoint has returned.</summary>
-    public async ValueTask StopAbortsAsync()
+    /// <summary>Runs the endpoint. The end of its response waits for the release.</summary>
+    public Task RunAsync(RequestDelegate next)
     {
+        (_grantedAt, _response) = (_locker.Time.GetTimestamp(), HeldResponse.HoldEndOf(_context, _locker.Time));
+        _context.Features.Set<ILockLeaseFeature>(this);
+        return RunAsync(() => next(_context));
+    }
+
+    protected override async ValueTask ReleaseAsync(ILockLease? lease)
+    {
+        _response!.OnEndpointReturned();
         while (_aborts?.TryPop(out var abort) is true)
             await abort.DisposeAsync().ConfigureAwait(false);
+
+        var release = lease is null ? Task.CompletedTask : _locker.ReleaseAsync(lease, Lock.Tags, _grantedAt);
+        if (OpenRelease.Of(_context) is { } open)
+            open.Answered = release;
+        else
+            await release.ConfigureAwait(false);
+
+        _context.Features.Set<ILockLeaseFeature>(null); // An error page that runs the pipeline again holds no lock.
+        await _response.LetGoAsync().ConfigureAwait(false);
     }
 
     private async ValueTask<Refusal?> CorrectAsync()
@@ -90,7 +99,7 @@ internal sealed class LockedRequest : LockLeaseFeature
         }
         catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
         {
-            return Stop(_acquirer.Invalid(Lock, unusable));
+            return Stop(_locker.Invalid(Lock, unusable));
         }
 
         var guessed = Names ?? new RequestNames(Lock.Policy.WhenValueIsMissing);
@@ -98,30 +107,23 @@ internal sealed class LockedRequest : LockLeaseFeature
         names.Succeed(guessed);
         if (missing.Length == 0)
         {
-            Running.Names = names;
-            ShowLease();
+            Hold(names, added: null);
             return null;
         }
 
         // All requests wait for locks in the order of their names. One that waited against that order could deadlock.
         var isInOrder = missing.All(name => guessed.All.All(held => NameOrder.Compare(held.Value, name.Value) < 0));
-        var attempt = await _acquirer.AcquireAsync(_context, Lock, missing, isInOrder ? _wait : TimeSpan.Zero).ConfigureAwait(false);
+        var attempt = await _locker.AcquireAsync(_context, Lock, missing, isInOrder ? _wait : TimeSpan.Zero).ConfigureAwait(false);
         if (attempt.Lease is not { } lease)
             return Stop(attempt.Refusal);
 
-        Running.Names = names;
+        Names = names;
         Note(attempt);
 
         // The transaction of a fenced endpoint begins before the binder.
-        if (Running.IsFenced && TransactionFlow.Open is { } transaction)
+        if (IsFenced && TransactionOfFlow is { } transaction)
             await transaction.DependOnAsync(lease, Lock.Policy.CanGuard(), _context.RequestAborted).ConfigureAwait(false);
         return null;
-    }
-
-    private void ShowLease()
-    {
-        if (Running.Lease is { } all)
-            (Lease, Parts) = (Names!.ForHandler(all), all.Parts.Count > 1 ? all.Singles() : all.Parts);
     }
 
     // Without a refusal, the store is down and the policy is to proceed.

@@ -24,10 +24,9 @@ public static class LockingApplicationBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(app);
         var services = app.ApplicationServices;
-        if (services.GetService<LockedRun>() is null)
+        if (services.GetService<RequestLocker>() is null)
             throw new InvalidOperationException("UseLocking needs the services that builder.Services.AddEndpointLocking() adds.");
-        if (!ProviderCreation.MayBlock(services))
-            MissingProvider.Require(services);
+        ProviderCreation.IfReady(services, () => MissingProvider.Require(services));
 
         return app.Use(next =>
         {

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
-using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.Core.Attributes.Policies;
 
@@ -13,8 +12,7 @@ namespace RedisLocking.AspNetCore.Requests;
 internal sealed class LockingMiddleware(
     RequestDelegate next,
     EndpointLocks locks,
-    RequestAcquirer acquirer,
-    LockedRun run,
+    RequestLocker locker,
     RequestMetrics metrics,
     IOptions<LockingOptions> options,
     ILogger<LockingMiddleware> logger)
@@ -30,39 +28,47 @@ internal sealed class LockingMiddleware(
             return next(context);
 
         GuardedEndpoint.ThrowIfFenceIsOff(endpoint);
-        return endpointLock.IsTakenBy(context.Request.Method) ? RunLockedAsync(context, endpoint, endpointLock) : RunWithoutLockAsync(context, endpointLock);
+        return endpointLock.IsTakenBy(context.Request.Method) ? RunLockedAsync(context, endpointLock) : RunWithoutLockAsync(context, endpointLock);
     }
+
+    /// <summary>A request can be routed again, to an error page or by a rewrite. The lock of its first endpoint does not count for the second.</summary>
+    public static bool HasRunFor(LockedAttribute locked, HttpContext context) => context.Features.Get<ILockLeaseFeature>() switch
+    {
+        LockedRequest request => ReferenceEquals(request.Lock.Locked, locked),
+        WithoutLease without => ReferenceEquals(without.Locked, locked),
+        var other => other is not null,
+    };
 
     private static bool IsPage(HttpResponse response) =>
         response.StatusCode == StatusCodes.Status200OK && response.ContentType?.StartsWith("text/html", StringComparison.OrdinalIgnoreCase) is true;
 
     private Task RunWithoutLockAsync(HttpContext context, EndpointLock endpointLock)
     {
-        context.Features.Set<ILockLeaseFeature>(new LockLeaseFeature(endpointLock.Locked));
+        context.Features.Set<ILockLeaseFeature>(new WithoutLease(endpointLock.Locked));
         return next(context);
     }
 
-    private async Task RunLockedAsync(HttpContext context, Endpoint endpoint, EndpointLock endpointLock)
+    private async Task RunLockedAsync(HttpContext context, EndpointLock endpointLock)
     {
         LockedRequest request;
         try
         {
             var values = await endpointLock.Names.ReadAsync(context, _maxBodyBytes).ConfigureAwait(false);
-            request = new LockedRequest(context, endpointLock, values, acquirer, run.Describe(context, endpoint, endpointLock));
+            request = new LockedRequest(context, endpointLock, values, locker);
         }
         catch (Exception failure) when (UnusableRequest.Of(failure) is { } unusable)
         {
-            await acquirer.Invalid(endpointLock, unusable).ExecuteAsync(context).ConfigureAwait(false);
+            await locker.Invalid(endpointLock, unusable).ExecuteAsync(context).ConfigureAwait(false);
             return;
         }
 
         var refusal = request.Names is { All: [_, ..] guessed }
-            ? request.Note(await acquirer.AcquireAsync(context, endpointLock, guessed, endpointLock.Policy.Wait).ConfigureAwait(false))
+            ? request.Note(await locker.AcquireAsync(context, endpointLock, guessed, endpointLock.Policy.Wait).ConfigureAwait(false))
             : null;
         if (refusal is not null)
             await refusal.ExecuteAsync(context, page => RunWithoutLockAsync(page, endpointLock)).ConfigureAwait(false);
         else if (request.Lease is not null || request.MayGetLease)
-            await run.RunAsync(context, request.NeedsBinder ? bound => RunBinderAsync(bound, request) : next, request).ConfigureAwait(false);
+            await request.RunAsync(request.NeedsBinder ? bound => RunBinderAsync(bound, request) : next).ConfigureAwait(false);
         else
             await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);
 
@@ -96,5 +102,10 @@ internal sealed class LockingMiddleware(
         var isRefused = response.StatusCode >= StatusCodes.Status400BadRequest || (IsPage(response) && !names.IsAnyAbsent);
         if (!isRefused && endpointLock.MissingValue.TryTake())
             logger.SucceededWithoutValue(endpointLock.Tags.Route, names.Missing!.Text);
+    }
+
+    private sealed record WithoutLease(LockedAttribute Locked) : ILockLeaseFeature
+    {
+        public ILockLease? Lease => null;
     }
 }

@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
-using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Requests;
 using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.AspNetCore.Values;
@@ -40,9 +39,9 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
     /// <summary>Antiforgery reads a form before the supplied middleware can compare it with that of a repeated request.</summary>
     public void KeepForm(Endpoint endpoint, HttpRequest request)
     {
-        if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null
-            && (request.Headers.ContainsKey(KeyHeader.Name) || services.GetService<IdempotentEndpoints>()?.Find(endpoint)?.Key is not null)
-            && FormBody.IsForm(request))
+        if (endpoint.Metadata.GetMetadata<IdempotentAttribute>() is not null && FormBody.IsForm(request)
+            && services.GetService<IdempotentEndpoints>()?.Find(endpoint) is { } idempotent
+            && (idempotent.Key is not null || request.Headers.ContainsKey(KeyHeader.Name)))
         {
             request.EnableBuffering();
         }
@@ -51,11 +50,11 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
     /// <summary>The attributes of the endpoint whose services are missing too.</summary>
     public IEnumerable<AttributeWithoutReader> FindUnregistered(Endpoint endpoint)
     {
-        if (EffectiveLock.Of(endpoint.Metadata) is not null && services.GetService<LockedRun>() is null)
+        if (EffectiveLock.Of(endpoint.Metadata) is not null && services.GetService<RequestLocker>() is null)
             yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Locked, endpoint);
         if (IdempotentEndpoints.Effective(endpoint.Metadata) is not null && services.GetService<Callers>() is null)
             yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Idempotent, endpoint);
-        if (FencedEndpoints.Includes(endpoint) && services.GetService<LockedRun>() is null)
+        if (FencedEndpoints.Includes(endpoint) && services.GetService<RequestLocker>() is null)
             yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Fenced, endpoint);
     }
 
@@ -71,7 +70,7 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
         var callers = IdempotentEndpoints.Effective(endpoint.Metadata) is null ? null : services.GetService<Callers>();
         if (callers is not null)
             run = HandlerStart.Watch(endpoint, HalfAnswers.Watch(run));
-        if (EffectiveLock.Of(endpoint.Metadata) is { } locked && services.GetService<LockedRun>() is not null)
+        if (EffectiveLock.Of(endpoint.Metadata) is { } locked && services.GetService<RequestLocker>() is not null)
             run = WithLock(endpoint, locked, run);
         return callers is null ? run : WithIdempotency(endpoint, callers, run);
     }
@@ -85,7 +84,7 @@ internal sealed class MissingMiddleware(IServiceProvider services, bool supplies
             otherwise = context => middleware.RunAsync(context, endpoint);
         }
 
-        return context => LockLeaseFeature.IsSetFor(locked, context) ? run(context) : otherwise(context);
+        return context => LockingMiddleware.HasRunFor(locked, context) ? run(context) : otherwise(context);
     }
 
     private RequestDelegate WithIdempotency(Endpoint endpoint, Callers callers, RequestDelegate run)

@@ -17,9 +17,6 @@ namespace RedisLocking.AspNetCore.SetUp;
 internal sealed class SetUpCheck(
     IServiceProvider services, MissingMiddleware missing, EndpointFinisher finisher, RouteChoices choices, ILogger<SetUpCheck> logger) : IStartupFilter
 {
-    // A provider that waits for the application's own client is registered, and has a store for answers.
-    private bool WaitsForClient => ProviderCreation.MayBlock(services);
-
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
         next(app);
@@ -80,17 +77,16 @@ internal sealed class SetUpCheck(
         AttributeWithoutReader.Refuse(services, endpoints.SelectMany(missing.FindUnregistered).Concat(endpoints.SelectMany(FastEndpointClasses.FindUnread)));
         if (checksSettings && services.GetService<EndpointCheck>() is { } locks)
         {
-            if (!WaitsForClient)
-                MissingProvider.Require(services);
+            // A provider that waits for the application's own client is registered, and has a store for answers.
+            ProviderCreation.IfReady(services, () => MissingProvider.Require(services));
             locks.ThrowIfWrong(endpoints);
             services.GetService<IdempotentEndpoints>()?.Check(endpoints);
 
             // A quorum has no store for answers, and needs none for [Locked].
-            var idempotent = endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null);
-            if (idempotent is not null && !WaitsForClient && services.GetService<IAnswerStore>() is null)
+            if (endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null) is { } idempotent)
             {
-                throw new InvalidOperationException($"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. "
-                    + "Register one, or call builder.Services.AddRedisLocking(…).");
+                ProviderCreation.IfReady(services, () => _ = services.GetService<IAnswerStore>() ?? throw new InvalidOperationException(
+                    $"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.Services.AddRedisLocking(…)."));
             }
         }
 

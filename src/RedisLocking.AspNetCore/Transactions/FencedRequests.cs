@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Idempotency;
-using RedisLocking.AspNetCore.Leases;
 using RedisLocking.AspNetCore.Rejections;
 using RedisLocking.Core.Attributes.Transactions;
 
@@ -22,8 +21,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
     public Task RunAsync(HttpContext context, FencedEndpoint endpoint)
     {
         var feature = endpoint.Lock is null ? null : context.Features.Get<ILockLeaseFeature>();
-        var lease = (feature as LockLeaseFeature)?.WithFormerNames ?? feature?.Lease;
-        var mayBeLocked = lease is not null || feature is LockLeaseFeature { MayGetLease: true };
+        var lease = (feature as RunningRequest)?.Lease ?? feature?.Lease; // With the former names, it also guards against earlier releases.
+        var mayBeLocked = lease is not null || feature is RunningRequest { MayGetLease: true };
         return mayBeLocked || (IdempotentEndpoint.Includes(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context))
             ? RunFencedAsync(context, endpoint, lease, PendingAnswer.Of(context))
             : endpoint.Run(context);
@@ -34,14 +33,13 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         if (pending is not null && !await pending.BeginTransactionAsync().ConfigureAwait(false))
             return;
 
-        // The middleware of the lock has entered a request that has one.
-        var request = lease is null ? new RunningRequest(endpoint.Route, logger) { IsFenced = true } : null;
+        // It is a request inside the locked one, because the tasks of middleware between the two are not fenced.
+        var request = new RunningRequest(endpoint.Route, logger) { IsFenced = true, Transactions = RunningRequest.Innermost?.Transactions };
         using var abort = new AbortWatch(context);
         KeptAnswer answer;
         try
         {
-            request?.Enter();
-            answer = await CaptureAsync(context, endpoint, lease, pending, abort).ConfigureAwait(false);
+            answer = await request.RunAsync(() => CaptureAsync(context, endpoint, lease, pending, abort)).ConfigureAwait(false);
         }
         catch (LockException failure) when (failure is LockLostException or LockUnavailableException)
         {
@@ -57,10 +55,6 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         {
             context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
             return;
-        }
-        finally
-        {
-            request?.End();
         }
 
         await KeptAnswer.SendBodyAsync(context, answer.Body!.Value).ConfigureAwait(false);

@@ -9,14 +9,14 @@ namespace RedisLocking.EntityFrameworkCore.Answers;
 /// </summary>
 internal static class BegunRecord
 {
-    private const string IsOwn = "name = @name AND token = @token";
+    private const string IsOfRequest = "name = @name AND token = @token";
 
     /// <summary>Puts the answer into the record.</summary>
     /// <exception cref="LockLostException">A later request with the same key has begun.</exception>
     /// <exception cref="InvalidOperationException">The record is not there.</exception>
     public static async Task WriteAsync(TransactionWatch watch, AnswerToKeep answer, CancellationToken cancellationToken)
     {
-        const string Write = $"UPDATE {{table}} SET answer = @answer WHERE {IsOwn};\nSELECT token FROM {{table}} WHERE name = @name";
+        const string Write = $"UPDATE {{table}} SET answer = @answer WHERE {IsOfRequest};\nSELECT token FROM {{table}} WHERE name = @name";
         var token = (long?)(await SendAsync(watch, Write, answer, cancellationToken).ConfigureAwait(false))?[0];
         if (token > answer.Token.Value)
             throw new LockLostException(answer.Name, $"The answer of '{answer.Name}' was refused: a request with a later token than {answer.Token} has begun.");
@@ -31,7 +31,7 @@ internal static class BegunRecord
 
     /// <summary>Takes the answer out of the record again, unless the handler has stored another.</summary>
     public static Task ClearAsync(TransactionWatch watch, AnswerToKeep answer) =>
-        SendAsync(watch, $"UPDATE {{table}} SET answer = NULL WHERE {IsOwn} AND answer = @answer", answer, CancellationToken.None);
+        SendAsync(watch, $"UPDATE {{table}} SET answer = NULL WHERE {IsOfRequest} AND answer = @answer", answer, CancellationToken.None);
 
     private static Task<object[]?> SendAsync(TransactionWatch watch, string statements, AnswerToKeep answer, CancellationToken cancellationToken)
     {

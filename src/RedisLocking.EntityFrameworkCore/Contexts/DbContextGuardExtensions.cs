@@ -25,13 +25,13 @@ public static class DbContextGuardExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(lease);
         _ = LockingTables.Of(context);
-        if (TransactionWatch.Find(context) is null && context.Database.CurrentTransaction is null && Transaction.Current is null)
+        if (ContextState.Of(context).Watch is null && context.Database.CurrentTransaction is null && Transaction.Current is null)
         {
             throw new InvalidOperationException(
                 $"{context.GetType().Name} has no transaction to guard with lock '{lease.Name}'. Call Database.BeginTransactionAsync() first, and commit after the writes. "
                 + $"A TransactionScope needs {nameof(TransactionScopeAsyncFlowOption)}.{nameof(TransactionScopeAsyncFlowOption.Enabled)}.");
         }
 
-        return ContextGuard.RunAsync(TransactionWatch.Start(context), lease, cancellationToken);
+        return ContextGuard.RunAsync(ContextState.Of(context).StartWatch(), lease, cancellationToken);
     }
 }

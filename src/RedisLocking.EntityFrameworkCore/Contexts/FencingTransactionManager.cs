@@ -1,12 +1,8 @@
 using System.Data.Common;
-using System.Runtime.CompilerServices;
 using System.Transactions;
-using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
-using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using IsolationLevel = System.Data.IsolationLevel;
@@ -17,74 +13,17 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 /// Stands behind the transaction methods of <c>DbContext.Database</c>. Inside a fenced handler, a new transaction is a savepoint. EF's own
 /// code uses the connection directly, so only calls of the application arrive here.
 /// </summary>
-internal sealed class FencingTransactionManager(IRelationalConnection connection, IDbContextOptions options)
-    : IRelationalTransactionManager, ITransactionEnlistmentManager, IDisposable
+internal sealed class FencingTransactionManager(IRelationalConnection connection) : IRelationalTransactionManager, ITransactionEnlistmentManager, IDisposable
 {
-    private static readonly ConditionalWeakTable<DbContext, FencingTransactionManager> WithTransactions = [];
-
-    private readonly List<SavepointTransaction> _savepoints = [];
-    private OuterTransaction? _outer;
-
-    public IDbContextTransaction? CurrentTransaction => _savepoints is [.., var innermost] ? innermost : Outer;
+    public IDbContextTransaction? CurrentTransaction => State.Transaction;
 
     public Transaction? CurrentAmbientTransaction => Enlistment.CurrentAmbientTransaction;
 
     public Transaction? EnlistedTransaction => Enlistment.EnlistedTransaction;
 
-    public OuterTransaction? Outer => Wrap(connection.CurrentTransaction);
-
-    public DbContext Context => connection.Context;
-
-    public bool HasOpenSavepoint => _savepoints.Count > 0;
-
-    /// <summary>Null unless the application's own transactions are guarded.</summary>
-    public ContextFence? Fence { get; } =
-        options.FindExtension<FencingOptionsExtension>() is { GuardsOwnTransactions: true } extension ? new(connection, extension.IdleLimit) : null;
-
-    /// <summary>Whether the latest command is a LINQ query that contains raw SQL.</summary>
-    public bool HasRawSql { get; set; }
-
-    /// <inheritdoc cref="OuterTransaction.IsHandedOut"/>
-    public bool IsHandedOut => _outer is { IsHandedOut: true } && _outer.Inner == connection.CurrentTransaction;
-
-    private RequestUses Uses => field ??= new RequestUses(OnRequestEnd);
+    private ContextState State => field ??= ContextState.Of(connection.Context);
 
     private ITransactionEnlistmentManager Enlistment => (ITransactionEnlistmentManager)connection;
-
-    /// <summary>Returns null for a context without <c>UseFencing</c>.</summary>
-    public static FencingTransactionManager? Of(DbContext context) => context.GetService<IDbContextTransactionManager>() as FencingTransactionManager;
-
-    /// <summary>Unlike <see cref="Of"/>, it does not make a new context read its configuration.</summary>
-    public static FencingTransactionManager? WithOpenTransaction(DbContext context) =>
-        WithTransactions.TryGetValue(context, out var manager) && manager._outer is { IsOpen: true } ? manager : null;
-
-    /// <summary>Notes that the locked requests of the flow use the context.</summary>
-    public void NoteUse()
-    {
-        if (RunningRequest.Innermost is not null)
-            Uses.NoteFlow();
-        Fence?.NoteUse();
-    }
-
-    /// <summary>Call it when a request starts inside the open transaction. Other requests may run in parallel, unless they use the connection.</summary>
-    public void NoteStart(RunningRequest request)
-    {
-        if (_outer is not { } outer || FencedFlow.Covers(Context))
-            return;
-
-        Fence?.NoteStart(request);
-        if (outer.Owner is { } owner)
-            request.KeepIn(owner.Kept);
-        if (outer.IsHandedOut)
-            BeforeHandOutAsync().GetAwaiter().GetResult();
-    }
-
-    /// <inheritdoc cref="ContextFence.BeforeHandOutAsync"/>
-    public Task BeforeHandOutAsync()
-    {
-        NoteUse();
-        return Fence?.BeforeHandOutAsync() ?? Task.CompletedTask;
-    }
 
     public IDbContextTransaction BeginTransaction() => BeginTransaction(IsolationLevel.Unspecified);
 
@@ -93,7 +32,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     public IDbContextTransaction BeginTransaction(IsolationLevel isolationLevel)
     {
         if (Nested(isolationLevel) is not { } nested)
-            return Begun(Fence.ClaimBefore(() => connection.BeginTransaction(isolationLevel)));
+            return Begun(State.Fence.ClaimBefore(() => connection.BeginTransaction(isolationLevel)));
 
         nested.Begin();
         return nested;
@@ -103,7 +42,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     {
         if (Nested(isolationLevel) is not { } nested)
         {
-            return Begun(await Fence.ClaimBeforeAsync(() => connection.BeginTransactionAsync(isolationLevel, cancellationToken), cancellationToken)
+            return Begun(await State.Fence.ClaimBeforeAsync(() => connection.BeginTransactionAsync(isolationLevel, cancellationToken), cancellationToken)
                 .ConfigureAwait(false));
         }
 
@@ -134,87 +73,59 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public void EnlistTransaction(Transaction? transaction) => Enlistment.EnlistTransaction(transaction);
 
-    public void DropSavepoints() => _savepoints.Clear();
-
     public void ResetState()
     {
-        _outer?.Dispose();
-        Reset();
+        State.Latest?.Dispose();
+        State.Watch?.End();
+        State.Reset();
         connection.ResetState();
     }
 
     public async Task ResetStateAsync(CancellationToken cancellationToken = default)
     {
-        if (_outer is not null)
-            await _outer.DisposeAsync().ConfigureAwait(false);
-        Reset();
+        if (State.Latest is { } latest)
+            await latest.DisposeAsync().ConfigureAwait(false);
+        State.Watch?.End();
+        State.Reset();
         await connection.ResetStateAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    // The connection rolls back a transaction that the application has not disposed.
-    public void Dispose()
-    {
-        _ = _outer?.Kept.ReleaseAsync();
-        Uses.Clear();
-        Fence?.Reset();
-    }
-
-    private void Reset()
-    {
-        TransactionWatch.Find(connection.Context)?.End();
-        DropSavepoints();
-        Dispose();
-        _outer = null;
-    }
+    public void Dispose() => ContextState.Find(connection.Context)?.Reset();
 
     private OuterTransaction Begun(IDbContextTransaction transaction)
     {
-        var outer = Wrap(transaction)!;
+        var outer = State.Wrap(transaction);
         outer.NoteBegun();
 
         // A handler may only add entities, and leave the save to the code around it.
         connection.Context.ChangeTracker.Tracked -= OnTracked;
         connection.Context.ChangeTracker.Tracked += OnTracked;
-        NoteUse();
+        State.NoteUse();
         return outer;
     }
 
     private async Task<OuterTransaction?> JoinedAsync(IDbContextTransaction? transaction, CancellationToken cancellationToken)
     {
-        if (Wrap(transaction) is not { } outer)
+        if (transaction is null)
             return null;
 
+        var outer = State.Wrap(transaction);
         outer.IsHandedOut = true;
-        await BeforeHandOutAsync().ConfigureAwait(false);
-        if (FencedFlow.SharedBy(connection.Context, transaction!.GetDbTransaction()) is { } fenced)
-            await fenced.Joined.JoinAsync(connection.Context, cancellationToken).ConfigureAwait(false);
+        await State.BeforeHandOutAsync().ConfigureAwait(false);
+        if (FencedHandlers.JoinedBy(connection.Context, transaction.GetDbTransaction()) is { } fenced)
+            await fenced.Joined.JoinAsync(State.History, cancellationToken).ConfigureAwait(false);
         return outer;
     }
 
     private void OnTracked(object? sender, EntityTrackedEventArgs tracked)
     {
         if (!tracked.FromQuery && connection.CurrentTransaction is not null)
-            NoteUse();
-    }
-
-    private void OnRequestEnd(RunningRequest request)
-    {
-        Fence?.NoteEnd(request);
-        if (Outer is not { IsOpen: true } outer)
-        {
-            _ = _outer?.Kept.ReleaseAsync(); // The application may have committed through the driver.
-            return;
-        }
-
-        if (Fence is not null && outer.Owner is { } owner)
-            request.KeepIn(owner.Kept);
-        else if (Fence is null && TransactionWatch.Find(Context)?.Passed.Includes(request.Lease!) != true)
-            request.ReportOpen($"a transaction of {Context.GetType().Name}");
+            State.NoteUse();
     }
 
     private SavepointTransaction? Nested(IsolationLevel level)
     {
-        var watch = TransactionWatch.Find(connection.Context);
+        var watch = State.Watch;
         watch?.ThrowIfFailed();
         if (watch is not { HasHandler: true, Local: { } local })
             return null;
@@ -224,22 +135,9 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
                 $"A transaction inside a fenced handler is part of the fenced transaction, which is {local.IsolationLevel}, so it cannot be {level}. Begin it without an isolation level, or before the lock.");
         }
 
-        return new SavepointTransaction(connection.CurrentTransaction!, watch, _savepoints);
+        return new SavepointTransaction(connection.CurrentTransaction!, watch);
     }
 
     private IDbContextTransaction ToEnd() =>
         CurrentTransaction ?? throw new InvalidOperationException(RelationalStrings.NoActiveTransaction);
-
-    private OuterTransaction? Wrap(IDbContextTransaction? transaction)
-    {
-        if (transaction is null)
-            return null;
-        if (_outer?.Inner == transaction)
-            return _outer;
-
-        _ = _outer?.Kept.ReleaseAsync();
-        if (Fence is not null)
-            WithTransactions.TryAdd(Context, this);
-        return _outer = new OuterTransaction(transaction, connection, this);
-    }
 }

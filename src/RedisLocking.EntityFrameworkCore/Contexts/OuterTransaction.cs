@@ -9,7 +9,7 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>A transaction of the database. It tells its watch when the owner ends it, and a fenced handler cannot end it.</summary>
-internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalConnection connection, FencingTransactionManager manager)
+internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalConnection connection, ContextState state)
     : WrappedTransaction(inner)
 {
     private static readonly ConditionalWeakTable<DbTransaction, WeakReference<OuterTransaction>> Owners = [];
@@ -33,13 +33,13 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         get
         {
             IsHandedOut = true;
-            if (manager.Fence is not null && IsOpen)
-                manager.BeforeHandOutAsync().GetAwaiter().GetResult();
+            if (state.Fence is not null && IsOpen)
+                state.BeforeHandOutAsync().GetAwaiter().GetResult();
             return base.Instance;
         }
     }
 
-    protected override TransactionWatch? Watch => TransactionWatch.Find(connection.Context) is { } watch && watch.IsOf(Inner) ? watch : null;
+    protected override TransactionWatch? Watch => state.Watch is { } watch && watch.IsOf(Inner) ? watch : null;
 
     public void NoteBegun() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
@@ -127,7 +127,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     private void ThrowIfJoinedToHandler()
     {
-        if (FencedFlow.SharedBy(connection.Context, Inner.GetDbTransaction()) is not { } fenced)
+        if (FencedHandlers.JoinedBy(connection.Context, Inner.GetDbTransaction()) is not { } fenced)
             return;
 
         fenced.Fail(EndedByHandler());

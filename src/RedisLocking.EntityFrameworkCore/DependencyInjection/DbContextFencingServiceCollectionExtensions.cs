@@ -4,9 +4,9 @@ using RedisLocking;
 using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Answers;
-using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Contexts;
-using RedisLocking.EntityFrameworkCore.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.Interceptors;
+using RedisLocking.EntityFrameworkCore.SetUp;
 using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -44,7 +44,7 @@ public static class DbContextFencingServiceCollectionExtensions
         }
 
         // A lock provider registers its store only if there is none, and the last registration wins.
-        if (options.StoreAnswers && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsOwnStore))
+        if (options.StoreAnswers && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsStoreOfProvider))
             services.AddSingleton<IAnswerStore, ContextAnswerStore<TContext>>();
         return options.RemoveOldRows ? services.AddFencingCleanup(RemoveOldRowsAsync<TContext>) : services;
     }

@@ -1,8 +1,7 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using RedisLocking.EntityFrameworkCore.Contexts;
-using RedisLocking.EntityFrameworkCore.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Sql;
 
@@ -11,7 +10,7 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// <summary>Sees that each write goes into the guarded transaction, and that no half of a save stays in it.</summary>
 internal sealed class HandlerWrites(TransactionWatch watch)
 {
-    private bool _ownsTransaction;
+    private bool _isBegunForHandler;
     private bool _isSaveUnderWay;
     private bool _hasSentRawSql;
     private bool _isProbed;
@@ -20,8 +19,8 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     public bool Any { get; private set; }
 
     /// <summary>Call it before a fenced handler.</summary>
-    /// <param name="ownsTransaction">Whether the transaction was begun for it. Without us, each of its saves would then be atomic.</param>
-    public void Begin(bool ownsTransaction) => (_ownsTransaction, Any) = (ownsTransaction, false);
+    /// <param name="isBegunForHandler">Whether the transaction was begun for it. Without us, each of its saves would then be atomic.</param>
+    public void Begin(bool isBegunForHandler) => (_isBegunForHandler, Any) = (isBegunForHandler, false);
 
     /// <summary>Call it before a save with changes. A refusal of its command would be a <see cref="DbUpdateException"/>, like a duplicate.</summary>
     public void BeforeSave()
@@ -51,7 +50,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     /// <summary>Call it when a save has failed or was cancelled.</summary>
     public void NoteSaveStopped()
     {
-        var isHalf = _isSaveUnderWay && _ownsTransaction && watch.HasHandler && FencingTransactionManager.Of(watch.Context) is { HasOpenSavepoint: false };
+        var isHalf = _isSaveUnderWay && _isBegunForHandler && watch.HasHandler && watch.Savepoints.Count == 0;
         (_isSaveUnderWay, _isProbed) = (false, false);
         if (isHalf && TrackedEntities.Unsaved(watch.Context).Sum(entry => entry.Metadata.GetTableMappings().Count()) > 1)
         {

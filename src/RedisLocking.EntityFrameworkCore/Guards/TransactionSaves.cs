@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
@@ -7,7 +8,7 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// The saves of a transaction, and what a rollback to a savepoint does to them. A guard saves changes without a call of the application.
 /// If those are older than the savepoint, the application still expects them after the rollback, but EF takes them for saved.
 /// </summary>
-internal sealed class TransactionSaves
+internal sealed class TransactionSaves(DbContext context)
 {
     private readonly Dictionary<string, Savepoint> _savepoints = new(StringComparer.OrdinalIgnoreCase);
 
@@ -16,7 +17,19 @@ internal sealed class TransactionSaves
 
     public SavedMembers Saved { get; private set; } = new();
 
-    public void NoteSavepoint(string name, List<EntityEntry> unsaved) => _savepoints[name] = new Savepoint(Saved.Copy(), TrackedEntities.Objects(unsaved));
+    /// <summary>Whether a save has failed or a savepoint was rolled back, so that the change tracker may show what the database lacks.</summary>
+    public bool HasUndoneWrites { get; set; }
+
+    /// <summary>The entities whose changes the application has given up, because a save failed or it rolled back.</summary>
+    public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
+
+    public void NoteSavepoint(string name) => _savepoints[name] = new Savepoint(Saved.Copy(), TrackedEntities.Objects(TrackedEntities.Unsaved(context)));
+
+    public void AbandonChanges()
+    {
+        HasUndoneWrites = true;
+        Abandoned.UnionWith(TrackedEntities.Unsaved(context).Select(entry => entry.Entity));
+    }
 
     /// <summary>Call it before a guard saves.</summary>
     public void NoteSaveOfGuard(List<EntityEntry> unsaved)
@@ -28,9 +41,17 @@ internal sealed class TransactionSaves
         }
     }
 
-    public void NoteSaving(List<EntityEntry> unsaved) => _running.Push(SavedMembers.Of(unsaved));
+    public void NoteSaving(List<EntityEntry> unsaved)
+    {
+        Abandoned.Clear();
+        _running.Push(SavedMembers.Of(unsaved));
+    }
 
-    public void NoteSaveFailed() => _running.TryPop(out _);
+    public void NoteSaveFailed()
+    {
+        _running.TryPop(out _);
+        AbandonChanges();
+    }
 
     public void NoteSaved()
     {

@@ -1,14 +1,10 @@
 using System.Data;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.ChangeTracking;
-using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
-using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Sql;
@@ -21,30 +17,31 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// </summary>
 internal sealed class TransactionWatch
 {
-    private static readonly ConditionalWeakTable<DbContext, TransactionWatch> Watches = [];
-
     private readonly IRelationalConnection _relational;
     private readonly IDbContextTransaction? _local;
-    private readonly DbContextId _rental;
-    private readonly ChangeTracker _tracker;
+    private readonly string? _connectionString;
     private ExceptionDispatchInfo? _failure;
     private bool _hasLostConnection;
     private bool _hasSeenError;
+    private bool _hasEnded;
 
-    private TransactionWatch(DbContext context)
+    /// <summary>Starts to watch the transaction or the scope that the context has now.</summary>
+    public TransactionWatch(IRelationalConnection relational, TrackingHistory history)
     {
-        Context = context;
-        Tables = LockingTables.Of(context);
-        _relational = context.GetService<IRelationalConnection>();
-        _local = _relational.CurrentTransaction;
-        _rental = context.ContextId;
-        _tracker = context.ChangeTracker;
-        Connection = _relational.DbConnection;
+        (_relational, _local, _connectionString) = (relational, relational.CurrentTransaction, relational.ConnectionString);
+        (Context, History, Tables) = (history.Context, history, LockingTables.Of(history.Context));
+        (Connection, Saves, Writes) = (relational.DbConnection, new TransactionSaves(Context), new HandlerWrites(this));
         Local = _local?.GetDbTransaction();
         Scope = _local is null ? Transaction.Current : null;
+        Context.SavingChanges += OnSaving;
+        Context.SavedChanges += OnSaved;
+        Context.SaveChangesFailed += OnSaveFailed;
+        Connection.StateChange += OnStateChange;
     }
 
     public DbContext Context { get; }
+
+    public TrackingHistory History { get; }
 
     public LockingTables Tables { get; }
 
@@ -55,16 +52,16 @@ internal sealed class TransactionWatch
 
     public Transaction? Scope { get; }
 
-    /// <summary>The option of <c>AddFencing</c>, which a context with options of its own does not know.</summary>
+    /// <summary>The option of <c>AddFencing</c> or of <c>UseFencing</c>.</summary>
     public TimeSpan? IdleLimit { get; set; }
+
+    /// <summary>Takes an idle limit off the connection after the transaction. Null if the end of the transaction cannot be seen.</summary>
+    public Action<IAsyncDisposable>? RemoveAtEnd { get; init; }
 
     public PassedLeases Passed { get; } = new();
 
     /// <summary>Whether a fenced handler runs. It does not own the transaction, so it cannot end the watch.</summary>
     public bool HasHandler { get; set; }
-
-    /// <summary>Whether a save has failed or a savepoint was rolled back, so that the change tracker may show what the database lacks.</summary>
-    public bool HasUndoneWrites { get; set; }
 
     public Exception? Failure => _failure?.SourceException;
 
@@ -72,15 +69,12 @@ internal sealed class TransactionWatch
 
     public bool IsDisconnected => _hasLostConnection || (Local is not null && Connection.State != ConnectionState.Open);
 
-    /// <summary>The entities whose changes the application has given up, because a save failed or it rolled back.</summary>
-    public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
+    public TransactionSaves Saves { get; }
 
-    /// <summary>The entities that the application has attached since the last guard. Their shadow properties were never loaded.</summary>
-    public HashSet<object> Attached { get; } = new(ReferenceEqualityComparer.Instance);
+    public HandlerWrites Writes { get; }
 
-    public TransactionSaves Saves { get; } = new();
-
-    public HandlerWrites Writes => field ??= new HandlerWrites(this);
+    /// <summary>The transactions that the fenced handler has begun and not ended, the innermost last.</summary>
+    public List<SavepointTransaction> Savepoints { get; } = [];
 
     public JoinedContexts Joined => field ??= new JoinedContexts(this);
 
@@ -91,43 +85,27 @@ internal sealed class TransactionWatch
     // EF drops a transaction whose connection is lost in the same way as its owner would. Only End tells that it was the owner.
     private bool IsOver => !HasHandler && (_hasLostConnection ? !IsSameRental() : !IsCurrent);
 
-    public static TransactionWatch? Find(DbContext? context)
+    /// <summary>Ends the watch if its transaction is over, and returns whether it has ended.</summary>
+    public bool EndIfOver()
     {
-        if (context is null || !Watches.TryGetValue(context, out var watch))
-            return null;
-        if (!watch.IsOver)
-            return watch;
-
-        watch.End();
-        return null;
-    }
-
-    /// <summary>Returns the watch of the context's transaction or scope, and starts one if there is none.</summary>
-    public static TransactionWatch Start(DbContext context)
-    {
-        if (Find(context) is { } running)
-            return running;
-
-        var watch = new TransactionWatch(context);
-        Watches.Add(context, watch);
-        context.SavingChanges += watch.OnSaving;
-        context.SavedChanges += watch.OnSaved;
-        context.SaveChangesFailed += watch.OnSaveFailed;
-        watch._tracker.Tracked += watch.OnTracked;
-        watch.Connection.StateChange += watch.OnStateChange;
-        return watch;
+        if (!_hasEnded && IsOver)
+            End();
+        return _hasEnded;
     }
 
     public bool IsOf(IDbContextTransaction transaction) => transaction == _local;
 
+    public bool IsInDatabaseOf(DbContext other) =>
+        Context.GetType() == other.GetType() || (_connectionString is not null && _connectionString == other.Database.GetConnectionString());
+
     public void End()
     {
-        Watches.Remove(Context);
-        TrackingHistory.Find(Context)?.Lost.NoteEndOfTransaction();
+        _hasEnded = true;
+        Savepoints.Clear();
+        History.Lost.NoteEndOfTransaction();
         Context.SavingChanges -= OnSaving;
         Context.SavedChanges -= OnSaved;
         Context.SaveChangesFailed -= OnSaveFailed;
-        _tracker.Tracked -= OnTracked;
         Connection.StateChange -= OnStateChange;
     }
 
@@ -137,12 +115,6 @@ internal sealed class TransactionWatch
     public void Refuse(Exception refusal) => _failure = ExceptionDispatchInfo.Capture(refusal);
 
     public void NoteError() => _hasSeenError = true;
-
-    public void AbandonChanges()
-    {
-        HasUndoneWrites = true;
-        Abandoned.UnionWith(TrackedEntities.Unsaved(Context).Select(entry => entry.Entity));
-    }
 
     public void ThrowIfFailed()
     {
@@ -204,7 +176,7 @@ internal sealed class TransactionWatch
     {
         try
         {
-            return Context.Database is not null && Context.ContextId == _rental;
+            return Context.Database is not null && History.IsCurrent;
         }
         catch (ObjectDisposedException)
         {
@@ -220,11 +192,13 @@ internal sealed class TransactionWatch
 
     private void OnSaving(object? sender, SavingChangesEventArgs args)
     {
-        Find(Context)?.ThrowIfFailed();
+        if (EndIfOver())
+            return;
+
+        ThrowIfFailed();
         var unsaved = TrackedEntities.Unsaved(Context);
         if (unsaved.Count > 0)
-            Find(Context)?.Writes.BeforeSave();
-        Abandoned.Clear();
+            Writes.BeforeSave();
         Saves.NoteSaving(unsaved);
     }
 
@@ -236,16 +210,9 @@ internal sealed class TransactionWatch
 
     private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs args)
     {
-        Saves.NoteSaveFailed();
         Writes.NoteSaveStopped();
         NoteError();
-        AbandonChanges();
-    }
-
-    private void OnTracked(object? sender, EntityTrackedEventArgs args)
-    {
-        if (!args.FromQuery && args.Entry.State != EntityState.Added)
-            Attached.Add(args.Entry.Entity);
+        Saves.NoteSaveFailed();
     }
 
     // This also stops Dapper, and a context without interceptors. It must not throw, because some drivers would stay open.

@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.Sql;
@@ -23,7 +24,10 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
     private CommandTransaction? _ofCommand;
 
     /// <summary>Whether a lock of the flow lacks a claim that is committed. A fenced handler has guarded its locks itself.</summary>
-    public bool LacksClaim => !FencedFlow.Covers(Context) && HeldLock.OfFlow().Exists(held => !_claims.IsClaimed(held, transaction: null));
+    public bool LacksClaim => !FencedHandlers.Covers(Context) && HeldLock.OfFlow().Exists(held => !_claims.IsClaimed(held, transaction: null));
+
+    /// <summary>Whether such a claim would wait for any transaction that writes.</summary>
+    public bool NeedsTheWriter => LacksClaim && _claims.Rows.Provider.HasOneWriter;
 
     public IRelationalConnection Connection => connection;
 
@@ -35,6 +39,9 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
 
     /// <summary>Claims the locks of the flow on an open connection without a transaction.</summary>
     public Task ClaimAloneAsync(CancellationToken cancellationToken) => _claims.ClaimAsync(HeldLock.OfFlow(), transaction: null, cancellationToken);
+
+    /// <summary>Call it when the context has got a transaction, so that requests which start inside it find it.</summary>
+    public void NoteTransaction() => Current();
 
     /// <summary>Makes the commit of the open transaction depend on the locks of the flow.</summary>
     public void NoteUse()
@@ -50,62 +57,65 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
             _transaction?.Inside.Enqueue(held);
     }
 
-    /// <summary>Call it when a request ends that has used the context.</summary>
-    public void NoteEnd(RunningRequest request)
+    /// <summary>Call it when a request ends that has used the context. Returns its locks if what it has done is not committed yet.</summary>
+    public List<HeldLock> NoteEnd(RunningRequest request)
     {
         List<HeldLock> locks = [.. HeldLock.Of(request)];
         locks.ForEach(_claims.Forget);
         var hasUnsaved = locks.Count > 0 && !request.IsFenced && _tracked.NoteEnd(locks);
         if (hasUnsaved || _transaction is { IsOpen: true })
-            locks.ForEach(EndedLocks.Add);
-        else if (request.Around is null)
+            return locks;
+        if (request.Around is null)
             _tracked.NoteLastLockEnded();
+        return [];
     }
 
-    /// <summary>Claims the locks, and gives a write the transaction that holds their rows.</summary>
-    /// <param name="command">The command, whose connection is open.</param>
-    /// <param name="source">What has created it.</param>
-    /// <param name="hasRawSql">Whether it is a LINQ query that contains raw SQL.</param>
-    /// <param name="isHandedOut">Whether the application has the driver's transaction, and can commit it without EF.</param>
-    /// <param name="cancellationToken">The token of the command.</param>
-    public async Task BeforeCommandAsync(DbCommand command, CommandSource source, bool hasRawSql, bool isHandedOut, CancellationToken cancellationToken)
+    /// <summary>Adds what this fence knows to the facts of a command whose connection is open, and finds the locks that it works under.</summary>
+    public async ValueTask<(CommandFacts Facts, List<HeldLock> Locks)> DescribeAsync(DbCommand command, CommandFacts facts, bool isHandedOut)
     {
-        var (locks, request) = (HeldLock.OfFlow(), RunningRequest.Innermost);
+        var (locks, hasLease) = (HeldLock.OfFlow(), RunningRequest.Find(static request => request.Lease is not null) is not null);
         var transaction = Current();
-        _tracked.NoteCommand(isLocked: locks.Count > 0, isQuery: source is CommandSource.LinqQuery or CommandSource.FromSqlQuery);
-        if (source == CommandSource.SaveChanges)
+        _tracked.NoteCommand(isLocked: locks.Count > 0, isQuery: facts.Source is CommandSource.LinqQuery or CommandSource.FromSqlQuery);
+        if (facts.Source == CommandSource.SaveChanges)
             locks.AddRange(_tracked.OfUnsaved());
         await EndFinishedCommandAsync().ConfigureAwait(false);
         if (_ofCommand is not null)
             (command.Transaction, transaction) = (_ofCommand.Guarded.Local, _ofCommand.Guarded);
-        if ((request is null && locks.Count == 0 && transaction is not { Locks.Count: > 0 }) || FencedFlow.Covers(Context))
-            return;
 
-        var effect = EffectOf(command, source, hasRawSql);
-        if (effect == SqlEffect.Setting)
-            return;
-        if (request is not null)
-            Warn(request, source, effect, hasFence: locks.Count > 0);
+        facts = facts with { HasLease = hasLease, HasLocks = locks.Count > 0, TransactionHasLocks = transaction is { Locks.Count: > 0 } };
+        if (facts is { HasLease: false, HasLocks: false, TransactionHasLocks: false })
+            return (facts, locks); // The other facts cost time, and change nothing then.
 
-        if (transaction?.SessionOn(connection.DbConnection) is not { } session)
-        {
-            await BeforeLoneCommandAsync(command, source, effect, locks, cancellationToken).ConfigureAwait(false);
-            return;
-        }
+        var kind = transaction?.SessionOn(connection.DbConnection) is null ? TransactionKind.None
+            : transaction.Local is null ? TransactionKind.OfScope
+            : isHandedOut ? TransactionKind.HandedOut
+            : TransactionKind.OfContext;
+        return (facts with { IsCovered = FencedHandlers.Covers(Context), Effect = EffectOf(command, facts), Transaction = kind }, locks);
+    }
 
-        transaction.Locks.UnionWith(locks);
-        if (effect != SqlEffect.Read)
-            await ReopenIfEndedAsync(transaction, session, cancellationToken).ConfigureAwait(false);
-        await _claims.ClaimAsync(locks, transaction, cancellationToken).ConfigureAwait(false);
-        if (effect > SqlEffect.Write || transaction.Local is null || (effect == SqlEffect.Write && isHandedOut))
-            await _claims.HoldAsync(transaction.Locks, transaction, isCommitNext: false, cancellationToken).ConfigureAwait(false);
-        if (effect == SqlEffect.Unguardable)
-            transaction.ForgetHeld();
+    /// <summary>Carries out the steps that concern this fence.</summary>
+    public async Task BeforeCommandAsync(DbCommand command, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        Warn(steps);
+        var transaction = steps.HasFlag(FenceSteps.Depend) ? _ofCommand?.Guarded ?? _transaction : null;
+        transaction?.Locks.UnionWith(locks);
+        if (steps.HasFlag(FenceSteps.ClaimAgain))
+            await _claims.CheckAsync(locks, cancellationToken).ConfigureAwait(false);
+        if (steps.HasFlag(FenceSteps.Reopen))
+            await ReopenIfEndedAsync(transaction!, cancellationToken).ConfigureAwait(false);
+        if (steps.HasFlag(FenceSteps.Claim))
+            await _claims.ClaimAsync(locks, transaction, cancellationToken).ConfigureAwait(false);
+        if (steps.HasFlag(FenceSteps.BeginTransaction))
+            await BeginForCommandAsync(command, steps, locks, cancellationToken).ConfigureAwait(false);
+        if (steps.HasFlag(FenceSteps.Hold))
+            await _claims.HoldAsync(transaction!.Locks, transaction, isCommitNext: false, cancellationToken).ConfigureAwait(false);
+        if (steps.HasFlag(FenceSteps.ForgetHeld))
+            transaction!.ForgetHeld();
     }
 
     /// <summary>Call it when the application takes the driver's transaction. It may write and commit with it, which EF does not see.</summary>
     public Task BeforeHandOutAsync() =>
-        Current() is { Refusal: null } transaction && transaction.CollectLocks() && !FencedFlow.Covers(Context)
+        Current() is { Refusal: null } transaction && transaction.CollectLocks() && !FencedHandlers.Covers(Context)
             ? _claims.HoldAsync(transaction.Locks, transaction, isCommitNext: false, CancellationToken.None)
             : Task.CompletedTask;
 
@@ -137,18 +147,18 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
     /// <inheritdoc cref="CommandTransaction.EndAsync"/>
     public async Task EndCommandAsync(bool hasFailed)
     {
-        if (Interlocked.Exchange(ref _ofCommand, null) is not { } own)
+        if (Interlocked.Exchange(ref _ofCommand, null) is not { } hidden)
             return;
 
         try
         {
-            var session = own.Guarded.SessionOn(connection.DbConnection);
-            if (own.IsRaw && !hasFailed && !await IsStillOpenAsync(session, CancellationToken.None).ConfigureAwait(false))
+            var session = hidden.Guarded.SessionOn(connection.DbConnection);
+            if (hidden.IsRaw && !hasFailed && !await IsStillOpenAsync(session, CancellationToken.None).ConfigureAwait(false))
                 RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, Context.GetType().Name);
         }
         finally
         {
-            await own.EndAsync(hasFailed).ConfigureAwait(false);
+            await hidden.EndAsync(hasFailed).ConfigureAwait(false);
         }
     }
 
@@ -178,57 +188,36 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
             ? enlistment.EnlistedTransaction ?? enlistment.CurrentAmbientTransaction
             : null;
 
-    private SqlEffect EffectOf(DbCommand command, CommandSource source, bool hasRawSql) => source switch
+    private SqlEffect EffectOf(DbCommand command, CommandFacts facts) => facts.Source switch
     {
         CommandSource.Migrations or CommandSource.Scaffolding or CommandSource.ValueGenerator => SqlEffect.Setting,
         CommandSource.SaveChanges or CommandSource.ExecuteUpdate or CommandSource.ExecuteDelete => SqlEffect.Write,
-        CommandSource.LinqQuery when !hasRawSql => SqlEffect.Read,
+        CommandSource.LinqQuery when !facts.HasRawSql => SqlEffect.Read,
         _ => RawSql.EffectOf(command.CommandText, _claims.Rows.Provider.HasWritingFunctions),
     };
 
-    private void Warn(RunningRequest request, CommandSource source, SqlEffect effect, bool hasFence)
+    private void Warn(FenceSteps steps)
     {
-        if (!hasFence && effect == SqlEffect.Write && request.Lease is not null)
-            request.WarnOnce(FencingLog.ManyHolders, Context.GetType().Name);
-        if (hasFence && effect == SqlEffect.Unguardable)
-            request.WarnOnce(FencingLog.UnguardedSql, Context.GetType().Name);
-        if (hasFence && source == CommandSource.SaveChanges)
+        if (steps.HasFlag(FenceSteps.WarnOfManyHolders))
+            RunningRequest.Innermost?.WarnOnce(FencingLog.ManyHolders, Context.GetType().Name);
+        if (steps.HasFlag(FenceSteps.WarnOfUnguardedSql))
+            RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, Context.GetType().Name);
+        if (steps.HasFlag(FenceSteps.WarnOfOldEntities) && RunningRequest.Innermost is { } request)
             _tracked.WarnOfOldEntities(request);
     }
 
-    private async Task BeforeLoneCommandAsync(
-        DbCommand command, CommandSource source, SqlEffect effect, List<HeldLock> locks, CancellationToken cancellationToken)
+    private async Task BeginForCommandAsync(DbCommand command, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
     {
-        if (locks.Count == 0 || effect == SqlEffect.Maintenance)
-            return;
-        if (effect == SqlEffect.Unguardable)
-        {
-            await _claims.CheckAsync(locks, cancellationToken).ConfigureAwait(false);
-            return;
-        }
-
-        if (effect == SqlEffect.Read && _claims.Rows.Provider.HasOneWriter && LacksClaim && ScopeContexts.TakeOverClaimsOf(Context))
-            return;
-
-        await _claims.ClaimAsync(locks, transaction: null, cancellationToken).ConfigureAwait(false);
-        if (effect == SqlEffect.Read)
-            return;
-
-        _ofCommand = await CommandTransaction.BeginAsync(command, isRaw: effect == SqlEffect.RawWrite, cancellationToken).ConfigureAwait(false);
-        if (_ofCommand is null)
-        {
-            RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, Context.GetType().Name);
-            await _claims.CheckAsync(locks, cancellationToken).ConfigureAwait(false);
-            return;
-        }
-
-        var isStreamed = source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
-        await _claims.HoldAsync(locks, _ofCommand.Guarded, isCommitNext: !isStreamed, cancellationToken).ConfigureAwait(false);
+        _ofCommand = await CommandTransaction.BeginAsync(command, isRaw: steps.HasFlag(FenceSteps.WatchForCommit), cancellationToken).ConfigureAwait(false);
+        await (_ofCommand is null
+            ? BeforeCommandAsync(command, FenceSteps.WarnOfUnguardedSql | FenceSteps.ClaimAgain, locks, cancellationToken)
+            : _claims.HoldAsync(locks, _ofCommand.Guarded, isCommitNext: steps.HasFlag(FenceSteps.LimitIdleTime), cancellationToken)).ConfigureAwait(false);
     }
 
     // After a deadlock or a statement that commits, MySQL would commit each later write by itself. A new transaction puts them under the check.
-    private async Task ReopenIfEndedAsync(GuardedTransaction transaction, FencedTransaction session, CancellationToken cancellationToken)
+    private async Task ReopenIfEndedAsync(GuardedTransaction transaction, CancellationToken cancellationToken)
     {
+        var session = transaction.SessionOn(connection.DbConnection)!;
         if (transaction is not { Local: not null, Locks.Count: > 0, Refusal: null } || await IsStillOpenAsync(session, cancellationToken).ConfigureAwait(false))
             return;
 

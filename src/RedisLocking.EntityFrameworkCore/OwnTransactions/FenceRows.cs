@@ -27,9 +27,10 @@ internal sealed class FenceRows(IRelationalConnection connection)
         failure.SqlState is "25006" or "25P02" || failure.Data["Server Error Code"] is 1290 or 1836 || failure.Data["HelpLink.EvtID"] is "3906"
         || failure.Message.Contains("readonly database", StringComparison.Ordinal);
 
-    public HeldLock Latest(HeldLock held) => held.HasSuccessor ? held.LatestIn(Place) : held;
+    /// <summary>The lease whose claim counts for this one.</summary>
+    public HeldLock Latest(HeldLock held) => held.HasSuccessor && held.In(Place).Successor is { } successor ? Latest(successor) : held;
 
-    public bool IsHeldBeside(HeldLock held, GuardedTransaction? own) => held.IsHeldBeside(Place, own);
+    public bool IsHeldBeside(HeldLock held, GuardedTransaction? transaction) => held.In(Place).IsHeldBeside(held, transaction);
 
     /// <summary>Whether the row has this lease. It waits for no transaction that shares the row.</summary>
     public Task<bool> IsClaimedAsync(HeldLock held, CancellationToken cancellationToken) =>
@@ -43,7 +44,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         await SucceedEndedAsync(held, session, cancellationToken).ConfigureAwait(false);
         if (!await FindAsync(session, Table.Database!.Alone(Table.Database.Guard), held, cancellationToken).ConfigureAwait(false))
             throw held.Claim.Refusal(Table);
-        held.NoteRaised(Place, transaction: null);
+        held.In(Place).NoteRaised(transaction: null);
     }
 
     /// <summary>Raises the row in a transaction, which holds it from then on.</summary>
@@ -54,7 +55,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         if (await _tables.Fence.FindRefusedAsync(session, [held.Claim], cancellationToken).ConfigureAwait(false) is not null)
             throw held.Claim.Refusal(Table);
         transaction.NoteHeld(held);
-        held.NoteRaised(Place, transaction);
+        held.In(Place).NoteRaised(transaction);
     }
 
     /// <summary>Makes the next holder wait for the transaction. If the row lacks the claim, it is raised again, or refuses the lease.</summary>
@@ -98,10 +99,10 @@ internal sealed class FenceRows(IRelationalConnection connection)
     // A lease that has never read cannot have seen stale data.
     private async Task SucceedEndedAsync(HeldLock held, SqlSession session, CancellationToken cancellationToken)
     {
-        foreach (var ended in EndedLocks.Before(held).Where(ended => Latest(ended) == ended))
+        foreach (var ended in held.Earlier.Where(ended => Latest(ended) == ended))
         {
             if (!ended.WasRaised || !await FindAsync(session, Provider.ShareLaterRow, ended, cancellationToken).ConfigureAwait(false))
-                ended.NoteSuccessor(Place, held);
+                ended.In(Place).Successor = held;
         }
     }
 

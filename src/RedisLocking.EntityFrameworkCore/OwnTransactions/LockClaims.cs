@@ -9,6 +9,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <param name="idleLimit">The option of that name.</param>
 internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idleLimit)
 {
+    // Each context sees a claim for itself, because two contexts with one connection string can still be in different schemas.
     private readonly HashSet<HeldLock> _claimed = [];
     private string? _connectionString;
     private bool _hasMetReplica;

@@ -1,8 +1,8 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.EntityFrameworkCore.Answers;
-using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Requests;
+using RedisLocking.EntityFrameworkCore.SetUp;
 
 namespace RedisLocking;
 

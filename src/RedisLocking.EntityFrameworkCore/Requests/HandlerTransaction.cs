@@ -17,33 +17,34 @@ namespace RedisLocking.EntityFrameworkCore.Requests;
 /// commit may follow the release of the lock, because the fence row keeps the next holder waiting.
 /// </summary>
 /// <param name="watch">The watch of the transaction.</param>
-/// <param name="own">The transaction, if it was begun for the handler.</param>
-internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? own) : IFencedTransaction, IAnswerMarker, IJoinsTransactions
+/// <param name="begun">The transaction, if it was begun for the handler.</param>
+/// <param name="outer">The transaction of the context. Null in a scope.</param>
+internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? begun, OuterTransaction? outer)
+    : IFencedTransaction, IAnswerMarker, IJoinsTransactions
 {
     private const string Savepoint = "fenced_handler", FailedTransaction = "25P02";
 
-    private readonly FencingTransactionManager _manager = ContextSetUp.ManagerOf(watch.Context);
     private IDbContextTransaction? _joined;
     private AnswerToKeep? _mark;
     private bool _isProven;
 
     public bool HasCommitted { get; private set; }
 
-    public bool IsJoined => own is null;
+    public bool IsJoined => begun is null;
 
     private DbContext Context => watch.Context;
 
     private string Name => Context.GetType().Name;
 
-    private bool IsProvenBySavepoint => own is not null && watch.Tables.Provider.ReleasesSavepoints;
+    private bool IsProvenBySavepoint => begun is not null && watch.Tables.Provider.ReleasesSavepoints;
 
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
-        watch.Writes.Begin(ownsTransaction: own is not null);
+        watch.Writes.Begin(isBegunForHandler: begun is not null);
         if (IsProvenBySavepoint)
             await SetSavepointAsync(cancellationToken).ConfigureAwait(false);
-        if (own is not null || _manager.Outer is not { } outer)
+        if (begun is not null || outer is null)
             return;
 
         // The guard would save these changes inside the savepoint, where a failure of the handler would undo them.
@@ -83,7 +84,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         watch.HasHandler = false;
         try
         {
-            await (own?.CommitAsync(CancellationToken.None) ?? _joined?.ReleaseSavepointAsync(Savepoint, CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
+            await (begun?.CommitAsync(CancellationToken.None) ?? _joined?.ReleaseSavepointAsync(Savepoint, CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
         }
         catch (DbException failure) when (failure is { IsTransient: false, SqlState: not FailedTransaction } && watch.Connection.State != ConnectionState.Open)
         {
@@ -97,9 +98,9 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     public async Task EndAsync()
     {
         watch.HasHandler = false;
-        _manager.DropSavepoints();
-        if (own is not null)
-            await DisposeAsync(own).ConfigureAwait(false);
+        watch.Savepoints.Clear();
+        if (begun is not null)
+            await DisposeAsync(begun).ConfigureAwait(false);
         else if (HasCommitted)
             watch.Passed.NoteReleased(Savepoint);
         else
@@ -142,13 +143,13 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
     private void ThrowIfUnfinished()
     {
-        if (_manager.HasOpenSavepoint)
+        if (watch.Savepoints.Count > 0)
             throw new InvalidOperationException($"A fenced handler has returned without ending a transaction that it began on {Name}. Commit it, or dispose it.");
 
-        if (!watch.HasUndoneWrites && TrackingHistory.Find(Context)?.Lost.FindChange() is { } lost)
+        if (!watch.Saves.HasUndoneWrites && watch.History.Lost.FindChange() is { } lost)
             throw new InvalidOperationException($"A fenced handler has returned with a change that {Name} cannot save. {lost}");
 
-        var unsaved = TrackedEntities.Unsaved(Context).FindAll(entry => !watch.Abandoned.Contains(entry.Entity));
+        var unsaved = TrackedEntities.Unsaved(Context).FindAll(entry => !watch.Saves.Abandoned.Contains(entry.Entity));
         if (unsaved.Count > 0)
         {
             throw new InvalidOperationException(
@@ -157,7 +158,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         }
     }
 
-    private Task FindRecordAsync(AnswerToKeep answer, CancellationToken cancellationToken) => own is null
+    private Task FindRecordAsync(AnswerToKeep answer, CancellationToken cancellationToken) => begun is null
         ? throw new InvalidOperationException(
             $"An [Idempotent] endpoint that is [Fenced<{Name}>] must commit before it answers, but a transaction was begun before it. "
             + "Remove that transaction, or begin it inside the handler.")

@@ -5,7 +5,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
-using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.SetUp;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
@@ -21,22 +21,29 @@ internal static class TransactionRunner
     public static async Task<TResult> RunAsync<TResult>(
         DbContext context, TimeSpan? idleLimit, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken)
     {
-        var (manager, tables) = (ContextSetUp.ManagerOf(context), LockingTables.Of(context));
-        if (TransactionWatch.Find(context) is { HasHandler: true })
+        // An application that calls IFencedWork itself has entered no request for it.
+        if (RunningRequest.OfFlow().FirstOrDefault() is not { IsFenced: true, DatabaseState: null } request)
+        {
+            request = new RunningRequest(context.GetType().Name) { IsFenced = true };
+            return await request.RunAsync(() => RunAsync(context, idleLimit, work, cancellationToken)).ConfigureAwait(false);
+        }
+
+        var (state, tables) = (ContextSetUp.Require(context), LockingTables.Of(context));
+        if (state.Watch is { HasHandler: true })
             throw new InvalidOperationException($"Two fenced handlers use one {context.GetType().Name} at the same time. Give each its own scope, and register the context as scoped.");
 
         var before = TrackedEntities.Objects(context.ChangeTracker.Entries());
-        var own = manager.CurrentTransaction is null && Transaction.Current is null ? await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false) : null;
-        var watch = TransactionWatch.Start(context);
-        var transaction = new HandlerTransaction(watch, own);
-        (watch.HasHandler, watch.HasUndoneWrites, watch.IdleLimit) = (true, false, idleLimit);
+        var begun = state.Transaction is null && Transaction.Current is null ? await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false) : null;
+        var watch = state.StartWatch();
+        var transaction = new HandlerTransaction(watch, begun, state.Outer);
+        (watch.HasHandler, watch.Saves.HasUndoneWrites, watch.IdleLimit) = (true, false, idleLimit ?? watch.IdleLimit);
         try
         {
-            using var flow = new FencedFlow(watch);
+            request.DatabaseState = watch;
             await transaction.BeginAsync(cancellationToken).ConfigureAwait(false);
             var result = await new RunOnce(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
             if (!transaction.HasCommitted && watch.Writes.Any)
-                RunningRequest.Innermost?.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
+                request.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
             return result;
         }
         catch (Exception failure) when (watch is { HasHandler: true, IsDisconnected: true, Passed.First: { } lease } && Outages.Find(failure) is { } outage)
@@ -46,9 +53,10 @@ internal static class TransactionRunner
         }
         finally
         {
+            request.DatabaseState = null; // A task that the handler has not awaited keeps the request, and must not keep the context.
             await transaction.EndAsync().ConfigureAwait(false);
-            if (!transaction.HasCommitted || watch.HasUndoneWrites)
-                await RestoreAsync(context, transaction.HasCommitted ? null : before).ConfigureAwait(false);
+            if (!transaction.HasCommitted || watch.Saves.HasUndoneWrites)
+                await RestoreAsync(watch.History, transaction.HasCommitted ? null : before).ConfigureAwait(false);
         }
     }
 
@@ -67,14 +75,15 @@ internal static class TransactionRunner
     }
 
     // The caller may still hold the entities from before, so they stay tracked. A failure here must not hide the outcome of the handler.
-    private static async Task RestoreAsync(DbContext context, HashSet<object>? only)
+    private static async Task RestoreAsync(TrackingHistory history, HashSet<object>? only)
     {
+        var context = history.Context;
         try
         {
             if (only is { Count: 0 })
                 context.ChangeTracker.Clear();
             else
-                await new RunOnce(context).ExecuteAsync(() => TrackedEntities.ReloadAsync(context, only, CancellationToken.None)).ConfigureAwait(false);
+                await new RunOnce(context).ExecuteAsync(() => TrackedEntities.ReloadAsync(history, only, CancellationToken.None)).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not ObjectDisposedException)
         {

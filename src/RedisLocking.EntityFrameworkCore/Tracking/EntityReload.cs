@@ -8,12 +8,12 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// Gives entities, and the objects that they own, the values of the database. <see cref="EntityEntry.Reload"/> is not enough, because it
 /// leaves out owned types, JSON columns and query filters, and makes a query for each entity.
 /// </summary>
-/// <param name="context">The context. It must not detect changes by itself meanwhile.</param>
+/// <param name="history">The history of the context, which must not detect changes by itself meanwhile.</param>
 /// <param name="guard">Null discards the changes that EF has not seen.</param>
-internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
+internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? guard)
 {
-    private readonly TrackingHistory _history = TrackingHistory.Of(context);
-    private readonly StoredRows _rows = new(context);
+    private readonly DbContext _context = history.Context;
+    private readonly StoredRows _rows = new(history.Context);
 
     /// <summary>Detaches an entity and what it owns. Only the way through <see cref="EntityState.Deleted"/> takes it out of navigations.</summary>
     public static void Forget(EntityEntry entry)
@@ -31,7 +31,7 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
 
     public async Task RunAsync(List<EntityEntry> entries, CancellationToken cancellationToken)
     {
-        var navigations = new LoadedNavigations(context, entries);
+        var navigations = new LoadedNavigations(_context, entries);
         await DetachRawResultsAsync(entries, cancellationToken).ConfigureAwait(false);
         var roots = await CompareAsync(entries.FindAll(entry => entry.State != EntityState.Detached), cancellationToken).ConfigureAwait(false);
         if (guard is not null)
@@ -42,23 +42,23 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
         roots.RemoveAll(root => root.Entry.State == EntityState.Detached);
         foreach (var ofType in roots.Where(root => root.Differences.HasNewObjects).GroupBy(root => root.Entry.Metadata, root => RowKey.Of(root.Entry)))
         {
-            var query = new RowQuery(context, ofType.Key) { Tracks = true, IgnoresFilters = true };
+            var query = new RowQuery(_context, ofType.Key) { Tracks = true, IgnoresFilters = true };
             await query.ReadAsync(ofType.Key.FindPrimaryKey()!.Properties, ofType, further: [], cancellationToken).ConfigureAwait(false);
         }
 
         foreach (var root in roots.Where(root => root.Differences.Owners.Count > 0))
             JsonArrays.Restore(root.Entry, _rows.Find(root.Entry)!.Entity);
-        await navigations.LoadAsync(_history.Sources, cancellationToken).ConfigureAwait(false);
+        await navigations.LoadAsync(history.Sources, cancellationToken).ConfigureAwait(false);
         Remember(entries);
     }
 
     public async Task<List<EntityEntry>> FindOutdatedAsync(IEnumerable<EntityEntry> entries, CancellationToken cancellationToken)
     {
         List<EntityEntry> loaded = [];
-        foreach (var root in entries.Where(entry => !entry.Metadata.IsOwned() && !_history.IsAttached(entry)).ToList())
+        foreach (var root in entries.Where(entry => !entry.Metadata.IsOwned() && !history.IsAttached(entry)).ToList())
         {
             if (root.WithOwned().All(entry => entry.State == EntityState.Unchanged)
-                && await _history.Sources.ExistsAsync(root.Metadata, cancellationToken).ConfigureAwait(false))
+                && await history.Sources.ExistsAsync(root.Metadata, cancellationToken).ConfigureAwait(false))
             {
                 loaded.AddRange(root.WithOwned());
             }
@@ -74,7 +74,7 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
     {
         foreach (var ofType in entries.Where(entry => !entry.Metadata.IsOwned()).GroupBy(entry => entry.Metadata))
         {
-            if (await _history.Sources.ExistsAsync(ofType.Key, cancellationToken).ConfigureAwait(false))
+            if (await history.Sources.ExistsAsync(ofType.Key, cancellationToken).ConfigureAwait(false))
                 continue;
 
             foreach (var entry in ofType.SelectMany(entry => entry.WithOwned().Reverse()).ToList())
@@ -86,12 +86,12 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
     {
         var roots = entries.FindAll(entry => !entry.Metadata.IsOwned());
         await _rows.ReadWithFiltersAsync(roots, cancellationToken).ConfigureAwait(false);
-        await _rows.ReadAsync(entries.Where(entry => RowDifferences.NeedsOwnRow(entry.Metadata)), cancellationToken).ConfigureAwait(false);
+        await _rows.ReadAsync(entries.Where(entry => RowDifferences.HasSeparateRow(entry.Metadata)), cancellationToken).ConfigureAwait(false);
 
         var loadedOwned = guard is { DetectsChanges: false } ? RowDifferences.ByOwner(entries) : null;
         return roots.ConvertAll(entry =>
         {
-            var differences = new RowDifferences(_rows, guard is null ? null : _history.Values, loadedOwned);
+            var differences = new RowDifferences(_rows, guard is null ? null : history.Values, loadedOwned);
             differences.Find(entry, _rows.Find(entry));
 
             // The database may have rounded or reordered what the transaction has saved. That is no reason to give up a later change.
@@ -102,8 +102,8 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
 
     // Find would return an entity that was soft-deleted since. A row that was hidden before, or that the application has hidden, stays.
     private bool IsNewlyHidden(EntityEntry entry, RowDifferences differences) =>
-        _rows.PassesFilters(entry) == false && (guard is not null || !_history.Filters.WasHidden(entry))
-        && (_history.Filters.ShouldStillPass(entry) || differences.Values.Exists(IsChangeOfAnother));
+        _rows.PassesFilters(entry) == false && (guard is not null || !history.Filters.WasHidden(entry))
+        && (history.Filters.ShouldStillPass(entry) || differences.Values.Exists(IsChangeOfAnother));
 
     private bool IsChangeOfAnother((EntityEntry Entry, IPropertyBase Member, object? Stored) value) =>
         !IsSaved(value.Entry, value.Member) && value.Member.Scalars(value.Stored).All(scalar => ValueSnapshot.IsComparable(scalar.Property, scalar.Value));
@@ -111,7 +111,7 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
     private bool IsSaved(EntityEntry entry, IPropertyBase member) => guard?.Saved.Contains(entry, member) == true;
 
     private bool IsChangedInside(EntityEntry entry, IPropertyBase member) =>
-        member.Scalars(entry.Member(member).CurrentValue).Any(scalar => _history.Values.IsChangedInside(scalar.Property, scalar.Value));
+        member.Scalars(entry.Member(member).CurrentValue).Any(scalar => history.Values.IsChangedInside(scalar.Property, scalar.Value));
 
     // A change that EF has not seen stays as it is, unless the database differs too. Then one of the two would be lost.
     private void ThrowIfChangesAreLost(List<Root> roots)
@@ -121,14 +121,14 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
         if (!guard!.DetectsChanges)
         {
             DetectChanges(roots);
-            if (TrackedEntities.Unsaved(context) is [_, ..] unsaved)
+            if (TrackedEntities.Unsaved(_context) is [_, ..] unsaved)
                 lost.Add(TrackedEntities.Describe(unsaved));
         }
 
         if (lost.Count > 0)
         {
             throw new InvalidOperationException(
-                $"{context.GetType().Name} has changes from before the guard of a lock that EF has not detected: {string.Join(", ", lost)}. "
+                $"{_context.GetType().Name} has changes from before the guard of a lock that EF has not detected: {string.Join(", ", lost)}. "
                 + "The database has changed too, so a reload would discard them. Make them after the guard, or mark and save them before it.");
         }
     }
@@ -143,8 +143,8 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
                 entry.Member(member).CurrentValue = stored;
                 if (isAcceptedAlone)
                     Accept(entry.Property((IProperty)member));
-                if (guard is not null && _history.IsAttached(entry) && !member.IsShadowProperty() && !IsSaved(entry, member))
-                    _history.Lost.NoteReplaced(entry, member, guard.IsFirst);
+                if (guard is not null && history.IsAttached(entry) && !member.IsShadowProperty() && !IsSaved(entry, member))
+                    history.Lost.NoteReplaced(entry, member, guard.IsFirst);
             }
 
             differences.Gone.ForEach(Forget);
@@ -155,8 +155,8 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
         if (guard is { DetectsChanges: false })
             DetectChanges(roots);
         else
-            context.ChangeTracker.DetectChanges();
-        context.ChangeTracker.AcceptAllChanges();
+            _context.ChangeTracker.DetectChanges();
+        _context.ChangeTracker.AcceptAllChanges();
     }
 
     private static void Accept(PropertyEntry property) => (property.OriginalValue, property.IsModified) = (property.CurrentValue, false);
@@ -184,15 +184,15 @@ internal sealed class EntityReload(DbContext context, EntityReload.Guard? guard)
         {
             if (entry.State == EntityState.Detached)
             {
-                _history.Lost.NoteDetached(entry, _history.WasAdded(entry));
+                history.Lost.NoteDetached(entry, history.WasAdded(entry));
                 continue;
             }
 
-            _history.NoteReloaded(entry, keepsChanges: guard is not null);
-            if (_rows.PassesFilters(entry) is { } passes && (!passes || _history.SeesCommands))
-                _history.Filters.Note(entry, passes);
+            history.NoteReloaded(entry, keepsChanges: guard is not null);
+            if (_rows.PassesFilters(entry) is { } passes && (!passes || history.SeesCommands))
+                history.Filters.Note(entry, passes);
             else
-                _history.Filters.Forget(entry);
+                history.Filters.Forget(entry);
         }
     }
 

@@ -5,7 +5,7 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>How the database differs from one entity and the objects that it owns. Finding the differences changes nothing.</summary>
-/// <param name="rows">The rows of the entity, and of the owned objects that <see cref="NeedsOwnRow"/> names.</param>
+/// <param name="rows">The rows of the entity, and of the owned objects that <see cref="HasSeparateRow"/> names.</param>
 /// <param name="values">The loaded values. Null compares the current values, so that every unsaved change is a difference.</param>
 /// <param name="loadedOwned">The owned objects by their owner's key, if there may be undetected changes. Null if values and navigations are as loaded.</param>
 internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILookup<(IEntityType Type, RowKey Owner), EntityEntry>? loadedOwned)
@@ -23,7 +23,7 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
     public bool HasNewObjects { get; private set; }
 
     /// <summary>The copy of an owner has no shadow values. The key of an element in a table is usually one.</summary>
-    public static bool NeedsOwnRow(IEntityType type) => type.FindOwnership() is { } ownership && !type.IsMappedToJson()
+    public static bool HasSeparateRow(IEntityType type) => type.FindOwnership() is { } ownership && !type.IsMappedToJson()
         && (!ownership.IsUnique || type.GetProperties().Any(property => property.IsShadowProperty() && !property.IsPrimaryKey()));
 
     public static ILookup<(IEntityType Type, RowKey Owner), EntityEntry> ByOwner(IEnumerable<EntityEntry> entries) =>
@@ -73,7 +73,7 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
         foreach (var (index, owned) in objects.Index())
         {
             var place = JsonArrays.Includes(navigation) ? JsonArrays.PlaceOf(owned) : 0;
-            var row = NeedsOwnRow(owned.Metadata) ? rows.Find(owned) : stored.ElementAtOrDefault(place) is { } copy ? new StoredRow(copy) : null;
+            var row = HasSeparateRow(owned.Metadata) ? rows.Find(owned) : stored.ElementAtOrDefault(place) is { } copy ? new StoredRow(copy) : null;
             Find(owned, row);
             found += row is null ? 0 : 1;
             isInOrder &= loadedOwned is not null || !JsonArrays.Includes(navigation) || place == index;

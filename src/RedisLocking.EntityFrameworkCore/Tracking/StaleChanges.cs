@@ -8,17 +8,16 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// Finds unsaved changes that would overwrite what another transaction has committed since the entity was loaded. Only changed values count,
 /// not all that <c>Update</c> marks as modified, because the values of an attached entity were never read from the database.
 /// </summary>
-/// <param name="context">The context.</param>
+/// <param name="history">The history of the context.</param>
 /// <param name="unsaved">Its entries with changes.</param>
 /// <param name="saved">What the transaction has saved, which is not compared.</param>
-/// <param name="attached">The entities that were attached, and not loaded.</param>
-internal sealed class StaleChanges(DbContext context, List<EntityEntry> unsaved, SavedMembers saved, HashSet<object> attached)
+internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> unsaved, SavedMembers saved)
 {
-    private readonly LoadedValues _values = TrackingHistory.Of(context).Values;
-    private readonly StoredRows _rows = new(context);
+    private readonly LoadedValues _values = history.Values;
+    private readonly StoredRows _rows = new(history.Context);
     private readonly HashSet<(EntityEntry Owner, INavigation Column)> _checkedJson = [];
 
-    private LoadedJson Json => field ??= new LoadedJson(context, saved, _values);
+    private LoadedJson Json => field ??= new LoadedJson(history.Context, saved, _values);
 
     public async Task<List<EntityEntry>> FindAsync(CancellationToken cancellationToken)
     {
@@ -35,7 +34,7 @@ internal sealed class StaleChanges(DbContext context, List<EntityEntry> unsaved,
         property.IsModified && !_values.WasLoadedAs(property, property.CurrentValue) && !LacksOriginalValue(property);
 
     private bool LacksOriginalValue(PropertyEntry property) =>
-        property.Metadata.IsShadowProperty() && attached.Contains(property.EntityEntry.Entity) && _values.WasLoadedAs(property, property.Metadata.Sentinel);
+        property.Metadata.IsShadowProperty() && history.WasNeverLoaded(property.EntityEntry) && _values.WasLoadedAs(property, property.Metadata.Sentinel);
 
     private bool Differ(List<PropertyEntry> properties, StoredRow row) =>
         properties.Exists(property => !_values.WasLoadedAs(property, row.ValueOf(property.Metadata)));

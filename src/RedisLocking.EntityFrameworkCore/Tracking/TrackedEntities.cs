@@ -25,32 +25,32 @@ internal static class TrackedEntities
     /// Reads every tracked entity again, with what it owns and the navigations that were loaded. Unsaved changes are lost, and added or
     /// removed entities are detached.
     /// </summary>
-    /// <param name="context">The context.</param>
+    /// <param name="history">The history of the context.</param>
     /// <param name="only">The entities that stay tracked. Null keeps all.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
-    public static Task ReloadAsync(DbContext context, HashSet<object>? only, CancellationToken cancellationToken) =>
-        ReloadAsync(context, only, guard: null, cancellationToken);
+    public static Task ReloadAsync(TrackingHistory history, HashSet<object>? only, CancellationToken cancellationToken) =>
+        ReloadAsync(history, only, guard: null, cancellationToken);
 
     /// <summary>Reloads for a guard, after the changes that EF sees are saved or refused. The changes that EF does not see are kept.</summary>
-    /// <param name="context">The context.</param>
+    /// <param name="history">The history of the context.</param>
     /// <param name="saved">What the transaction has saved.</param>
     /// <param name="isFirstGuard">Whether no lock has passed in the transaction before.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
     /// <exception cref="InvalidOperationException">The database has changed where such a change is.</exception>
-    public static Task RefreshAsync(DbContext context, SavedMembers saved, bool isFirstGuard, CancellationToken cancellationToken) =>
-        ReloadAsync(context, only: null, new(saved, isFirstGuard, context.ChangeTracker.AutoDetectChangesEnabled), cancellationToken);
+    public static Task RefreshAsync(TrackingHistory history, SavedMembers saved, bool isFirstGuard, CancellationToken cancellationToken) =>
+        ReloadAsync(history, only: null, new(saved, isFirstGuard, history.Context.ChangeTracker.AutoDetectChangesEnabled), cancellationToken);
 
     /// <summary>The loaded entities without changes that a reload would change or detach. It changes none of them.</summary>
-    public static async Task<List<EntityEntry>> FindOutdatedAsync(DbContext context, CancellationToken cancellationToken)
+    public static async Task<List<EntityEntry>> FindOutdatedAsync(TrackingHistory history, CancellationToken cancellationToken)
     {
-        using var pause = new DetectionPause(context.ChangeTracker);
-        var reload = new EntityReload(context, new(new SavedMembers(), IsFirst: true, DetectsChanges: true));
-        return await reload.FindOutdatedAsync(context.ChangeTracker.Entries(), cancellationToken).ConfigureAwait(false);
+        using var pause = new DetectionPause(history.Context.ChangeTracker);
+        var reload = new EntityReload(history, new(new SavedMembers(), IsFirst: true, DetectsChanges: true));
+        return await reload.FindOutdatedAsync(history.Context.ChangeTracker.Entries(), cancellationToken).ConfigureAwait(false);
     }
 
-    private static async Task ReloadAsync(DbContext context, HashSet<object>? only, EntityReload.Guard? guard, CancellationToken cancellationToken)
+    private static async Task ReloadAsync(TrackingHistory history, HashSet<object>? only, EntityReload.Guard? guard, CancellationToken cancellationToken)
     {
-        var tracker = context.ChangeTracker;
+        var tracker = history.Context.ChangeTracker;
         var timings = (tracker.CascadeDeleteTiming, tracker.DeleteOrphansTiming);
         using var pause = new DetectionPause(tracker);
         if (guard is not { DetectsChanges: false })
@@ -66,7 +66,7 @@ internal static class TrackedEntities
                 EntityReload.Forget(entry);
 
             entries.RemoveAll(entry => entry.State == EntityState.Detached);
-            await new EntityReload(context, guard).RunAsync(entries, cancellationToken).ConfigureAwait(false);
+            await new EntityReload(history, guard).RunAsync(entries, cancellationToken).ConfigureAwait(false);
         }
         finally
         {

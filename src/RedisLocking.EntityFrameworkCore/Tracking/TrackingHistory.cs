@@ -2,32 +2,36 @@ using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
 /// Where the entities of a context have come from, which a reload must know and EF does not keep. It lasts as long as the context, or
-/// as its rental from a pool. Without <see cref="TrackingInterceptor"/> it starts at the first guard, and sees no commands.
+/// as its rental from a pool. Without the interceptor of fencing it starts at the first guard, and sees no commands.
 /// </summary>
 internal sealed class TrackingHistory
 {
-    private static readonly ConditionalWeakTable<DbContext, TrackingHistory> Histories = [];
-
-    private readonly DbContext _context;
     private readonly DbContextId _rental;
 
     // The keys are weak, because ChangeTracker.Clear raises no event.
     private readonly ConditionalWeakTable<object, object> _origins = [];
+
+    // The commands of FromSql, and those with IgnoreQueryFilters, whose rows are being read.
+    private readonly HashSet<Guid> _rawQueries = [], _unfilteredQueries = [];
     private Action<Exception>? _onRefusal;
     private bool _canHideChanges;
 
-    private TrackingHistory(DbContext context)
+    public TrackingHistory(DbContext context, bool seesCommands)
     {
-        (_context, _rental) = (context, context.ContextId);
+        (Context, _rental, SeesCommands) = (context, context.ContextId, seesCommands);
         (Filters, Sources, Lost) = (new(context.Model), new(context), new(Values));
-        SeesCommands = context.GetService<IEnumerable<IInterceptor>>().OfType<TrackingInterceptor>().Any();
+        Start();
     }
+
+    public DbContext Context { get; }
+
+    /// <summary>False once the context has returned to its pool, which removes the event handlers.</summary>
+    public bool IsCurrent => _rental == Context.ContextId;
 
     public bool SeesCommands { get; }
 
@@ -39,29 +43,27 @@ internal sealed class TrackingHistory
 
     public LostChanges Lost { get; }
 
-    /// <summary>The commands of <c>FromSql</c> whose rows are being read.</summary>
-    public HashSet<Guid> RawQueries { get; } = [];
-
-    /// <summary>The commands with <c>IgnoreQueryFilters</c> whose rows are being read.</summary>
-    public HashSet<Guid> UnfilteredQueries { get; } = [];
-
     // What only a nested guard needs is not kept for a context that never meets a lock.
     private bool IsGuarded => _onRefusal is not null;
 
-    public static TrackingHistory? Find(DbContext? context) =>
-        context is not null && Histories.TryGetValue(context, out var history) && history._rental == context.ContextId ? history : null;
-
-    public static TrackingHistory Of(DbContext context)
+    public void NoteCommand(Guid id, CommandSource source, string sql, bool ignoresFilters)
     {
-        if (Find(context) is { } running)
-            return running;
-
-        // A pool removes the event handlers of the earlier rental.
-        var history = new TrackingHistory(context);
-        Histories.AddOrUpdate(context, history);
-        history.Start();
-        return history;
+        if (source != CommandSource.LinqQuery)
+            Filters.NoteWrite(sql);
+        if (source == CommandSource.FromSqlQuery)
+            _rawQueries.Add(id);
+        else if (source == CommandSource.LinqQuery && ignoresFilters)
+            _unfilteredQueries.Add(id);
     }
+
+    public void NoteRead(Guid command)
+    {
+        _rawQueries.Remove(command);
+        _unfilteredQueries.Remove(command);
+    }
+
+    /// <summary>Whether the application has attached, updated or removed the entity without loading it. Its shadow properties have no values.</summary>
+    public bool WasNeverLoaded(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is not EntityState.Added;
 
     /// <summary>Whether the entity has values from the application that EF takes for those of the database.</summary>
     public bool IsAttached(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is EntityState.Unchanged;
@@ -74,7 +76,7 @@ internal sealed class TrackingHistory
 
     public void NoteReloaded(EntityEntry entry, bool keepsChanges)
     {
-        if (IsAttached(entry))
+        if (WasNeverLoaded(entry))
             _origins.Remove(entry.Entity);
         Values.RememberContents(entry, replaces: !keepsChanges);
         Values.RememberOriginals(entry);
@@ -82,11 +84,11 @@ internal sealed class TrackingHistory
 
     private void Start()
     {
-        var tracker = _context.ChangeTracker;
+        var tracker = Context.ChangeTracker;
         tracker.Tracked += (_, args) => OnTracked(args.Entry, args.FromQuery);
         tracker.StateChanged += OnStateChanged;
-        _context.SavingChanges += OnSaving;
-        _context.SavedChanges += (_, _) => Values.NoteSaved();
+        Context.SavingChanges += OnSaving;
+        Context.SavedChanges += (_, _) => Values.NoteSaved();
 
         // Before the first command, no entity has come from a query.
         using var pause = new DetectionPause(tracker);
@@ -98,9 +100,11 @@ internal sealed class TrackingHistory
     {
         if (!fromQuery && (entry.State == EntityState.Unchanged || (entry.State == EntityState.Added && IsGuarded)))
             _origins.AddOrUpdate(entry.Entity, entry.State);
-        if (fromQuery && RawQueries.Count > 0)
+        else if (!fromQuery && IsGuarded)
+            _origins.TryAdd(entry.Entity, entry.State);
+        if (fromQuery && _rawQueries.Count > 0)
             Sources.NoteFromSql(entry.Metadata);
-        if (fromQuery && SeesCommands && RawQueries.Count + UnfilteredQueries.Count == 0)
+        if (fromQuery && SeesCommands && _rawQueries.Count + _unfilteredQueries.Count == 0)
             Filters.Note(entry, passes: true);
         else
             Filters.Forget(entry);
@@ -127,10 +131,10 @@ internal sealed class TrackingHistory
         if (!_canHideChanges && Lost.IsEmpty)
             return;
 
-        List<EntityEntry> entries = [.. _context.ChangeTracker.Entries()];
+        List<EntityEntry> entries = [.. Context.ChangeTracker.Entries()];
         if (Lost.Take(entries) is [_, ..] reasons)
         {
-            var refusal = new InvalidOperationException($"{_context.GetType().Name} cannot save. {string.Join(' ', reasons)}");
+            var refusal = new InvalidOperationException($"{Context.GetType().Name} cannot save. {string.Join(' ', reasons)}");
             _onRefusal?.Invoke(refusal);
             throw refusal;
         }

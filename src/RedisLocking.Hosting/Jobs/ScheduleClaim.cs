@@ -66,11 +66,11 @@ internal sealed class ScheduleClaim(JobScheduler own, CronSchedule schedule)
         return former is null || former.IsSameApplication(own) ? step : new ClaimStep(step.Since, step.MustRecord) { OtherApplication = former };
     }
 
-    private ClaimStep AfterStray(JobStatus status, DateTimeOffset stray, DateTimeOffset start)
+    private ClaimStep AfterStray(JobStatus status, DateTimeOffset stray, DateTimeOffset start) => Step(status, Later(start, stray)) with
     {
-        var first = stray == status.LastCompleted ? schedule.After(stray) : stray;
-        return Step(status, Later(start, stray)) with { FormerSchedule = Unknown, Dropped = first <= start ? first : null };
-    }
+        FormerSchedule = Unknown,
+        Dropped = stray == status.LastCompleted ? FirstBetween(stray, start) : stray <= start ? stray : null,
+    };
 
     private ClaimStep After(string? formerSchedule, JobStatus status, DateTimeOffset start)
     {
@@ -86,19 +86,15 @@ internal sealed class ScheduleClaim(JobScheduler own, CronSchedule schedule)
     }
 
     /// <summary>A rollback looks like an outage until its servers have written the record, which those of version 1 do only for a run.</summary>
-    private DateTimeOffset? FindDoubtful(JobStatus status, DateTimeOffset since, DateTimeOffset start)
-    {
-        if (status is not { LastStarted: { } last, StartedBy: null or { Schedule: not null } } || schedule.Has(last))
-            return null;
-        var first = schedule.After(Later(since, last));
-        return first <= start ? first : null;
-    }
+    private DateTimeOffset? FindDoubtful(JobStatus status, DateTimeOffset since, DateTimeOffset start) =>
+        status is { LastStarted: { } last, StartedBy: null or { Schedule: not null } } && !schedule.Has(last) ? FirstBetween(Later(since, last), start) : null;
 
     /// <summary>The other schedule has never run the job. It may be that of a canary, whose entry the servers of this one had no time to replace.</summary>
     private DateTimeOffset? FindOwnDropped(JobStatus status, DateTimeOffset since) =>
-        status is { StartedBy.Schedule: { } last, LastStarted: { } started } && schedule.IsSameAs(last) && schedule.After(started) is var next && next <= since
-            ? next
-            : null;
+        status is { StartedBy.Schedule: { } last, LastStarted: { } started } && schedule.IsSameAs(last) ? FirstBetween(started, since) : null;
+
+    /// <summary>Each doubt about the record asks the same: has this schedule missed an occurrence since a run?</summary>
+    private DateTimeOffset? FirstBetween(DateTimeOffset run, DateTimeOffset end) => schedule.After(run) is var first && first <= end ? first : null;
 
     /// <summary>A missed occurrence stays due if both schedules have it, and all later ones of the new schedule.</summary>
     private DateTimeOffset AgreesSince(CronSchedule former, DateTimeOffset from, DateTimeOffset start)

@@ -16,9 +16,5 @@ internal sealed class FromProvider<T>(IServiceProvider services, object? key, Lo
     public T Value => _value ??= create();
 
     /// <summary>Lets a missing provider or a wrong option stop the start, but not a missing Redis.</summary>
-    public void Check()
-    {
-        if (!ProviderCreation.MayBlock(services, key))
-            _ = Value;
-    }
+    public void Check() => ProviderCreation.IfReady(services, () => _ = Value, key);
 }

@@ -29,7 +29,7 @@ internal sealed class FailureWatch<TRequest, TResponse>(StrongBox<bool> hasHandl
         }
         catch (Exception failure) when (hasHandlerBegun.Value)
         {
-            TransactionFlow.Open?.Fail(failure);
+            RunningRequest.TransactionOfFlow?.Fail(failure);
             throw;
         }
     }

@@ -14,23 +14,18 @@ namespace RedisLocking.Pipeline;
 internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {
-    private static readonly bool IsFenced = typeof(TRequest).IsFenced();
-    private static readonly AsyncLocal<CancellationToken> Lease = new();
+    private static readonly bool HasLock = typeof(TRequest).HasLock();
 
-    /// <summary>Sets the token for the request that the current flow sends through the rest of its pipeline.</summary>
-    public static void Use(CancellationToken lease) => Lease.Value = lease;
-
+    // A request of the same type that the handler sends has its own lease, or none.
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        Lease.Value is { CanBeCanceled: true } lease ? HandleAsync(next, lease, cancellationToken) : next(cancellationToken);
+        HasLock && RunningRequest.Find(static one => one is RunningMessage && one.MessageType == typeof(TRequest)) is RunningMessage { Lease: not null } locked
+            ? HandleAsync(next, locked, cancellationToken)
+            : next(cancellationToken);
 
-    private static async Task<TResponse> HandleAsync(RequestHandlerDelegate<TResponse> next, CancellationToken lease, CancellationToken cancellationToken)
+    private static async Task<TResponse> HandleAsync(RequestHandlerDelegate<TResponse> next, RunningMessage locked, CancellationToken cancellationToken)
     {
-        // A request of the same type that the handler sends has its own lease, or none.
-        Lease.Value = default;
-        using var either = cancellationToken == lease ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease);
-        var token = either?.Token ?? lease;
-        return await (IsFenced && TransactionFlow.Open is { } transaction ? JoinAsync(transaction, next, token) : next(token)).ConfigureAwait(false);
+        using var either = cancellationToken == locked.Token ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, locked.Token);
+        var token = either?.Token ?? cancellationToken;
+        return await (locked.IsFenced && RunningRequest.TransactionOfFlow is { } open ? open.JoinAsync(() => next(token)) : next(token)).ConfigureAwait(false);
     }
-
-    private static Task<TResponse> JoinAsync(OpenTransaction transaction, RequestHandlerDelegate<TResponse> next, CancellationToken token) => transaction.JoinAsync(() => next(token));
 }

@@ -54,16 +54,8 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
     /// <exception cref="LockTemplateValueException">A value of the request cannot be part of a lock's name.</exception>
     /// <exception cref="LockHeldByFlowException">The flow that sends the request already holds the lock.</exception>
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        _locks is null ? next(cancellationToken) : _locks.RunAsync(request, FindScope(_locks), WithLeaseToken(next, cancellationToken), _onConflict, cancellationToken);
+        _locks is null ? next(cancellationToken) : _locks.Begin(request, FindScope(_locks), cancellationToken).HandleAsync(token => next(token), _onConflict);
 
     private static IServiceProvider? FindScope(MessageTypeLocks locks) =>
         SenderScope<TRequest>.Current ?? (locks.IsFenced ? throw RegisteredRequest.WithoutScope(typeof(TRequest)) : null);
-
-    private static Func<CancellationToken, Task<TResponse>> WithLeaseToken(RequestHandlerDelegate<TResponse> next, CancellationToken sender) => token =>
-    {
-        // A request that proceeds without its lock has only the sender's token.
-        if (token != sender)
-            LeaseTokenBehavior<TRequest, TResponse>.Use(token);
-        return next(token);
-    };
 }

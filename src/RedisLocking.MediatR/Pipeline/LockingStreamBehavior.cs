@@ -4,7 +4,6 @@ using MediatR;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.Core.Attributes.Messages;
-using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Diagnostics;
 using RedisLocking.Pipeline;
 using RedisLocking.Requests;
@@ -43,78 +42,13 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
     /// <exception cref="LockTemplateValueException">A value of the request cannot be part of a lock's name.</exception>
     /// <exception cref="LockHeldByFlowException">The flow that reads the stream already holds the lock.</exception>
     public IAsyncEnumerable<TResponse> Handle(TRequest request, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        _locks?.Unwrap(request) is var (locks, named) ? StreamLockedAsync(locks, named, next, cancellationToken) : next();
+        _locks is null ? next() : StreamLockedAsync(_locks, request, next, cancellationToken);
 
+    // Each reader of the stream takes the locks for itself.
     private static async IAsyncEnumerable<TResponse> StreamLockedAsync(
-        MessageTypeLocks locks, object request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
+        MessageTypeLocks locks, TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var scope = SenderScope<TRequest>.Current;
-        var transactions = ApplicationTransactions.Of(scope);
-        var attempt = await locks.TryAcquireAsync(request, scope, cancellationToken).ConfigureAwait(false);
-        var (lease, conflict) = attempt;
-        if (conflict is not null)
-            throw conflict;
-
-        if (lease is null)
-        {
-            await foreach (var item in next().WithCancellation(cancellationToken).ConfigureAwait(false))
-                yield return item;
-            yield break;
-        }
-
-        var running = locks.RequestUnder(attempt, transactions);
-        try
-        {
-            using var held = new LeaseWatch(lease, locks.Policy.WhenLost, cancellationToken);
-            var items = Open(locks, running, next, held.Token);
-            try
-            {
-                while (await MoveNextAsync(locks, running, items, held).ConfigureAwait(false))
-                    yield return items.Current;
-            }
-            finally
-            {
-                try
-                {
-                    using (locks.Enter(running))
-                        await items.DisposeAsync().ConfigureAwait(false);
-                }
-                finally
-                {
-                    lease = running.End()!;
-                }
-            }
-
-            await held.EnsureKeptAsync(lease).ConfigureAwait(false);
-        }
-        finally
-        {
-            await lease.DisposeAsync().ConfigureAwait(false);
-        }
-    }
-
-    private static IAsyncEnumerator<TResponse> Open(
-        MessageTypeLocks locks, RunningRequest running, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
-    {
-        using (locks.Enter(running))
-            return next().GetAsyncEnumerator(cancellationToken);
-    }
-
-    // Entered for each item, because the reader's own code runs between two items, and it holds no lock.
-    private static async ValueTask<bool> MoveNextAsync(MessageTypeLocks locks, RunningRequest running, IAsyncEnumerator<TResponse> items, LeaseWatch held)
-    {
-        try
-        {
-            using (locks.Enter(running))
-            {
-                var moved = await items.MoveNextAsync().ConfigureAwait(false);
-                held.ThrowIfToAbort();
-                return moved;
-            }
-        }
-        catch (OperationCanceledException stopped) when (held.StoppedByLoss)
-        {
-            throw held.ToException(stopped);
-        }
+        await foreach (var item in locks.Begin(request, SenderScope<TRequest>.Current, cancellationToken).HandleAsync(() => next()).ConfigureAwait(false))
+            yield return item;
     }
 }

@@ -17,14 +17,8 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
 
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
         !HasLock ? next(cancellationToken)
-        : SenderScope<TRequest>.IsNeeded(scope) ? HandleInScopeAsync(request, next, cancellationToken)
+        : SenderScope<TRequest>.IsNeeded(scope) ? SenderScope<TRequest>.In(scope).RunAsync(() => HandleLockedAsync(request, next, cancellationToken))
         : HandleLockedAsync(request, next, cancellationToken);
-
-    private async Task<TResponse> HandleInScopeAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
-    {
-        SenderScope<TRequest>.Current = scope;
-        return await HandleLockedAsync(request, next, cancellationToken).ConfigureAwait(false);
-    }
 
     private Task<TResponse> HandleLockedAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
         scope.GetRequiredService<MissingBehaviors>().Find<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope) is var supplied && (supplied is not null || IsFenced)

@@ -19,11 +19,9 @@ internal sealed class OutermostStreamBehavior<TRequest, TResponse>(IServiceProvi
         : SenderScope<TRequest>.IsNeeded(scope) ? HandleInScopeAsync(request, next, cancellationToken)
         : HandleLocked(request, next, cancellationToken);
 
-    // An iterator forgets the value after its first item. The lock is taken before that.
     private async IAsyncEnumerable<TResponse> HandleInScopeAsync(TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        SenderScope<TRequest>.Current = scope;
-        await foreach (var item in HandleLocked(request, next, cancellationToken).WithCancellation(cancellationToken).ConfigureAwait(false))
+        await foreach (var item in SenderScope<TRequest>.In(scope).StreamAsync(HandleLocked(request, next, cancellationToken), cancellationToken).ConfigureAwait(false))
             yield return item;
     }
 

@@ -8,15 +8,13 @@ namespace RedisLocking.Pipeline;
 internal static class SenderScope<TRequest>
 {
     private static readonly bool IsFenced = typeof(TRequest).IsFenced();
-    private static readonly AsyncLocal<IServiceProvider?> Services = new();
 
     /// <summary>Null if the request has no outermost behavior.</summary>
-    public static IServiceProvider? Current
-    {
-        get => Services.Value;
-        set => Services.Value = value;
-    }
+    public static IServiceProvider? Current => RunningRequest.Find(static request => request.MessageType == typeof(TRequest))?.Scope;
 
     /// <summary>Whether the request begins a transaction, or may belong to one.</summary>
-    public static bool IsNeeded(IServiceProvider scope) => IsFenced || TransactionFlow.Exists || ApplicationTransactions.Of(scope) is not null;
+    public static bool IsNeeded(IServiceProvider scope) => IsFenced || RunningRequest.TransactionOfFlow is not null || ApplicationTransactions.Of(scope) is not null;
+
+    /// <summary>The request that the rest of the pipeline runs in.</summary>
+    public static RunningRequest In(IServiceProvider scope) => new(typeof(TRequest).Name) { MessageType = typeof(TRequest), Scope = scope };
 }

@@ -19,7 +19,7 @@ internal sealed class Binding
 
     private readonly Func<SentText, object?>? _parse;
     private readonly bool _isBuiltIn;
-    private readonly bool _hasOwnText;
+    private readonly bool _hasCustomText;
     private readonly FieldInfo? _wrapped;
 
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Trimmed)]
@@ -31,7 +31,7 @@ internal sealed class Binding
         if (_isBuiltIn || type == typeof(JsonElement))
             return;
 
-        _hasOwnText = ValueText.ExistsFor(type) && type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType != typeof(object);
+        _hasCustomText = ValueText.ExistsFor(type) && type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType != typeof(object);
         if (type.BaseType == typeof(object) || type.IsValueType)
             _wrapped = type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic) is [var only] && IsBuiltIn(only.FieldType) ? only : null;
     }
@@ -42,7 +42,7 @@ internal sealed class Binding
     /// <param name="type">The type that the handler gets, without <see cref="Nullable"/>.</param>
     /// <param name="parse">Does what the binder does. It may throw or return null. Null if that is unknown.</param>
     public static Binding? Of(Type type, Func<SentText, object?>? parse) =>
-        new Binding(parse, type) is ({ _isBuiltIn: true } or { _hasOwnText: true, Parses: true } or { _wrapped: not null }) and var usable ? usable : null;
+        new Binding(parse, type) is ({ _isBuiltIn: true } or { _hasCustomText: true, Parses: true } or { _wrapped: not null }) and var usable ? usable : null;
 
     /// <summary>A text that the binder refuses stays as it is.</summary>
     public string TextOf(SentText sent) => TryParse(sent) is { } value ? TextOf(value, sent.IsJsonLiteral) ?? sent.Text : sent.Text;
@@ -60,7 +60,7 @@ internal sealed class Binding
             return ValueText.Of(value);
 
         // The ToString of an application's type may hide a part of the value, and two values must not get one lock.
-        if (_hasOwnText && ValueText.Of(value) is { } text
+        if (_hasCustomText && ValueText.Of(value) is { } text
             && (isJsonLiteral is { } asSent ? IsTextOf(value, text, asSent) : IsTextOf(value, text, false) || IsTextOf(value, text, true)))
         {
             return text;

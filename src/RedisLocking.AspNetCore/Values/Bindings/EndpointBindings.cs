@@ -43,7 +43,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     public HandlerValue FindInBody(string path)
     {
-        if (Array.Find(_inputs, static input => input is { Source: "body", HasOwnBinder: false }) is not { } body)
+        if (Array.Find(_inputs, static input => input is { Source: "body", HasCustomBinder: false }) is not { } body)
             return HandlerValue.Unknown;
 
         var isOtherSerializer = IsMvc && !Options<MvcOptions>().InputFormatters.OfType<SystemTextJsonInputFormatter>().Any();
@@ -72,7 +72,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
                select new BoundInput(match.Input, binding, match.Keys),
         ];
 
-        matches.RemoveAll(static match => match.Input.HasOwnBinder);
+        matches.RemoveAll(static match => match.Input.HasCustomBinder);
         if (matches.Count == 0)
             return new HandlerValue(sources.Contains("route") ? FindByConstraint(key) : null, Places: [], bound);
 
@@ -113,10 +113,10 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         var places = from key in input.Source is "header" ? [] : keys
                      from source in input.Source is { } only ? [only] : SourcesOfMvc
                      select new ValuePlace(source, key);
-        return new(HasOwnBinder(input.Type) ? null : binding, [.. places], Bound: []);
+        return new(HasCustomBinder(input.Type) ? null : binding, [.. places], Bound: []);
     }
 
-    private bool HasOwnBinder(Type type)
+    private bool HasCustomBinder(Type type)
     {
         var context = new ModelBinderFactoryContext { Metadata = services.GetRequiredService<IModelMetadataProvider>().GetMetadataForType(type) };
         try

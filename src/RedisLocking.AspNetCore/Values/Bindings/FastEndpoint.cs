@@ -52,7 +52,7 @@ internal sealed class FastEndpoint(object definition)
 
     private static HandlerInput[] InputsOf(PropertyInfo property, HandlerInput part, JsonNamingPolicy? naming)
     {
-        var single = part with { Source = null, HasOwnBinder = true };
+        var single = part with { Source = null, HasCustomBinder = true };
         return AttributeOf(property, "FromBody") is not null ? []
             : AttributeOf(property, "FromForm") is not null ? [part with { Source = "form" }]
             : AttributeOf(property, "FromQuery") is not null ? [part with { Source = "query" }]

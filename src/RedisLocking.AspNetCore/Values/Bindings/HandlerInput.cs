@@ -22,7 +22,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     public Func<BoundArguments, object?>? Read { get; init; }
 
     /// <summary>Whether the application or another library binds it, so that only the result tells its value.</summary>
-    public bool HasOwnBinder { get; init; }
+    public bool HasCustomBinder { get; init; }
 
     /// <summary>The handler of a page whose parameter it is.</summary>
     public object? PageHandler { get; init; }
@@ -46,7 +46,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         SupplyParameterFromQueryAttribute query => input.From("query", query.Name),
         SupplyParameterFromFormAttribute form => input.From("form", form.Name),
         IFromServiceMetadata => input.From(Other, name: null),
-        IBinderTypeProviderMetadata { BinderType: not null } => input.From(input.Source, (attribute as IModelNameProvider)?.Name) with { HasOwnBinder = true },
+        IBinderTypeProviderMetadata { BinderType: not null } => input.From(input.Source, (attribute as IModelNameProvider)?.Name) with { HasCustomBinder = true },
         IModelNameProvider named => input.From(input.Source, named.Name),
         DataMemberAttribute member => input.From(input.Source, member.Name),
         _ => input,
@@ -56,7 +56,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     /// <returns>That input, and its keys in the order in which MVC prefers them.</returns>
     public (HandlerInput Input, string[] Keys)? Find(string source, string key) =>
         Source is Other or "body" ? null
-        : FindUnderOwnName(source, key) is { } named ? (named, key[Name.Length..] is ['.', .. var bare] ? [key, bare] : [key])
+        : FindUnderName(source, key) is { } named ? (named, key[Name.Length..] is ['.', .. var bare] ? [key, bare] : [key])
         : FindPart(source, key) is { } part ? (part, [$"{Name}.{key}", key])
         : null;
 
@@ -71,7 +71,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
             ? Then(element, list => ElementOf([.. ((IEnumerable)list).Cast<object?>()], index))
             : this;
 
-    private HandlerInput? FindUnderOwnName(string source, string key)
+    private HandlerInput? FindUnderName(string source, string key)
     {
         if (Source is Other or "body" || !key.StartsWith(Name, StringComparison.OrdinalIgnoreCase))
             return null;
@@ -88,7 +88,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Binding.Trimmed)]
     private HandlerInput? FindPart(string source, string key)
     {
-        if (HasOwnBinder || Type.Assembly == typeof(object).Assembly)
+        if (HasCustomBinder || Type.Assembly == typeof(object).Assembly)
             return null;
 
         // The attributes of a positional record are on the parameters of its constructor.
@@ -97,7 +97,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
             .Select(property => Part(property)
                 .With(parameters[property.Name].SelectMany(static parameter => parameter.GetCustomAttributes(inherit: true)))
                 .With(property.GetCustomAttributes(inherit: true)))
-            .Select(part => part.FindUnderOwnName(source, key))
+            .Select(part => part.FindUnderName(source, key))
             .FirstOrDefault(static found => found is not null);
     }
 }

@@ -34,7 +34,7 @@ internal static class HandlerInputs
 
         // MVC adds the default of a parameter only when it calls the handler.
         var fallback = parameter is IParameterInfoParameterDescriptor { ParameterInfo: { HasDefaultValue: true } optional } ? optional.DefaultValue : null;
-        var input = new HandlerInput(name, parameter.ParameterType, SourceOf(binding)) { HasOwnBinder = binding?.BinderType is not null };
+        var input = new HandlerInput(name, parameter.ParameterType, SourceOf(binding)) { HasCustomBinder = binding?.BinderType is not null };
         input = parameter is IPropertyInfoParameterDescriptor { PropertyInfo: var property }
             ? (input with { Read = static arguments => arguments.Owner }).Part(property)
             : input with { Read = arguments => arguments.ByName?.TryGetValue(name, out var value) is true ? value : fallback };
@@ -69,7 +69,7 @@ internal static class HandlerInputs
             var input = new HandlerInput(parameter.Name, type, isText ? null : HandlerInput.Other)
             {
                 Read = arguments.Find(one => one.Type == type && one.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))?.Read,
-                HasOwnBinder = parameter.HasBindAsync,
+                HasCustomBinder = parameter.HasBindAsync,
             };
             yield return input.With(parameter.ParameterInfo.GetCustomAttributes(inherit: true));
         }

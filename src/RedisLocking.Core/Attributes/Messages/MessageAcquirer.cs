@@ -16,23 +16,19 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
 
     private LockPolicy Policy => settings.Policy;
 
-    /// <summary>Returns the lease, or the conflict. Returns neither if the policy is to proceed without the store or a value.</summary>
-    /// <param name="message">The message.</param>
+    /// <summary>Returns the lease, or the conflict. Returns neither if the policy is to proceed without the store.</summary>
+    /// <param name="names">The names of the message.</param>
     /// <param name="transaction">The transaction in which the message has its turn. The lease guards it.</param>
     /// <param name="kept">Keeps the lease until the transaction around the message has ended.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async ValueTask<MessageAttempt> TryAcquireAsync(object message, OpenTransaction? transaction, KeptLeases? kept, CancellationToken cancellationToken)
+    public async ValueTask<LockSetAttempt> TryAcquireAsync(RequestNames names, OpenTransaction? transaction, KeptLeases? kept, CancellationToken cancellationToken)
     {
-        var names = settings.NamesOf(message);
-        if (names.All.Count == 0)
-            return default;
-
         var shared = FindHeld(names);
-        MessageAttempt attempt;
+        LockSetAttempt attempt;
         try
         {
             attempt = shared is null && kept is null
-                ? ToAttempt(await _locks.TryAcquireAsync(names.All, cancellationToken).ConfigureAwait(false))
+                ? await _locks.TryAcquireAsync(names.All, cancellationToken).ConfigureAwait(false)
                 : await AcquireOthersAsync([.. names.All.Distinct()], shared ?? [], kept, cancellationToken).ConfigureAwait(false);
         }
         catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed && !unavailable.IsOtherKind)
@@ -43,19 +39,15 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
 
         if (transaction is not null && attempt.Lease is { } lease)
             await GuardAsync(transaction, lease, cancellationToken).ConfigureAwait(false);
-        return attempt with { Names = names };
+        return attempt;
     }
 
     // Before 0.4, two spellings were two locks, so a program could nest them without ShareHeld.
-    private static bool WasOtherLock(LockName name, RequestNames names)
-    {
-        var isRespelled = names.IsRespelled(name);
-        for (var request = RunningRequest.Innermost; request is not null; request = request.Around)
-            isRespelled |= request.Names?.IsRespelled(name) is true;
-        return isRespelled;
-    }
+    private static bool WasOtherLock(LockName name, RequestNames names) =>
+        names.IsRespelled(name) || RunningRequest.OfFlow().Any(request => request.Names?.IsRespelled(name) is true);
 
-    private static bool IsTakenByWrapper(LockName name) => RunningRequest.Innermost is { IsWrapper: true, Names: { } taken } && taken.All.Contains(name);
+    private static bool IsTakenByWrapper(LockName name) =>
+        RunningRequest.Find(static request => request.Lease is not null) is RunningMessage { IsWrapper: true, Names: { } taken } && taken.All.Contains(name);
 
     private List<ILockLease>? FindHeld(RequestNames names)
     {
@@ -81,7 +73,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         return held;
     }
 
-    private async ValueTask<MessageAttempt> AcquireOthersAsync(LockName[] names, List<ILockLease> leases, KeptLeases? kept, CancellationToken cancellationToken)
+    private async ValueTask<LockSetAttempt> AcquireOthersAsync(LockName[] names, List<ILockLease> leases, KeptLeases? kept, CancellationToken cancellationToken)
     {
         ILockLease? all = null;
         try
@@ -92,14 +84,14 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
                 kept?.LendToFlow();
                 var attempt = await _locks.TryAcquireAsync(others, cancellationToken).ConfigureAwait(false);
                 if (attempt.Lease is null)
-                    return ToAttempt(attempt);
+                    return attempt;
                 leases.AddRange(attempt.Lease.Singles().Select(single => kept?.Keep(single, Policy) ?? single));
             }
 
             // In the order of the names, like a lease of all of them together.
             ILockLease[] parts = [.. names.Select(name => leases.First(lease => lease.Name == name))];
             all = parts is [var only] ? only : new JointLease(parts);
-            return new MessageAttempt(all, null);
+            return new LockSetAttempt(all, null);
         }
         finally
         {
@@ -123,13 +115,4 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
             throw;
         }
     }
-
-    private MessageAttempt ToAttempt(LockSetAttempt attempt) =>
-        new(attempt.Lease, attempt.Refused is { } name ? attempt.Deadlock ?? new LockConflictException(name, Policy.Wait, Policy.RetryAfter) : null);
-}
-
-/// <summary>The result of an attempt to take a message's locks.</summary>
-internal readonly record struct MessageAttempt(ILockLease? Lease, LockConflictException? Conflict)
-{
-    public RequestNames? Names { get; init; }
 }

@@ -58,6 +58,6 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
 
         if (scope is null && ofType is { IsFenced: true })
             throw new LockedMessageException(type, "it is [Fenced], which needs the scoped services of its handler; call RunAsync(message, services, work) from a scoped behavior or filter");
-        return ofType is null ? work(cancellationToken) : ofType.RunAsync(message, scope, work, onConflict: null, cancellationToken);
+        return ofType is null ? work(cancellationToken) : ofType.Begin(message, scope, cancellationToken).HandleAsync(work, onConflict: null);
     }
 }

@@ -9,10 +9,10 @@ namespace RedisLocking.Core.Attributes.Providers;
 /// <summary>The services that come with every registration of an <see cref="ILockProvider"/> without a key.</summary>
 internal static class ProviderServices
 {
-    private static readonly Func<IServiceProvider, IAnswerStore> OwnStore = static provider => provider.GetRequiredService<Func<IServiceProvider, IAnswerStore>>()(provider);
+    private static readonly Func<IServiceProvider, IAnswerStore> StoreOfProvider = static provider => provider.GetRequiredService<Func<IServiceProvider, IAnswerStore>>()(provider);
 
     /// <summary>Whether a registration of <see cref="IAnswerStore"/> is that of a lock provider, and not the application's.</summary>
-    public static bool IsOwnStore(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, OwnStore);
+    public static bool IsStoreOfProvider(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, StoreOfProvider);
 
     /// <param name="services">The services to add to.</param>
     /// <param name="answers">Returns the provider's own store. It is used only if the application registers none, before or after.</param>
@@ -20,7 +20,7 @@ internal static class ProviderServices
     {
         // A later provider replaces the function, and leaves the registration of IAnswerStore alone.
         services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(answers);
-        services.TryAddSingleton(OwnStore);
+        services.TryAddSingleton(StoreOfProvider);
 
         ScopeIdentity.Add(services);
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();

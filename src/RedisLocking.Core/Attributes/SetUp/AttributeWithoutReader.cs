@@ -38,11 +38,11 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
         // Code that takes the locks itself does not begin transactions.
         if (Name == Fenced)
             return Problem;
-        if (OwnReaders.AreDeclared(Place))
+        if (ApplicationReaders.AreDeclared(Place))
             return null;
 
         var refusal = $"{Problem} If your own code reads the attribute, declare that: [assembly: ReadsLockAttributes(AttributePlaces.{Place})].";
-        if (OwnReaders.Find(Place, Name) is not { } reader)
+        if (ApplicationReaders.Find(Place, Name) is not { } reader)
             return refusal;
 
         services.GetService<ILoggerFactory>()?.CreateLogger(SetUpLog.Category).LeftToApplication(reader, refusal);

@@ -13,9 +13,15 @@ internal sealed class ProviderCreation(object? key, bool callsApplication)
     private readonly object? _key = key;
     private volatile bool _mayBlock = callsApplication;
 
-    /// <summary>Whether asking for the provider would call the application's factory, or wait for it. During a build there may be no Redis at all.</summary>
-    public static bool MayBlock(IServiceProvider services, object? key = null) =>
-        Find(services, key) is { } creation && (creation._mayBlock || BuildTime.IsNow);
+    /// <summary>
+    /// Runs a step of the start that asks for the provider or its store. It is left out if it would call the application's factory, or wait for
+    /// it. During a build there may be no Redis at all.
+    /// </summary>
+    public static void IfReady(IServiceProvider services, Action step, object? key = null)
+    {
+        if (Find(services, key) is not { } creation || !(creation._mayBlock || BuildTime.IsNow))
+            step();
+    }
 
     /// <summary>Records that the factory has returned a client.</summary>
     public static void OnConnected(IServiceProvider services, object? key) => Find(services, key)?._mayBlock = false;

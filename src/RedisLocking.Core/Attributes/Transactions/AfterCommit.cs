@@ -10,7 +10,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
     public Task RunAsync(Func<Task> work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        var transaction = TransactionFlow.Open;
+        var transaction = RunningRequest.TransactionOfFlow;
         if (transaction?.IsJoined ?? (ApplicationTransactions.Ambient is not null || RunningRequest.Innermost is { Transactions.IsAnyOpen: true }))
         {
             throw new InvalidOperationException(

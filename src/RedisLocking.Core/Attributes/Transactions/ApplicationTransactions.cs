@@ -37,7 +37,7 @@ internal abstract class ApplicationTransactions
 
     public static ApplicationTransactions? Of(IServiceProvider? scope) => (ApplicationTransactions?)Find(scope, typeof(ApplicationTransactions));
 
-    /// <summary>Call it in the flow of a request before its handler. It throws if the lease may not work in an open transaction.</summary>
+    /// <summary>Call it in the flow of a request that has got a lease, before its handler. It throws if the lease may not work in an open transaction.</summary>
     public abstract void NoteStart(RunningRequest request);
 
     /// <summary>Notes the transaction that a request has used, so that later requests for its lock borrow the lease.</summary>

@@ -1,3 +1,5 @@
+using RedisLocking.Core.Locks;
+
 namespace RedisLocking.Core.Attributes.Transactions;
 
 /// <summary>Runs the handler of a fenced endpoint or message in a new transaction.</summary>
@@ -6,7 +8,10 @@ namespace RedisLocking.Core.Attributes.Transactions;
 /// <param name="outer">The open transaction of another database in the same scope.</param>
 internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTransaction? outer = null)
 {
-    private TransactionFlow? _flow;
+    // The handler is a request inside the fenced one, so that the code of the work before and after it does not see the transaction.
+    private RunningRequest? _handler;
+
+    private OpenTransaction? Transaction => _handler?.Transaction;
 
     /// <summary>Begins and guards the transaction, and calls the handler. It is rolled back unless the handler calls <see cref="CommitAsync"/>.</summary>
     /// <param name="guard">The lease that guards it. Null if only nested requests do.</param>
@@ -18,54 +23,68 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
     public async Task<TResult> RunAsync<TResult>(ILockLease? guard, ILockLease? other, Func<Task<TResult>> handler, CancellationToken cancellationToken)
     {
         if (guard is not null)
-            TransactionFlow.ThrowIfGuardsOtherScope(work, guard);
+            ThrowIfGuardsOtherScope(guard);
 
         try
         {
             return await work.RunAsync(scope, RunGuardedAsync, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (_flow is null && guard is not null && DatabaseErrors.IsOutage(failure))
+        catch (Exception failure) when (_handler is null && guard is not null && DatabaseErrors.IsOutage(failure))
         {
             throw OpenTransaction.Unavailable(guard, failure);
         }
-        catch (Exception failure) when (_flow?.Transaction.FindLossBehind(failure) is { } lost)
+        catch (Exception failure) when (Transaction?.FindLossBehind(failure) is { } lost)
         {
             throw new LockLostException(lost.Name, $"The lease of lock '{lost.Name}' was lost while its request was handled. Nothing is committed.", failure);
         }
         finally
         {
-            if (_flow is not null && outer is null)
-                await _flow.Transaction.Kept.ReleaseAsync().ConfigureAwait(false);
-            _flow?.End();
-            if (_flow?.Transaction is { } ended)
+            if (Transaction is { } ended)
+            {
+                // The handler ends last, so that a task which has outlived it meets neither the transaction nor its locks.
+                await _handler!.RunAsync(() => outer is null ? ended.Kept.ReleaseAsync() : Task.CompletedTask).ConfigureAwait(false);
                 await ended.LaterWork.EndAsync(ended.HasCommitted).ConfigureAwait(false);
+            }
         }
 
         async Task<TResult> RunGuardedAsync(IFencedTransaction database)
         {
-            var flow = _flow = TransactionFlow.Enter(new OpenTransaction(work, database, scope, outer));
+            var transaction = new OpenTransaction(work, database, scope, outer);
+            _handler = new RunningRequest(nameof(handler));
+            _handler.Join(transaction);
+            _handler.Enter();
             try
             {
                 if (guard is not null)
-                    await flow.Transaction.DependOnAsync(guard, guards: true, cancellationToken).ConfigureAwait(false);
+                    await transaction.DependOnAsync(guard, guards: true, cancellationToken).ConfigureAwait(false);
                 if (other is not null)
-                    await flow.Transaction.DependOnAsync(other, guards: false, cancellationToken).ConfigureAwait(false);
+                    await transaction.DependOnAsync(other, guards: false, cancellationToken).ConfigureAwait(false);
                 return await handler().ConfigureAwait(false);
             }
             finally
             {
-                await flow.CloseAsync().ConfigureAwait(false);
+                await _handler.WaitForNestedAsync().ConfigureAwait(false);
             }
         }
     }
 
     /// <inheritdoc cref="IAnswerMarker.MarkAsync"/>
-    public Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => _flow!.Transaction.MarkAsync(outcomeUnknown, cancellationToken);
+    public Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => Transaction!.MarkAsync(outcomeUnknown, cancellationToken);
 
     /// <inheritdoc cref="OpenTransaction.CommitAsync"/>
     public async Task CommitAsync(AnswerToKeep? answer, CancellationToken cancellationToken)
     {
-        await _flow!.CloseAsync().ConfigureAwait(false);
-        await _flow.Transaction.CommitAsync(answer, cancellationToken).ConfigureAwait(false);
+        await _handler!.WaitForNestedAsync().ConfigureAwait(false);
+        await Transaction!.CommitAsync(answer, cancellationToken).ConfigureAwait(false);
+    }
+
+    // A second transaction with the same guard would wait for the first, which waits for it.
+    private void ThrowIfGuardsOtherScope(ILockLease lease)
+    {
+        foreach (var request in RunningRequest.OfFlow())
+        {
+            if (request.Transaction?.Find(work) is { } open && lease.Singles().FirstOrDefault(open.IsGuardedBy) is { } guard)
+                throw new LockHeldByFlowException(guard.Name, "It guards an open transaction of another scope. Send the fenced request in that scope.");
+        }
     }
 }

@@ -9,37 +9,35 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>A locked or fenced endpoint or message while its handler runs. The package of a database finds it in the async flow.</summary>
+/// <summary>An endpoint or a message while it runs. It owns what the request holds, and knows the request around it.</summary>
 /// <param name="name">The route or the type, for the log.</param>
 /// <param name="logger">The logger of its adapter.</param>
-internal sealed class RunningRequest(string name, ILogger? logger)
+internal partial class RunningRequest(string name, ILogger? logger = null)
 {
-    private static readonly AsyncLocal<RunningRequest?> Current = new();
     private static readonly ConditionalWeakTable<ILogger, ConcurrentDictionary<(string Request, object Warning), bool>> Warned = [];
 
-    private RunningRequest? _around;
     private ImmutableList<Action> _atEnd = [];
     private KeptLeases? _kept;
-    private bool _hasStarted;
-    private volatile bool _hasEnded;
 
-    /// <summary>The innermost request of the current flow. Work that outlives its request belongs to the one around it.</summary>
-    public static RunningRequest? Innermost => Running(Current.Value);
+    /// <summary>All leases of the request, as one. Null while it has none.</summary>
+    public ILockLease? Lease { get; private set; }
 
-    public RunningRequest? Around => Running(_around);
+    /// <summary>The lease without <see cref="RequestNames.ForHandler">former names</see>.</summary>
+    public ILockLease? LeaseOfHandler { get; private set; }
 
-    /// <summary>Null if the request has no lock of its own.</summary>
-    public ILockLease? Lease { get; set; }
+    /// <summary>Whether an endpoint can still take a lock after its binder.</summary>
+    public bool MayGetLease { get; protected set; }
 
-    public RequestNames? Names { get; set; }
+    public RequestNames? Names { get; protected set; }
 
+    /// <summary>Null if the request takes no locks.</summary>
     public LockPolicy? Policy { get; init; }
 
-    /// <summary>Whether the request has taken its locks for the message inside of it.</summary>
-    public bool IsWrapper { get; init; }
+    /// <summary>Null for an endpoint.</summary>
+    public Type? MessageType { get; init; }
 
-    /// <summary>Whether the request has a fenced transaction, whose guard makes the next holder wait for the commit.</summary>
-    public bool IsFenced { get; init; }
+    /// <summary>The services of a message's sender. Null if they are unknown.</summary>
+    public IServiceProvider? Scope { get; init; }
 
     /// <summary>Null if transactions do not keep their locks, or if the services of the request are unknown.</summary>
     public ApplicationTransactions? Transactions { get; init; }
@@ -47,24 +45,59 @@ internal sealed class RunningRequest(string name, ILogger? logger)
     /// <summary>The transaction of the <see cref="TransactionScope"/> in which the request has begun.</summary>
     public Transaction? AmbientAtStart { get; } = ApplicationTransactions.Ambient;
 
-    public bool HasEnded => _hasEnded;
+    // The single leases, for the accessor. Empty if there is only one.
+    private IReadOnlyList<ILockLease> Parts { get; set; } = [];
 
-    /// <summary>Call it in the <c>async</c> method that calls the handler. A stream calls it for each item.</summary>
-    public void Enter()
+    /// <summary>Enters the request, runs its handler, ends the request, and releases its lease. Every request runs through this method once.</summary>
+    public async Task RunAsync(Func<Task> handler)
     {
-        if (Innermost is var around && around != this)
-            _around = around;
-        Current.Value = this;
-        if (!Interlocked.Exchange(ref _hasStarted, true) && !IsFenced)
-            Transactions?.NoteStart(this);
+        try
+        {
+            using (Enter())
+                await handler().ConfigureAwait(false);
+        }
+        finally
+        {
+            await WaitForNestedAsync().ConfigureAwait(false);
+            var lease = Lease?.Latest(); // After an upgrade or a downgrade, that is the new lease.
+            try
+            {
+                lease = End(lease);
+            }
+            finally
+            {
+                await ReleaseAsync(lease).ConfigureAwait(false);
+            }
+        }
     }
 
-    /// <summary>Adds a lease that the request has taken before its handler. An endpoint may do that after its start.</summary>
-    public void Add(ILockLease lease)
+    /// <inheritdoc cref="RunAsync(Func{Task})"/>
+    public async Task<TResult> RunAsync<TResult>(Func<Task<TResult>> handler)
     {
-        Lease = Lease is null ? lease : new JointLease([Lease, lease]);
-        if (_hasStarted && !IsFenced)
-            Transactions?.NoteStart(this);
+        Task<TResult>? handled = null;
+        await RunAsync(Task () => handled = handler()).ConfigureAwait(false);
+        return await handled!.ConfigureAwait(false);
+    }
+
+    /// <summary>Runs an iterator as the handler. The request is entered for each item, because the reader's code between two items holds no lock.</summary>
+    public async IAsyncEnumerable<TItem> StreamAsync<TItem>(IAsyncEnumerable<TItem> handler, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var items = handler.GetAsyncEnumerator(cancellationToken);
+        try
+        {
+            while (await MoveNextAsync().ConfigureAwait(false))
+                yield return items.Current;
+        }
+        finally
+        {
+            await RunAsync(() => items.DisposeAsync().AsTask()).ConfigureAwait(false);
+        }
+
+        async ValueTask<bool> MoveNextAsync()
+        {
+            using (Enter())
+                return await items.MoveNextAsync().ConfigureAwait(false);
+        }
     }
 
     /// <summary>Calls the action when the handler has ended, before its lock is released.</summary>
@@ -80,15 +113,37 @@ internal sealed class RunningRequest(string name, ILogger? logger)
             WarnOnce(TransactionLog.LockEndsBeforeCommit, transaction);
     }
 
-    /// <summary>Call it when the handler has ended. Returns the lease to release, which only gives it back if a transaction keeps the lock.</summary>
-    /// <remarks>After an upgrade or a downgrade, that is the new lease.</remarks>
-    public ILockLease? End()
+    /// <summary>Logs a warning about the code of the request, unless an earlier request of its endpoint or type has.</summary>
+    /// <param name="warning">Logs the name of the request and the detail. It also identifies the warning.</param>
+    /// <param name="detail">Says what the warning is about.</param>
+    public void WarnOnce(Action<ILogger, string, string> warning, string detail)
     {
-        _hasEnded = true;
+        if (logger is not null && Warned.GetOrCreateValue(logger).TryAdd((name, warning), true))
+            warning(logger, name, detail);
+    }
+
+    /// <summary>Takes over a lease before the handler, or only notes new names for the leases that the request has.</summary>
+    protected void Hold(RequestNames names, ILockLease? added)
+    {
+        Names = names;
+        Lease = Lease is null || added is null ? Lease ?? added : new JointLease([Lease, added]);
+        if (Lease is { } all)
+            (LeaseOfHandler, Parts) = (names.ForHandler(all), all.Parts is { Count: > 1 } ? all.Singles() : all.Parts);
+        if (added is not null && _hasStarted)
+            Transactions?.NoteStart(this);
+    }
+
+    /// <summary>The last step of <see cref="RunAsync(Func{Task})"/>. An adapter adds how it reports a failed release.</summary>
+    /// <param name="lease">Null if the request has none. If a transaction keeps the lock, the release only gives the lease back.</param>
+    protected virtual ValueTask ReleaseAsync(ILockLease? lease) => lease?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    // Returns what the request releases. An open transaction of the application takes the lease over, and lends it until then.
+    private ILockLease? End(ILockLease? lease)
+    {
+        Leave();
         foreach (var action in Interlocked.Exchange(ref _atEnd, []))
             action();
 
-        var lease = Lease?.Latest();
         if (lease is null || IsFenced || lease.IsShared())
             return lease;
         if (Transactions is not null && (_kept is { HasEnded: false } ? _kept : Transactions.Kept) is { } kept)
@@ -100,21 +155,5 @@ internal sealed class RunningRequest(string name, ILogger? logger)
         if (AmbientAtStart is not null && AmbientAtStart == ApplicationTransactions.Ambient)
             ReportOpen("the transaction of a TransactionScope");
         return lease;
-    }
-
-    /// <summary>Logs a warning about the code of the request, unless an earlier request of its endpoint or type has.</summary>
-    /// <param name="warning">Logs the name of the request and the detail. It also identifies the warning.</param>
-    /// <param name="detail">Says what the warning is about.</param>
-    public void WarnOnce(Action<ILogger, string, string> warning, string detail)
-    {
-        if (logger is not null && Warned.GetOrCreateValue(logger).TryAdd((name, warning), true))
-            warning(logger, name, detail);
-    }
-
-    private static RunningRequest? Running(RunningRequest? request)
-    {
-        while (request is { _hasEnded: true })
-            request = request._around;
-        return request;
     }
 }

@@ -4,35 +4,37 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using RedisLocking.EntityFrameworkCore.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
-namespace RedisLocking.EntityFrameworkCore.Contexts;
+namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Puts the interceptor and the transaction manager into the services of a context.</summary>
-internal sealed class FencingOptionsExtension(TimeSpan? idleLimit, bool guardsOwnTransactions) : IDbContextOptionsExtension
+/// <summary>Puts the interceptors and the transaction manager into the services of a context.</summary>
+internal sealed class FencingOptionsExtension(DbContextFencingOptions settings) : IDbContextOptionsExtension
 {
-    public TimeSpan? IdleLimit => idleLimit;
-
-    public bool GuardsOwnTransactions => guardsOwnTransactions;
+    public DbContextFencingOptions Settings => settings;
 
     public DbContextOptionsExtensionInfo Info => new ExtensionInfo(this);
 
     /// <summary>What an earlier call has set stays, unless this one sets it too.</summary>
     public static void AddTo(DbContextOptionsBuilder options, TimeSpan? idleLimit, bool guardsOwnTransactions)
     {
-        var earlier = options.Options.FindExtension<FencingOptionsExtension>();
-        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(
-            new FencingOptionsExtension(idleLimit ?? earlier?.IdleLimit, guardsOwnTransactions || earlier is { GuardsOwnTransactions: true }));
+        var earlier = options.Options.FindExtension<FencingOptionsExtension>()?.Settings;
+        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new FencingOptionsExtension(new DbContextFencingOptions
+        {
+            IdleLimit = idleLimit ?? earlier?.IdleLimit,
+            GuardOwnTransactions = guardsOwnTransactions || earlier is { GuardOwnTransactions: true },
+        }));
     }
 
     public void ApplyServices(IServiceCollection services)
     {
+        // Contexts with different settings can share these services.
+        services.AddScoped(static scope => scope.GetRequiredService<IDbContextOptions>().FindExtension<FencingOptionsExtension>()!.Settings);
         services.AddSingleton<IInterceptor, FencingInterceptor>();
-        services.AddSingleton<IInterceptor, TrackingInterceptor>();
         services.AddSingleton<IInterceptor, QueryTags>();
-        if (guardsOwnTransactions)
+        if (settings.GuardOwnTransactions)
             services.AddSingleton<IInterceptor, OwnTransactionInterceptor>();
         if (services.LastOrDefault(service => service.ServiceType == typeof(IDbContextTransactionManager) && IsForeign(service)) is { } other)
             services.AddSingleton(new ReplacedManager($"{other.ImplementationType ?? other.ImplementationFactory?.Method.DeclaringType}"));
@@ -58,12 +60,12 @@ internal sealed class FencingOptionsExtension(TimeSpan? idleLimit, bool guardsOw
 
         public override string LogFragment => "Fencing ";
 
-        public override int GetServiceProviderHashCode() => extension.GuardsOwnTransactions ? 1 : 0;
+        public override int GetServiceProviderHashCode() => extension.Settings.GuardOwnTransactions ? 1 : 0;
 
         public override bool ShouldUseSameServiceProvider(DbContextOptionsExtensionInfo other) =>
             other is ExtensionInfo && other.GetServiceProviderHashCode() == GetServiceProviderHashCode();
 
         public override void PopulateDebugInfo(IDictionary<string, string> debugInfo) =>
-            debugInfo["RedisLocking:Fencing"] = extension.GuardsOwnTransactions ? "own transactions" : "requests";
+            debugInfo["RedisLocking:Fencing"] = extension.Settings.GuardOwnTransactions ? "own transactions" : "requests";
     }
 }

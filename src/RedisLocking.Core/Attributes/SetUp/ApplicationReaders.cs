@@ -6,7 +6,7 @@ namespace RedisLocking.Core.Attributes.SetUp;
 /// Finds code of the application that reads the attributes. Such code was possible before it could be declared, so it is also recognized
 /// without a declaration. A correct set-up without such code never comes here.
 /// </summary>
-internal static class OwnReaders
+internal static class ApplicationReaders
 {
     public static bool AreDeclared(AttributePlaces place) =>
         Assemblies()

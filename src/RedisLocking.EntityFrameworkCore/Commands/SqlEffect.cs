@@ -1,4 +1,4 @@
-namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+namespace RedisLocking.EntityFrameworkCore.Commands;
 
 /// <summary>What a command may do, and so what the fence does before it.</summary>
 internal enum SqlEffect

@@ -4,9 +4,11 @@ using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
 /// <summary>Tells the <see cref="ContextFence"/> of a context what EF does. A synchronous call blocks, because the fence is asynchronous.</summary>
 internal sealed class OwnTransactionInterceptor : IDbCommandInterceptor, IDbTransactionInterceptor, IDbConnectionInterceptor
@@ -131,7 +133,7 @@ internal sealed class OwnTransactionInterceptor : IDbCommandInterceptor, IDbTran
         return result;
     }
 
-    private static ContextFence? FenceOf(DbContext? context) => context is null ? null : FencingTransactionManager.Of(context)?.Fence;
+    private static ContextFence? FenceOf(DbContext? context) => context is null ? null : ContextState.Of(context).Fence;
 
     private static ContextFence? ToClaimBeforeScope(DbContext? context) =>
         RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && FenceOf(context) is { } fence && fence.CanClaimBefore(scope)
@@ -153,12 +155,17 @@ internal sealed class OwnTransactionInterceptor : IDbCommandInterceptor, IDbTran
 
     private static async Task BeforeAsync(DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
     {
-        if (eventData.Context is not { } context || FencingTransactionManager.Of(context) is not { Fence: { } fence } manager)
+        if (eventData.Context is not { } context || ContextState.Of(context) is not { Fence: { } fence } state)
             return;
 
+        var (facts, locks) = await fence.DescribeAsync(command, new(eventData.CommandSource, state.HasRawSql), state.IsHandedOut).ConfigureAwait(false);
+        var writer = facts.HasLocks && fence.NeedsTheWriter ? ScopeContexts.FindWriterBeside(context) : null;
+        var steps = CommandRules.Decide(facts with { HasWriterBeside = writer is not null });
+        if (steps.HasFlag(FenceSteps.LeaveToWriter))
+            writer!.NoteUse();
         try
         {
-            await fence.BeforeCommandAsync(command, eventData.CommandSource, manager.HasRawSql, manager.IsHandedOut, cancellationToken).ConfigureAwait(false);
+            await fence.BeforeCommandAsync(command, steps, locks, cancellationToken).ConfigureAwait(false);
         }
         catch (LockLostException refusal) when (eventData.CommandSource == CommandSource.SaveChanges)
         {

@@ -1,7 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>How the application has registered a context with <c>GuardOwnTransactions</c>. Create it when the registrations are complete.</summary>
 internal sealed class GuardedContextType

@@ -1,30 +1,30 @@
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
-using RedisLocking.EntityFrameworkCore.Guards;
 
-namespace RedisLocking.EntityFrameworkCore.Contexts;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>A transaction that a fenced handler has begun. Its commit lasts only if the fenced transaction commits.</summary>
 /// <param name="inner">The fenced transaction.</param>
 /// <param name="watch">Its watch.</param>
-/// <param name="open">The savepoints that have not ended, the innermost last.</param>
-internal sealed class SavepointTransaction(IDbContextTransaction inner, TransactionWatch watch, List<SavepointTransaction> open) : WrappedTransaction(inner)
+internal sealed class SavepointTransaction(IDbContextTransaction inner, TransactionWatch watch) : WrappedTransaction(inner)
 {
-    private readonly string _name = FormattableString.Invariant($"fenced_{open.Count}");
+    private readonly string _name = FormattableString.Invariant($"fenced_{watch.Savepoints.Count}");
 
     protected override TransactionWatch Watch => watch;
+
+    private List<SavepointTransaction> Open => watch.Savepoints;
 
     public void Begin()
     {
         CreateSavepoint(_name);
-        open.Add(this);
+        Open.Add(this);
     }
 
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         await CreateSavepointAsync(_name, cancellationToken).ConfigureAwait(false);
-        open.Add(this);
+        Open.Add(this);
     }
 
     public override void Commit()
@@ -89,7 +89,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
 
     private bool BeforeRollback()
     {
-        if (!open.Contains(this))
+        if (!Open.Contains(this))
             return false;
 
         Leave();
@@ -98,11 +98,11 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
     }
 
     // The end of a savepoint also ends those inside it.
-    private void Leave() => open.RemoveRange(open.IndexOf(this), open.Count - open.IndexOf(this));
+    private void Leave() => Open.RemoveRange(Open.IndexOf(this), Open.Count - Open.IndexOf(this));
 
     private void ThrowIfEnded()
     {
-        if (!open.Contains(this))
+        if (!Open.Contains(this))
             throw new InvalidOperationException("This transaction has ended.");
     }
 }

@@ -2,11 +2,12 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
+using RedisLocking.EntityFrameworkCore.Interceptors;
 using RedisLocking.EntityFrameworkCore.Tables;
 
-namespace RedisLocking.EntityFrameworkCore.Configuration;
+namespace RedisLocking.EntityFrameworkCore.SetUp;
 
 /// <summary>Shows that <c>AddFencing</c> was called for a type of context.</summary>
 internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Options)
@@ -25,7 +26,7 @@ internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Opt
         {
             var context = ContextIn(scope.ServiceProvider);
             _ = LockingTables.Of(context);
-            _ = ContextSetUp.ManagerOf(context, needsFence: Options.GuardOwnTransactions);
+            _ = ContextSetUp.Require(context, needsFence: Options.GuardOwnTransactions);
             if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced
                 && services.GetService<ILoggerFactory>() is { } loggers)
             {

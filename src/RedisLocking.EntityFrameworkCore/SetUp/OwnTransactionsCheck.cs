@@ -1,8 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Hosting;
-using RedisLocking.EntityFrameworkCore.Configuration;
 
-namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+namespace RedisLocking.EntityFrameworkCore.SetUp;
 
 /// <summary>Stops the start if the context would not be fenced, because no attribute shows that the application relies on it.</summary>
 internal sealed class OwnTransactionsCheck<TContext>(FencingRegistration<TContext> registration, IServiceProvider services) : IHostedService

@@ -1,18 +1,16 @@
-using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
-using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
-namespace RedisLocking.EntityFrameworkCore.Contexts;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>The other contexts that have joined a fenced transaction with <c>UseTransaction</c>. They too may track entities from before a lock.</summary>
 internal sealed class JoinedContexts(TransactionWatch watch)
 {
-    private readonly HashSet<DbContext> _contexts = [];
+    private readonly HashSet<TrackingHistory> _contexts = [];
 
-    public Task JoinAsync(DbContext joined, CancellationToken cancellationToken)
+    public Task JoinAsync(TrackingHistory joined, CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
         return _contexts.Add(joined) ? RefreshAsync(joined, isFirstGuard: true, cancellationToken) : Task.CompletedTask;
@@ -27,20 +25,20 @@ internal sealed class JoinedContexts(TransactionWatch watch)
     }
 
     // A reload would discard unsaved changes, and only the application may save them. So such a context must be current already.
-    private static async Task<List<string>> FindStaleAsync(DbContext joined, List<EntityEntry> unsaved, CancellationToken cancellationToken)
+    private static async Task<List<string>> FindStaleAsync(TrackingHistory joined, List<EntityEntry> unsaved, CancellationToken cancellationToken)
     {
-        var overwriting = new StaleChanges(joined, unsaved, new SavedMembers(), attached: []);
+        var overwriting = new StaleChanges(joined, unsaved, new SavedMembers());
         var stale = await overwriting.FindAsync(cancellationToken).ConfigureAwait(false);
         stale.AddRange(await TrackedEntities.FindOutdatedAsync(joined, cancellationToken).ConfigureAwait(false));
         return [.. stale.Select(entry => entry.Metadata.ShortName()).Distinct(StringComparer.Ordinal)];
     }
 
-    private async Task RefreshAsync(DbContext joined, bool isFirstGuard, CancellationToken cancellationToken)
+    private async Task RefreshAsync(TrackingHistory joined, bool isFirstGuard, CancellationToken cancellationToken)
     {
         try
         {
-            TrackingHistory.Of(joined).NoteGuard(onRefusal: refusal => TransactionWatch.Find(watch.Context)?.Fail(refusal));
-            var unsaved = TrackedEntities.Unsaved(joined);
+            joined.NoteGuard(onRefusal: watch.Fail);
+            var unsaved = TrackedEntities.Unsaved(joined.Context);
             if (unsaved.Count == 0)
             {
                 await TrackedEntities.RefreshAsync(joined, new SavedMembers(), isFirstGuard, cancellationToken).ConfigureAwait(false);
@@ -48,7 +46,7 @@ internal sealed class JoinedContexts(TransactionWatch watch)
             else if (await FindStaleAsync(joined, unsaved, cancellationToken).ConfigureAwait(false) is [_, ..] stale)
             {
                 throw new InvalidOperationException(
-                    $"The {joined.GetType().Name} that has joined the fenced transaction tracks entities whose rows have changed: {string.Join(", ", stale)}. "
+                    $"The {joined.Context.GetType().Name} that has joined the fenced transaction tracks entities whose rows have changed: {string.Join(", ", stale)}. "
                     + "It cannot reload them, because it has unsaved changes. Join before you change anything, and save before a nested locked request.");
             }
         }
@@ -59,11 +57,11 @@ internal sealed class JoinedContexts(TransactionWatch watch)
         }
     }
 
-    private bool HasLeft(DbContext joined)
+    private bool HasLeft(TrackingHistory joined)
     {
         try
         {
-            return joined.GetService<IRelationalConnection>().CurrentTransaction?.GetDbTransaction() != watch.Local;
+            return !joined.IsCurrent || joined.Context.GetService<IRelationalConnection>().CurrentTransaction?.GetDbTransaction() != watch.Local;
         }
         catch (ObjectDisposedException)
         {

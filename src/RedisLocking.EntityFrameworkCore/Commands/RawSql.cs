@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
+namespace RedisLocking.EntityFrameworkCore.Commands;
 
 /// <summary>Classifies SQL that the application has written by the first words of its statements. What it does not know counts as a write.</summary>
 internal static partial class RawSql

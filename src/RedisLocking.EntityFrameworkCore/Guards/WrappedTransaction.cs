@@ -1,10 +1,8 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
-using RedisLocking.EntityFrameworkCore.Guards;
-using RedisLocking.EntityFrameworkCore.Tracking;
 
-namespace RedisLocking.EntityFrameworkCore.Contexts;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>A transaction as the application sees it. A subclass says what its end means.</summary>
 internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbContextTransaction, IInfrastructure<DbTransaction>
@@ -65,7 +63,7 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
             return;
 
         watch.Passed.NoteSavepoint(name);
-        watch.Saves.NoteSavepoint(name, TrackedEntities.Unsaved(watch.Context));
+        watch.Saves.NoteSavepoint(name);
     }
 
     private Task AfterRollbackAsync(string savepoint, CancellationToken cancellationToken)
@@ -73,7 +71,7 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
         if (Watch is not { } watch)
             return Task.CompletedTask;
 
-        watch.AbandonChanges();
+        watch.Saves.AbandonChanges();
         if (watch.Saves.RollBackTo(savepoint) is not { } lost)
             return ContextGuard.RepeatAsync(watch, savepoint, cancellationToken);
 

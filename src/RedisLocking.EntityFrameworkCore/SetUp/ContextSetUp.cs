@@ -2,17 +2,18 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Configuration;
+using RedisLocking.EntityFrameworkCore.Contexts;
 
-namespace RedisLocking.EntityFrameworkCore.Contexts;
+namespace RedisLocking.EntityFrameworkCore.SetUp;
 
 /// <summary>Refuses a context that the options of fencing have not reached.</summary>
 internal static class ContextSetUp
 {
     /// <exception cref="FencingSetUpException">The context has another manager.</exception>
-    public static FencingTransactionManager ManagerOf(DbContext context, bool needsFence = false) => context.GetService<IDbContextTransactionManager>() switch
+    public static ContextState Require(DbContext context, bool needsFence = false) => context.GetService<IDbContextTransactionManager>() switch
     {
-        IRelationalConnection or FencingTransactionManager { Fence: null } when needsFence => throw IgnoresOptions(context, alternative: ""),
-        FencingTransactionManager manager => manager,
+        IRelationalConnection or FencingTransactionManager when needsFence && ContextState.Of(context).Fence is null => throw IgnoresOptions(context, alternative: ""),
+        FencingTransactionManager => ContextState.Of(context),
         IRelationalConnection => throw IgnoresOptions(context, ", or call UseFencing() where you build its options"),
         var other => throw new FencingSetUpException(
             $"Fencing needs its own transaction manager in {context.GetType().Name}, but ReplaceService or another library has put in {other.GetType().Name}. "

@@ -1,16 +1,28 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Rejections;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Requests;
 
-/// <summary>Takes locks for a request, or gives the answer that refuses it. It counts and logs the result.</summary>
-internal sealed class RequestAcquirer(LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger)
+/// <summary>Takes and releases locks for a request, or gives the answer that refuses it. It counts and logs the results.</summary>
+internal sealed class RequestLocker(
+    LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger, TimeProvider? time = null, IServiceProviderIsService? services = null)
 {
     private static readonly Refusal HungUp =
         new(static (context, _) => Task.FromResult(context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest));
+
+    // Asking the request's services would create a scope for an endpoint that needs none.
+    private readonly bool _keepsLocks = services?.IsService(typeof(ApplicationTransactions)) ?? true;
+
+    public TimeProvider Time { get; } = time ?? TimeProvider.System;
+
+    public ILogger Logger => logger;
+
+    public ApplicationTransactions? TransactionsOf(HttpContext context) => _keepsLocks ? ApplicationTransactions.Of(context.RequestServices) : null;
 
     public async ValueTask<RequestAttempt> AcquireAsync(HttpContext context, EndpointLock endpointLock, IReadOnlyList<LockName> names, TimeSpan wait)
     {
@@ -42,11 +54,41 @@ internal sealed class RequestAcquirer(LockRejections rejections, RequestMetrics 
         }
     }
 
+    /// <summary>Releases the lease, or at least sends the release. If that fails, the result of the endpoint does not change.</summary>
+    public async Task ReleaseAsync(ILockLease lease, RequestTags tags, long grantedAt)
+    {
+        if (lease is IBackgroundReleasable { ReleasesInBackground: true })
+        {
+            await lease.DisposeAsync().ConfigureAwait(false);
+            _ = ReleaseAndLogAsync(lease, tags); // Gets the answer to the release that was sent.
+        }
+        else
+        {
+            await ReleaseAndLogAsync(lease, tags).ConfigureAwait(false);
+        }
+
+        metrics.Released(tags, grantedAt);
+    }
+
     public Refusal Invalid(EndpointLock endpointLock, UnusableRequest unusable)
     {
         metrics.Count(endpointLock.Tags, RequestResults.Invalid);
         logger.RefusedInvalid(endpointLock.Tags.Route, unusable.StatusCode, unusable.Why);
         return new Refusal((context, _) => rejections.InvalidAsync(context, unusable));
+    }
+
+    // The provider's operation deadline limits the time.
+    private async Task ReleaseAndLogAsync(ILockLease lease, RequestTags tags)
+    {
+        try
+        {
+            if (!await lease.ReleaseAsync().ConfigureAwait(false))
+                logger.Lost(tags.Route);
+        }
+        catch (Exception failure)
+        {
+            logger.ReleaseFailed(tags.Route, failure);
+        }
     }
 
     private Refusal Unavailable(LockPolicy policy) => new((context, _) => rejections.UnavailableAsync(context, policy.RetryAfter));

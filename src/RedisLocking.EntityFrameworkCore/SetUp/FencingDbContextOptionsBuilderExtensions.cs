@@ -1,5 +1,5 @@
 using RedisLocking;
-using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.Interceptors;
 
 namespace Microsoft.EntityFrameworkCore;
 

@@ -1,9 +1,7 @@
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Infrastructure;
-using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
-namespace RedisLocking.EntityFrameworkCore.Contexts;
+namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>Guards the transaction of a context, and makes what the context tracks as current as what it reads from then on.</summary>
 internal static class ContextGuard
@@ -13,13 +11,12 @@ internal static class ContextGuard
         watch.ThrowIfFailed();
         try
         {
-            var (context, isFirst) = (watch.Context, watch.Passed.IsEmpty);
+            var isFirst = watch.Passed.IsEmpty;
             await PassAsync(watch, lease, cancellationToken).ConfigureAwait(false);
-            TrackingHistory.Of(context).NoteGuard(onRefusal: refusal => TransactionWatch.Find(context)?.Fail(refusal));
+            watch.History.NoteGuard(onRefusal: watch.Fail);
             await SaveEarlierChangesAsync(watch, $"the guard of lock '{lease.Name}'", cancellationToken).ConfigureAwait(false);
             watch.Passed.Add(lease);
-            await TrackedEntities.RefreshAsync(context, watch.Saves.Saved, isFirst, cancellationToken).ConfigureAwait(false);
-            watch.Attached.Clear();
+            await TrackedEntities.RefreshAsync(watch.History, watch.Saves.Saved, isFirst, cancellationToken).ConfigureAwait(false);
             await watch.Joined.RefreshAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
@@ -37,9 +34,9 @@ internal static class ContextGuard
         if (TrackedEntities.Unsaved(watch.Context) is not [_, ..] unsaved)
             return;
 
-        var refused = watch.Passed.IsEmpty ? unsaved : unsaved.FindAll(entry => watch.Abandoned.Contains(entry.Entity));
+        var refused = watch.Passed.IsEmpty ? unsaved : unsaved.FindAll(entry => watch.Saves.Abandoned.Contains(entry.Entity));
         if (refused.Count == 0)
-            refused = await new StaleChanges(watch.Context, unsaved, watch.Saves.Saved, watch.Attached).FindAsync(cancellationToken).ConfigureAwait(false);
+            refused = await new StaleChanges(watch.History, unsaved, watch.Saves.Saved).FindAsync(cancellationToken).ConfigureAwait(false);
         if (refused.Count > 0)
         {
             throw new InvalidOperationException(
@@ -72,11 +69,9 @@ internal static class ContextGuard
     private static async Task PassAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
         var fence = watch.Tables.Fence;
-        var outer = FencingTransactionManager.Of(watch.Context)?.Outer;
-        var option = watch.IdleLimit ?? watch.Context.GetService<IDbContextOptions>().FindExtension<FencingOptionsExtension>()?.IdleLimit;
 
         // A limit that cannot be taken off again would end the next user of the pooled connection.
-        var idleLimit = outer is null && watch.Tables.Provider.HasSessionIdleLimit ? null : DbContextFencingOptions.LimitFor(lease, option);
+        var idleLimit = watch.RemoveAtEnd is null && watch.Tables.Provider.HasSessionIdleLimit ? null : DbContextFencingOptions.LimitFor(lease, watch.IdleLimit);
         if (watch.Local is null)
         {
             await PassInScopeAsync(watch, lease, idleLimit, cancellationToken).ConfigureAwait(false);
@@ -85,7 +80,7 @@ internal static class ContextGuard
         {
             var set = await fence.GuardAsync(watch.Local, lease, limit, cancellationToken).ConfigureAwait(false);
             if (watch.Tables.Provider.HasSessionIdleLimit)
-                outer!.RemoveAtEnd(set);
+                watch.RemoveAtEnd!(set);
         }
         else
         {

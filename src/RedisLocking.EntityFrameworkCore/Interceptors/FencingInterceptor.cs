@@ -2,45 +2,63 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Commands;
+using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
-namespace RedisLocking.EntityFrameworkCore.Contexts;
+namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Refuses the commands that would run beside a guarded transaction.</summary>
+/// <summary>Tells a context's state of its commands, and refuses those that would run beside a guarded transaction.</summary>
 internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransactionInterceptor, ISaveChangesInterceptor
 {
     // EF calls this for every kind of command, and before it opens a closed connection.
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
     {
-        var hasRawSql = QueryTags.Remove(result, QueryTags.RawSql);
+        var (hasRawSql, ignoresFilters) = (QueryTags.Remove(result, QueryTags.RawSql), QueryTags.Remove(result, QueryTags.IgnoresFilters));
         if (eventData.Context is not { } context)
             return result;
 
         // A migration may be the one that creates the fence table.
-        if (eventData.CommandSource != CommandSource.Migrations && FencingTransactionManager.Of(context) is { } manager)
+        var (state, source) = (ContextState.Of(context), eventData.CommandSource);
+        state.HasRawSql = hasRawSql;
+        if (source != CommandSource.Migrations)
+            state.NoteUse();
+
+        var joined = FencedHandlers.JoinedBy(context, result.Transaction);
+        var watch = state.Watch ?? joined;
+        var steps = CommandRules.Decide(new CommandFacts(source, hasRawSql)
         {
-            manager.HasRawSql = hasRawSql;
-            manager.NoteUse();
+            IsGuarded = watch is not null,
+            IsBesideHandler = joined is null && FencedHandlers.Beside(context) is not null,
+        });
+        if (steps.HasFlag(FenceSteps.CheckGuard))
+        {
+            watch!.ThrowIfFailed();
+            joined?.ThrowIfFailed();
         }
 
-        var watch = TransactionWatch.Find(context) ?? FencedFlow.SharedBy(context, result.Transaction);
-        watch?.ThrowIfFailed();
-
-        // FromSql counts as a write, because it can be UPDATE … RETURNING.
-        var isQuery = eventData.CommandSource is CommandSource.LinqQuery or CommandSource.ValueGenerator;
-        if (!isQuery)
-            FencedFlow.ThrowIfBeside(context, result.Transaction);
-        else if (hasRawSql && watch is null && FencedFlow.Covers(context))
+        if (steps.HasFlag(FenceSteps.RefuseBeside))
+            FencedHandlers.ThrowIfBeside(context, result.Transaction);
+        if (steps.HasFlag(FenceSteps.WarnOfSqlBeside))
             RunningRequest.Innermost?.WarnOnce(FencingLog.RawSqlBeside, context.GetType().Name);
+        if (steps.HasFlag(FenceSteps.CheckWrite))
+            watch!.Writes.BeforeCommand(source, result.CommandText);
 
-        if (!isQuery || hasRawSql)
-            watch?.Writes.BeforeCommand(eventData.CommandSource, result.CommandText);
+        // The history starts at the first command, because entities are loaded before any guard.
+        if (source is not (CommandSource.Migrations or CommandSource.Scaffolding))
+            state.History.NoteCommand(eventData.CommandId, source, result.CommandText, ignoresFilters);
         return result;
     }
 
-    public void SaveChangesCanceled(DbContextEventData eventData) => TransactionWatch.Find(eventData.Context)?.Writes.NoteSaveStopped();
+    public InterceptionResult DataReaderDisposing(DbCommand command, DataReaderDisposingEventData eventData, InterceptionResult result)
+    {
+        ContextState.Find(eventData.Context)?.NoteRead(eventData.CommandId);
+        return result;
+    }
+
+    public void SaveChangesCanceled(DbContextEventData eventData) => WatchOf(eventData)?.Writes.NoteSaveStopped();
 
     public Task SaveChangesCanceledAsync(DbContextEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -49,7 +67,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     }
 
     public void RolledBackToSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
-        TransactionWatch.Find(eventData.Context)?.Writes.NoteSaveWhole();
+        WatchOf(eventData)?.Writes.NoteSaveWhole();
 
     public Task RolledBackToSavepointAsync(DbTransaction transaction, TransactionEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -58,7 +76,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     }
 
     public void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>
-        (TransactionWatch.Find(eventData.Context) ?? FencedFlow.SharedBy(eventData.Context, command.Transaction))?.NoteError();
+        (WatchOf(eventData) ?? FencedHandlers.JoinedBy(eventData.Context, command.Transaction))?.NoteError();
 
     public Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -69,8 +87,8 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     // The refusal of its command would arrive as a DbUpdateException, which handlers take for a duplicate.
     public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
-        if (eventData.Context is { } context && FencedFlow.IsInside && TransactionWatch.Find(context) is not { HasHandler: true } && context.ChangeTracker.HasChanges())
-            FencedFlow.ThrowIfBeside(context, context.Database.CurrentTransaction?.GetDbTransaction());
+        if (eventData.Context is { } context && FencedHandlers.Any && WatchOf(eventData) is not { HasHandler: true } && context.ChangeTracker.HasChanges())
+            FencedHandlers.ThrowIfBeside(context, context.Database.CurrentTransaction?.GetDbTransaction());
         return result;
     }
 
@@ -80,11 +98,13 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
     // On SQLite, the begin itself would wait for the fenced transaction.
     public InterceptionResult<DbTransaction> TransactionStarting(DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result)
     {
-        FencedFlow.ThrowIfBeside(eventData.Context, transaction: null);
+        FencedHandlers.ThrowIfBeside(eventData.Context, transaction: null);
         return result;
     }
 
     public ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result, CancellationToken cancellationToken = default) =>
         new(TransactionStarting(connection, eventData, result));
+
+    private static TransactionWatch? WatchOf(DbContextEventData eventData) => ContextState.Find(eventData.Context)?.Watch;
 }

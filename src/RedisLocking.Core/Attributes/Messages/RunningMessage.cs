@@ -1,0 +1,171 @@
+using System.Diagnostics.CodeAnalysis;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Locks;
+
+namespace RedisLocking.Core.Attributes.Messages;
+
+/// <summary>A message on its way through its locks and its transaction. It takes its locks first, and applies the policy if they are lost.</summary>
+[RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+internal sealed class RunningMessage : RunningRequest
+{
+    private readonly MessageTypeLocks _locks;
+    private readonly object? _message;
+    private readonly CancellationToken _caller;
+    private CancellationTokenSource? _stop;
+    private RunningRequest? _sender;
+    private bool _hasSucceeded;
+
+    /// <param name="locks">The locks of its type.</param>
+    /// <param name="message">The message that names them. Null for a wrapper around a message without a lock.</param>
+    /// <param name="scope">The services of the handler. Null if they are unknown, which a fenced message does not allow.</param>
+    /// <param name="caller">Cancels the wait and the handler.</param>
+    public RunningMessage(MessageTypeLocks locks, object? message, IServiceProvider? scope, CancellationToken caller)
+        : base(locks.Settings.Type.FullName!, locks.Logger)
+    {
+        (_locks, _message, _caller, Token) = (locks, message, caller, caller);
+        (MessageType, Policy, IsFenced) = (locks.Settings.Type, locks.Settings.Policy, locks.IsFenced);
+        (Scope, Transactions) = (scope, ApplicationTransactions.Of(scope));
+    }
+
+    /// <summary>Whether the request has taken its locks for the message inside of it.</summary>
+    public bool IsWrapper => _locks.Settings.IsForInner;
+
+    /// <summary>The token for the handler. It is cancelled with the sender's token, and when the lease is lost.</summary>
+    public CancellationToken Token { get; private set; }
+
+    private bool IsLost => Lease?.LostWithReplacements().IsCancellationRequested is true;
+
+    private bool IsStoppedByLoss => IsLost && !_caller.IsCancellationRequested;
+
+    // A loss after the commit must not report a fenced request as failed.
+    private bool AbortsOnLoss => Policy!.WhenLost == WhenLost.Abort && !IsFenced;
+
+    /// <param name="work">The rest of the pipeline.</param>
+    /// <param name="onConflict">Gives the result of a conflict. If it is null, the conflict is thrown.</param>
+    public Task<TResult> HandleAsync<TResult>(Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict) =>
+        RunAsync(async () =>
+        {
+            if (_message is not null && (_sender = await TakeTurnAsync(Scope, _caller).ConfigureAwait(false)) is not null)
+                Join(_sender.Transaction!);
+            if (await AcquireAsync(Transaction).ConfigureAwait(false) is { } conflict)
+                return onConflict is null ? throw conflict : onConflict(conflict);
+
+            try
+            {
+                var result = await (_locks.Settings.Fenced is { } fenced ? RunFencedAsync(fenced, work) : work(Token)).ConfigureAwait(false);
+                _hasSucceeded = true;
+                return result;
+            }
+            catch (OperationCanceledException stopped) when (IsStoppedByLoss)
+            {
+                throw Loss(stopped);
+            }
+        });
+
+    /// <summary>For a stream. It has the turn only while it acquires, because its reader may send other requests between two items.</summary>
+    public IAsyncEnumerable<TItem> HandleAsync<TItem>(Func<IAsyncEnumerable<TItem>> work) => StreamAsync(ItemsAsync(work), _caller);
+
+    protected override async ValueTask ReleaseAsync(ILockLease? lease)
+    {
+        try
+        {
+            var isLost = lease is not null && _hasSucceeded && AbortsOnLoss && (IsLost || !await WasKeptAsync(lease).ConfigureAwait(false));
+            await base.ReleaseAsync(lease).ConfigureAwait(false);
+            if (isLost)
+                throw Loss(stopped: null);
+        }
+        finally
+        {
+            _stop?.Dispose();
+            _sender?.EndTurn();
+        }
+    }
+
+    private static async ValueTask<bool> WasKeptAsync(ILockLease lease)
+    {
+        try
+        {
+            return await lease.ReleaseAsync().ConfigureAwait(false);
+        }
+        catch (LockUnavailableException)
+        {
+            return true; // The handler ended within its lease. The provider frees the lock as soon as the store answers.
+        }
+    }
+
+    private async ValueTask<LockConflictException?> AcquireAsync(OpenTransaction? around)
+    {
+        if (_message is null || _locks.Settings.NamesOf(_message) is not { All.Count: > 0 } names)
+            return null;
+
+        var attempt = await _locks.Acquirer.TryAcquireAsync(names, around, around?.Kept ?? Transactions?.Kept, _caller).ConfigureAwait(false);
+        if (attempt.Lease is { } lease)
+        {
+            Hold(names, lease);
+            _stop = CancellationTokenSource.CreateLinkedTokenSource(lease.LostWithReplacements(), _caller);
+            Token = _stop.Token;
+        }
+
+        return attempt.Refused is { } name ? attempt.Deadlock ?? new LockConflictException(name, Policy!.Wait, Policy.RetryAfter) : null;
+    }
+
+    // A fenced message that proceeds without a value has no lease, and still commits all or nothing.
+    private Task<TResult> RunFencedAsync<TResult>(IFencedWork fenced, Func<CancellationToken, Task<TResult>> work)
+    {
+        if (Transaction?.Find(fenced) is { } open)
+            return open.JoinAsync(() => work(Token));
+
+        _locks.CheckSetUpOnce(Scope!);
+        var run = new FencedRun(fenced, Scope!, Transaction);
+        return run.RunAsync(Lease, other: null, WorkAndCommitAsync, Token);
+
+        async Task<TResult> WorkAndCommitAsync()
+        {
+            var result = await work(Token).ConfigureAwait(false);
+            var isStopped = Token.IsCancellationRequested && !HttpCaller.HasHungUpOn(Scope!);
+            await run.CommitAsync(answer: null, isStopped ? Token : CancellationToken.None).ConfigureAwait(false);
+            foreach (var request in OfFlow())
+                request.CommittedMessage ??= _message!.GetType();
+            return result;
+        }
+    }
+
+    private async IAsyncEnumerable<TItem> ItemsAsync<TItem>(Func<IAsyncEnumerable<TItem>> work)
+    {
+        var sender = await TakeTurnAsync(Scope, _caller).ConfigureAwait(false);
+        try
+        {
+            if (await AcquireAsync(sender?.Transaction).ConfigureAwait(false) is { } conflict)
+                throw conflict;
+        }
+        finally
+        {
+            sender?.EndTurn();
+        }
+
+        var items = work().GetAsyncEnumerator(Token);
+        await using (items.ConfigureAwait(false))
+        {
+            while (await MoveNextAsync(items).ConfigureAwait(false))
+                yield return items.Current;
+        }
+
+        _hasSucceeded = true;
+    }
+
+    private async ValueTask<bool> MoveNextAsync<TItem>(IAsyncEnumerator<TItem> items)
+    {
+        try
+        {
+            var moved = await items.MoveNextAsync().ConfigureAwait(false);
+            return AbortsOnLoss && IsLost ? throw Loss(stopped: null) : moved;
+        }
+        catch (OperationCanceledException stopped) when (IsStoppedByLoss)
+        {
+            throw Loss(stopped);
+        }
+    }
+
+    private LockLostException Loss(OperationCanceledException? stopped) => new(
+        Lease!.Name, $"The lease of lock '{Lease.Name}' was lost while its request was handled{(stopped is null ? "" : ", and the handler stopped")}.", stopped);
+}

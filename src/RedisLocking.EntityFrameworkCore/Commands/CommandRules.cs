@@ -1,0 +1,54 @@
+using Microsoft.EntityFrameworkCore.Diagnostics;
+
+namespace RedisLocking.EntityFrameworkCore.Commands;
+
+/// <summary>Decides which fence applies to a command, and what that fence does before it. Nothing here has a side effect.</summary>
+internal static class CommandRules
+{
+    /// <summary>A fenced handler has guarded its locks itself, so <c>GuardOwnTransactions</c> leaves its database alone.</summary>
+    public static FenceSteps Decide(CommandFacts command) =>
+        OfGuard(command) | (command.IsCovered || command.Effect is SqlEffect.Setting ? FenceSteps.None : Warnings(command) | OfClaims(command));
+
+    // FromSql counts as a write, because it can be UPDATE … RETURNING.
+    private static FenceSteps OfGuard(CommandFacts command)
+    {
+        var isQuery = command.Source is CommandSource.LinqQuery or CommandSource.ValueGenerator;
+        return When(command.IsGuarded, FenceSteps.CheckGuard) | command switch
+        {
+            { IsBesideHandler: true } when !isQuery => FenceSteps.RefuseBeside,
+            { IsGuarded: true } => When(!isQuery || command.HasRawSql, FenceSteps.CheckWrite),
+            _ => When(command is { IsBesideHandler: true, HasRawSql: true }, FenceSteps.WarnOfSqlBeside),
+        };
+    }
+
+    private static FenceSteps Warnings(CommandFacts command) =>
+        When(command is { HasLease: true, HasLocks: false, Effect: SqlEffect.Write }, FenceSteps.WarnOfManyHolders)
+        | When(command is { HasLocks: true, Effect: SqlEffect.Unguardable }, FenceSteps.WarnOfUnguardedSql)
+        | When(command is { HasLocks: true, Source: CommandSource.SaveChanges }, FenceSteps.WarnOfOldEntities);
+
+    private static FenceSteps OfClaims(CommandFacts command) => command switch
+    {
+        { HasLocks: true, Transaction: TransactionKind.None } => WithoutTransaction(command),
+        { Transaction: not TransactionKind.None } when command.HasLocks || command.TransactionHasLocks => InTransaction(command),
+        _ => FenceSteps.None,
+    };
+
+    private static FenceSteps WithoutTransaction(CommandFacts command) => command.Effect switch
+    {
+        SqlEffect.Maintenance => FenceSteps.None,
+        SqlEffect.Unguardable => FenceSteps.ClaimAgain,
+        SqlEffect.Read => command.HasWriterBeside ? FenceSteps.LeaveToWriter : FenceSteps.Claim,
+        _ => FenceSteps.Claim | FenceSteps.BeginTransaction
+            | When(command.Source is not (CommandSource.LinqQuery or CommandSource.FromSqlQuery), FenceSteps.LimitIdleTime)
+            | When(command.Effect is SqlEffect.RawWrite, FenceSteps.WatchForCommit),
+    };
+
+    private static FenceSteps InTransaction(CommandFacts command) =>
+        FenceSteps.Depend | FenceSteps.Claim
+        | When(command.Effect is not SqlEffect.Read, FenceSteps.Reopen)
+        | When(command is { Effect: > SqlEffect.Write } or { Transaction: TransactionKind.OfScope }, FenceSteps.Hold)
+        | When(command is { Effect: SqlEffect.Write, Transaction: TransactionKind.HandedOut }, FenceSteps.Hold)
+        | When(command.Effect is SqlEffect.Unguardable, FenceSteps.ForgetHeld);
+
+    private static FenceSteps When(bool applies, FenceSteps steps) => applies ? steps : FenceSteps.None;
+}

@@ -1,0 +1,47 @@
+namespace RedisLocking.EntityFrameworkCore.Commands;
+
+/// <summary>What happens before a command, in this order.</summary>
+[Flags]
+internal enum FenceSteps
+{
+    None = 0,
+
+    /// <summary>Throws if the guarded transaction has failed or ended.</summary>
+    CheckGuard = 1 << 0,
+    RefuseBeside = 1 << 1,
+    WarnOfSqlBeside = 1 << 2,
+
+    /// <summary>Asks the database whether the guarded transaction still exists, if its driver would not know.</summary>
+    CheckWrite = 1 << 3,
+    WarnOfManyHolders = 1 << 4,
+    WarnOfUnguardedSql = 1 << 5,
+    WarnOfOldEntities = 1 << 6,
+
+    /// <summary>Leaves the claims to the transaction of the other context. No other holder can write before its commit raises the rows.</summary>
+    LeaveToWriter = 1 << 7,
+
+    /// <summary>Claims the locks again. A pause between that and the command is not covered.</summary>
+    ClaimAgain = 1 << 8,
+
+    /// <summary>Makes the commit of the transaction depend on the locks.</summary>
+    Depend = 1 << 9,
+
+    /// <summary>Begins the transaction again if the database has ended it unnoticed.</summary>
+    Reopen = 1 << 10,
+    Claim = 1 << 11,
+
+    /// <summary>Gives the command a transaction that holds the rows.</summary>
+    BeginTransaction = 1 << 12,
+
+    /// <summary>No code of the application runs before that transaction commits, so it gets the idle limit.</summary>
+    LimitIdleTime = 1 << 13,
+
+    /// <summary>The command may end that transaction itself, which is reported afterwards.</summary>
+    WatchForCommit = 1 << 14,
+
+    /// <summary>Holds the rows now, because the commit may not pass through EF.</summary>
+    Hold = 1 << 15,
+
+    /// <summary>The command may end the transaction, and so give up the rows.</summary>
+    ForgetHeld = 1 << 16,
+}

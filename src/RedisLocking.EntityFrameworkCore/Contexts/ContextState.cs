@@ -1,0 +1,152 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.EntityFrameworkCore.Guards;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
+using RedisLocking.EntityFrameworkCore.Tracking;
+
+namespace RedisLocking.EntityFrameworkCore.Contexts;
+
+/// <summary>All that fencing knows of one <see cref="DbContext"/>: its transaction, its two fences, its entities and the requests that use it.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The application or the connection disposes the transaction.")]
+internal sealed class ContextState
+{
+    private static readonly ConditionalWeakTable<DbContext, ContextState> States = [];
+
+    private readonly IRelationalConnection _connection;
+    private readonly DbContextFencingOptions? _options;
+    private readonly bool _hasManager;
+
+    // A request is found by its use of the context. Asking the container could create a context before its tenant is chosen.
+    private readonly HashSet<RunningRequest> _users = [];
+    private OuterTransaction? _outer;
+    private TransactionWatch? _watch;
+    private TrackingHistory? _history;
+
+    private ContextState(DbContext context)
+    {
+        _connection = context.GetService<IRelationalConnection>();
+        _options = context.GetInfrastructure().GetService<DbContextFencingOptions>();
+        _hasManager = context.GetService<IDbContextTransactionManager>() is FencingTransactionManager;
+        Fence = _hasManager && _options!.GuardOwnTransactions ? new ContextFence(_connection, _options.IdleLimit) : null;
+    }
+
+    public DbContext Context => _connection.Context;
+
+    /// <summary>The fence of <c>GuardOwnTransactions</c>. Null without that option.</summary>
+    public ContextFence? Fence { get; }
+
+    /// <summary>The fence of <c>[Fenced]</c> and <c>GuardAsync</c>. Null outside of such a transaction.</summary>
+    public TransactionWatch? Watch => _watch?.EndIfOver() is false ? _watch : _watch = null;
+
+    /// <summary>The transaction of the database. Null also for a context without <c>UseFencing</c>.</summary>
+    public OuterTransaction? Outer => _hasManager && _connection.CurrentTransaction is { } current ? Wrap(current) : null;
+
+    /// <summary>The transaction as the application sees it. Inside a fenced handler, that may be a savepoint.</summary>
+    public IDbContextTransaction? Transaction => _watch?.Savepoints is [.., var innermost] ? innermost : Outer;
+
+    /// <summary>The latest transaction, which may have ended. Reading it touches nothing of the context, which another thread may use.</summary>
+    public OuterTransaction? Latest => _outer;
+
+    /// <inheritdoc cref="OuterTransaction.IsHandedOut"/>
+    public bool IsHandedOut => _outer is { IsHandedOut: true } && _outer.Inner == _connection.CurrentTransaction;
+
+    /// <summary>Whether the latest command is a LINQ query that contains raw SQL.</summary>
+    public bool HasRawSql { get; set; }
+
+    public TrackingHistory History => _history is { IsCurrent: true } ? _history : _history = new(Context, seesCommands: _options is not null);
+
+    public static ContextState Of(DbContext context) => States.GetOrAdd(context, static context => new ContextState(context));
+
+    /// <summary>Unlike <see cref="Of"/>, it does not make a new context read its configuration.</summary>
+    public static ContextState? Find(DbContext? context) => context is not null && States.TryGetValue(context, out var state) ? state : null;
+
+    public OuterTransaction Wrap(IDbContextTransaction transaction)
+    {
+        if (_outer?.Inner == transaction)
+            return _outer;
+
+        _ = _outer?.Kept.ReleaseAsync();
+        Fence?.NoteTransaction();
+        return _outer = new OuterTransaction(transaction, _connection, this);
+    }
+
+    /// <summary>Returns the watch of the transaction or scope, and starts one if there is none.</summary>
+    public TransactionWatch StartWatch() => _watch = Watch ?? new TransactionWatch(_connection, History)
+    {
+        IdleLimit = _options?.IdleLimit,
+        RemoveAtEnd = Outer is { } outer ? outer.RemoveAtEnd : null,
+    };
+
+    /// <summary>Call it when the rows of a command are read. The context may be disposed by then.</summary>
+    public void NoteRead(Guid command) => _history?.NoteRead(command);
+
+    /// <summary>Notes that the locked requests of the flow use the context. Each is told once, when it ends.</summary>
+    public void NoteUse()
+    {
+        if (!_hasManager || RunningRequest.Innermost is null)
+            return;
+
+        lock (_users)
+        {
+            foreach (var request in RunningRequest.OfFlow().Where(request => request.Lease is not null && !_users.Contains(request)))
+            {
+                _users.Add(request);
+                request.AtEnd(() => OnRequestEnd(request));
+            }
+        }
+
+        Fence?.NoteUse();
+    }
+
+    /// <summary>Call it when a request starts inside the open transaction. Other requests may run in parallel, unless they use the connection.</summary>
+    public void NoteStart(RunningRequest request)
+    {
+        if (_outer is not { } outer || FencedHandlers.Covers(Context))
+            return;
+
+        Fence?.NoteStart(request);
+        if (outer.Owner is { } owner)
+            request.KeepIn(owner.Kept);
+        if (outer.IsHandedOut)
+            BeforeHandOutAsync().GetAwaiter().GetResult();
+    }
+
+    /// <inheritdoc cref="ContextFence.BeforeHandOutAsync"/>
+    public Task BeforeHandOutAsync()
+    {
+        NoteUse();
+        return Fence?.BeforeHandOutAsync() ?? Task.CompletedTask;
+    }
+
+    /// <summary>Call it when the context is disposed or returns to its pool. The connection then rolls back a transaction that is still open.</summary>
+    public void Reset()
+    {
+        _ = _outer?.Kept.ReleaseAsync();
+        _outer = null;
+        lock (_users)
+            _users.Clear();
+        Fence?.Reset();
+    }
+
+    private void OnRequestEnd(RunningRequest request)
+    {
+        lock (_users)
+        {
+            if (!_users.Remove(request))
+                return;
+
+            Fence?.NoteEnd(request).ForEach(ScopeContexts.NoteEnded);
+            if (Outer is not { IsOpen: true } outer)
+                _ = _outer?.Kept.ReleaseAsync(); // The application may have committed through the driver.
+            else if (Fence is not null && outer.Owner is { } owner)
+                request.KeepIn(owner.Kept);
+            else if (Fence is null && Watch?.Passed.Includes(request.Lease!) != true)
+                request.ReportOpen($"a transaction of {Context.GetType().Name}");
+        }
+    }
+}
