@@ -66,7 +66,8 @@ internal static class TrackedEntities
                 EntityReload.Forget(entry);
 
             entries.RemoveAll(entry => entry.State == EntityState.Detached);
-            await new EntityReload(history, guard).RunAsync(entries, cancellationToken).ConfigureAwait(false);
+            if (entries.Count > 0)
+                await new EntityReload(history, guard).RunAsync(entries, cancellationToken).ConfigureAwait(false);
         }
         finally
         {

@@ -1,0 +1,14 @@
+namespace RedisLocking.Repository.Tests.Layers;
+
+/// <summary>State that follows an async flow needs a rule for tasks that outlive their request. New state belongs to the request, which has that rule.</summary>
+[Tier.Unit]
+public sealed class FlowStateTests
+{
+    private static readonly string[] Projects = ["Abstractions", "Core", "AspNetCore", "MediatR", "EntityFrameworkCore"];
+
+    [Fact]
+    public void Only_three_types_keep_state_in_the_flow() => Projects
+        .SelectMany(project => RepositoryFiles.Find($"src/RedisLocking.{project}/", "*.cs"))
+        .SelectMany(file => RepositoryFiles.Read(file).Split("AsyncLocal<").Skip(1).Select(_ => Path.GetFileName(file)))
+        .ShouldBe(["LockLeaseAccessor.cs", "FlowEntry.cs", "RunningRequest.Flow.cs"], ignoreOrder: true);
+}
