@@ -10,7 +10,8 @@ namespace RedisLocking.AspNetCore.Requests;
 
 /// <summary>Takes and releases locks for a request, or gives the answer that refuses it. It counts and logs the results.</summary>
 internal sealed class RequestLocker(
-    LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger, TimeProvider? time = null, IServiceProviderIsService? services = null)
+    LockRejections rejections, RequestMetrics metrics, ILogger<LockingMiddleware> logger, ILoggerFactory loggers,
+    TimeProvider? time = null, IServiceProviderIsService? services = null)
 {
     private static readonly Refusal HungUp =
         new(static (context, _) => Task.FromResult(context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest));
@@ -20,7 +21,8 @@ internal sealed class RequestLocker(
 
     public TimeProvider Time { get; } = time ?? TimeProvider.System;
 
-    public ILogger Logger => logger;
+    /// <summary>For what happens after the grant. Filters of applications may name its category.</summary>
+    public ILogger Logger { get; } = loggers.CreateLogger("RedisLocking.AspNetCore.Requests.LockedRun");
 
     public ApplicationTransactions? TransactionsOf(HttpContext context) => _keepsLocks ? ApplicationTransactions.Of(context.RequestServices) : null;
 
@@ -83,11 +85,11 @@ internal sealed class RequestLocker(
         try
         {
             if (!await lease.ReleaseAsync().ConfigureAwait(false))
-                logger.Lost(tags.Route);
+                Logger.Lost(tags.Route);
         }
         catch (Exception failure)
         {
-            logger.ReleaseFailed(tags.Route, failure);
+            Logger.ReleaseFailed(tags.Route, failure);
         }
     }
 

@@ -33,13 +33,13 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         if (pending is not null && !await pending.BeginTransactionAsync().ConfigureAwait(false))
             return;
 
-        // It is a request inside the locked one, because the tasks of middleware between the two are not fenced.
-        var request = new RunningRequest(endpoint.Route, logger) { IsFenced = true, Transactions = RunningRequest.Innermost?.Transactions };
+        // The middleware of the lock has entered a request that has one.
+        var request = lease is null ? new RunningRequest(endpoint.Route, logger) { IsFenced = true } : null;
         using var abort = new AbortWatch(context);
         KeptAnswer answer;
         try
         {
-            answer = await request.RunAsync(() => CaptureAsync(context, endpoint, lease, pending, abort)).ConfigureAwait(false);
+            answer = await (request?.RunAsync(RunAndCommitAsync) ?? RunAndCommitAsync()).ConfigureAwait(false);
         }
         catch (LockException failure) when (failure is LockLostException or LockUnavailableException)
         {
@@ -58,6 +58,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         }
 
         await KeptAnswer.SendBodyAsync(context, answer.Body!.Value).ConfigureAwait(false);
+
+        Task<KeptAnswer> RunAndCommitAsync() => CaptureAsync(context, endpoint, lease, pending, abort);
     }
 
     private static async Task<KeptAnswer> CaptureAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingAnswer? pending, AbortWatch abort)

@@ -41,7 +41,7 @@ internal sealed class ContextState
     public ContextFence? Fence { get; }
 
     /// <summary>The fence of <c>[Fenced]</c> and <c>GuardAsync</c>. Null outside of such a transaction.</summary>
-    public TransactionWatch? Watch => _watch?.EndIfOver() is false ? _watch : _watch = null;
+    public TransactionWatch? Watch => _watch is { } watch && !watch.EndIfOver() ? watch : null;
 
     /// <summary>The transaction of the database. Null also for a context without <c>UseFencing</c>.</summary>
     public OuterTransaction? Outer => _hasManager && _connection.CurrentTransaction is { } current ? Wrap(current) : null;

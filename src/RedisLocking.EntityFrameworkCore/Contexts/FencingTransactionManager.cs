@@ -23,6 +23,9 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     private ContextState State => field ??= ContextState.Of(connection.Context);
 
+    // A context that is disposed, or on its way back to its pool, cannot create its state any more.
+    private ContextState? Used => ContextState.Find(connection.Context);
+
     private ITransactionEnlistmentManager Enlistment => (ITransactionEnlistmentManager)connection;
 
     public IDbContextTransaction BeginTransaction() => BeginTransaction(IsolationLevel.Unspecified);
@@ -75,22 +78,22 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public void ResetState()
     {
-        State.Latest?.Dispose();
-        State.Watch?.End();
-        State.Reset();
+        Used?.Latest?.Dispose();
+        Used?.Watch?.End();
+        Used?.Reset();
         connection.ResetState();
     }
 
     public async Task ResetStateAsync(CancellationToken cancellationToken = default)
     {
-        if (State.Latest is { } latest)
+        if (Used?.Latest is { } latest)
             await latest.DisposeAsync().ConfigureAwait(false);
-        State.Watch?.End();
-        State.Reset();
+        Used?.Watch?.End();
+        Used?.Reset();
         await connection.ResetStateAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public void Dispose() => ContextState.Find(connection.Context)?.Reset();
+    public void Dispose() => Used?.Reset();
 
     private OuterTransaction Begun(IDbContextTransaction transaction)
     {

@@ -13,7 +13,7 @@ internal static class ContextGuard
         {
             var isFirst = watch.Passed.IsEmpty;
             await PassAsync(watch, lease, cancellationToken).ConfigureAwait(false);
-            watch.History.NoteGuard(onRefusal: watch.Fail);
+            watch.History.IsGuarded = true;
             await SaveEarlierChangesAsync(watch, $"the guard of lock '{lease.Name}'", cancellationToken).ConfigureAwait(false);
             watch.Passed.Add(lease);
             await TrackedEntities.RefreshAsync(watch.History, watch.Saves.Saved, isFirst, cancellationToken).ConfigureAwait(false);

@@ -37,7 +37,7 @@ internal sealed class JoinedContexts(TransactionWatch watch)
     {
         try
         {
-            joined.NoteGuard(onRefusal: watch.Fail);
+            (joined.IsGuarded, joined.OnRefusal) = (true, watch.Fail);
             var unsaved = TrackedEntities.Unsaved(joined.Context);
             if (unsaved.Count == 0)
             {

@@ -33,6 +33,7 @@ internal sealed class TransactionWatch
         (Connection, Saves, Writes) = (relational.DbConnection, new TransactionSaves(Context), new HandlerWrites(this));
         Local = _local?.GetDbTransaction();
         Scope = _local is null ? Transaction.Current : null;
+        history.OnRefusal = Fail;
         Context.SavingChanges += OnSaving;
         Context.SavedChanges += OnSaved;
         Context.SaveChangesFailed += OnSaveFailed;

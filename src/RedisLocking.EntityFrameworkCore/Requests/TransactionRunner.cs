@@ -21,13 +21,6 @@ internal static class TransactionRunner
     public static async Task<TResult> RunAsync<TResult>(
         DbContext context, TimeSpan? idleLimit, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken)
     {
-        // An application that calls IFencedWork itself has entered no request for it.
-        if (RunningRequest.OfFlow().FirstOrDefault() is not { IsFenced: true, DatabaseState: null } request)
-        {
-            request = new RunningRequest(context.GetType().Name) { IsFenced = true };
-            return await request.RunAsync(() => RunAsync(context, idleLimit, work, cancellationToken)).ConfigureAwait(false);
-        }
-
         var (state, tables) = (ContextSetUp.Require(context), LockingTables.Of(context));
         if (state.Watch is { HasHandler: true })
             throw new InvalidOperationException($"Two fenced handlers use one {context.GetType().Name} at the same time. Give each its own scope, and register the context as scoped.");
@@ -37,13 +30,18 @@ internal static class TransactionRunner
         var watch = state.StartWatch();
         var transaction = new HandlerTransaction(watch, begun, state.Outer);
         (watch.HasHandler, watch.Saves.HasUndoneWrites, watch.IdleLimit) = (true, false, idleLimit ?? watch.IdleLimit);
+
+        // An application can call IFencedWork itself, so this may be the only request of the flow.
+        var request = new RunningRequest(context.GetType().Name) { DatabaseState = watch };
         try
         {
-            request.DatabaseState = watch;
-            await transaction.BeginAsync(cancellationToken).ConfigureAwait(false);
-            var result = await new RunOnce(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
+            var result = await request.RunAsync(async () =>
+            {
+                await transaction.BeginAsync(cancellationToken).ConfigureAwait(false);
+                return await new RunOnce(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
+            }).ConfigureAwait(false);
             if (!transaction.HasCommitted && watch.Writes.Any)
-                request.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
+                RunningRequest.Innermost?.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
             return result;
         }
         catch (Exception failure) when (watch is { HasHandler: true, IsDisconnected: true, Passed.First: { } lease } && Outages.Find(failure) is { } outage)

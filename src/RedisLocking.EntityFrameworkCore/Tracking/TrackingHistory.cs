@@ -18,7 +18,6 @@ internal sealed class TrackingHistory
 
     // The commands of FromSql, and those with IgnoreQueryFilters, whose rows are being read.
     private readonly HashSet<Guid> _rawQueries = [], _unfilteredQueries = [];
-    private Action<Exception>? _onRefusal;
     private bool _canHideChanges;
 
     public TrackingHistory(DbContext context, bool seesCommands)
@@ -43,8 +42,11 @@ internal sealed class TrackingHistory
 
     public LostChanges Lost { get; }
 
-    // What only a nested guard needs is not kept for a context that never meets a lock.
-    private bool IsGuarded => _onRefusal is not null;
+    /// <summary>Whether a guard has run. What only a nested guard needs is not kept for a context that never meets a lock.</summary>
+    public bool IsGuarded { get; set; }
+
+    /// <summary>Fails the guarded transaction when a save is refused.</summary>
+    public Action<Exception>? OnRefusal { get; set; }
 
     public void NoteCommand(Guid id, CommandSource source, string sql, bool ignoresFilters)
     {
@@ -70,9 +72,6 @@ internal sealed class TrackingHistory
 
     /// <summary>Whether the context has inserted the entity after its first guard.</summary>
     public bool WasAdded(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is EntityState.Added;
-
-    /// <param name="onRefusal">Fails the transaction when a save is refused.</param>
-    public void NoteGuard(Action<Exception> onRefusal) => _onRefusal = onRefusal;
 
     public void NoteReloaded(EntityEntry entry, bool keepsChanges)
     {
@@ -135,7 +134,7 @@ internal sealed class TrackingHistory
         if (Lost.Take(entries) is [_, ..] reasons)
         {
             var refusal = new InvalidOperationException($"{Context.GetType().Name} cannot save. {string.Join(' ', reasons)}");
-            _onRefusal?.Invoke(refusal);
+            OnRefusal?.Invoke(refusal);
             throw refusal;
         }
 

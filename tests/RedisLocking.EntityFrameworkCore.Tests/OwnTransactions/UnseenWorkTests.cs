@@ -39,6 +39,20 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     }
 
     [Fact]
+    public async Task A_context_that_has_sent_nothing_returns_to_its_pool()
+    {
+        var services = Build(new ServiceCollection().AddPooledDbContextFactory<ShopDb>(Database.Configure).AddFencing<ShopDb>());
+        var pool = services.GetRequiredService<IDbContextFactory<ShopDb>>();
+        var first = await pool.CreateDbContextAsync();
+        first.Add(new Product { Id = -Id });
+
+        await first.DisposeAsync();
+
+        await using var second = await pool.CreateDbContextAsync();
+        second.ShouldBeSameAs(first);
+    }
+
+    [Fact]
     public async Task A_transaction_of_the_driver_is_refused_when_a_stale_holder_joins_it()
     {
         Start();

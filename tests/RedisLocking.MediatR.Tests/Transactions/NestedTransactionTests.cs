@@ -117,6 +117,22 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_request_that_waits_for_its_turn_gets_the_lease_of_a_sender_that_has_returned()
+    {
+        var goOn = new TaskCompletionSource();
+        Task? unawaited = null;
+
+        var outer = InTransactionAsync(() => SendAsync(new Plain("b", () =>
+            Task.FromResult(unawaited = Task.WhenAll(SendAsync(new Plain("c", () => goOn.Task)), SendAsync(new Plain("b", _app.Step("late"))))))));
+        await Eventually.BecomesTrueAsync(() => unawaited is not null, "both requests are sent");
+        goOn.SetResult();
+        await outer.WithPatience();
+
+        await unawaited!.WithPatience();
+        Steps.ShouldBe("begin, guard a, guard b, guard c, late, commit");
+    }
+
+    [Fact]
     public async Task A_request_that_comes_during_the_commit_has_its_own_transaction_afterwards()
     {
         var (commits, isSent) = (new TaskCompletionSource(), new TaskCompletionSource());

@@ -12,7 +12,6 @@ internal sealed class RunningMessage : RunningRequest
     private readonly object? _message;
     private readonly CancellationToken _caller;
     private CancellationTokenSource? _stop;
-    private RunningRequest? _sender;
     private bool _hasSucceeded;
 
     /// <param name="locks">The locks of its type.</param>
@@ -45,8 +44,8 @@ internal sealed class RunningMessage : RunningRequest
     public Task<TResult> HandleAsync<TResult>(Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict) =>
         RunAsync(async () =>
         {
-            if (_message is not null && (_sender = await TakeTurnAsync(Scope, _caller).ConfigureAwait(false)) is not null)
-                Join(_sender.Transaction!);
+            if (_message is not null && await TakeTurnAsync(Scope, _caller).ConfigureAwait(false) is { } sender)
+                Join(sender.Transaction!, sender);
             if (await AcquireAsync(Transaction).ConfigureAwait(false) is { } conflict)
                 return onConflict is null ? throw conflict : onConflict(conflict);
 
@@ -69,27 +68,17 @@ internal sealed class RunningMessage : RunningRequest
     {
         try
         {
-            var isLost = lease is not null && _hasSucceeded && AbortsOnLoss && (IsLost || !await WasKeptAsync(lease).ConfigureAwait(false));
-            await base.ReleaseAsync(lease).ConfigureAwait(false);
-            if (isLost)
+            if (lease is not null && _hasSucceeded && AbortsOnLoss && (IsLost || !await lease.ReleaseAsync().ConfigureAwait(false)))
                 throw Loss(stopped: null);
+        }
+        catch (LockUnavailableException)
+        {
+            // The handler ended within its lease. The provider frees the lock as soon as the store answers.
         }
         finally
         {
             _stop?.Dispose();
-            _sender?.EndTurn();
-        }
-    }
-
-    private static async ValueTask<bool> WasKeptAsync(ILockLease lease)
-    {
-        try
-        {
-            return await lease.ReleaseAsync().ConfigureAwait(false);
-        }
-        catch (LockUnavailableException)
-        {
-            return true; // The handler ended within its lease. The provider frees the lock as soon as the store answers.
+            await base.ReleaseAsync(lease).ConfigureAwait(false);
         }
     }
 
@@ -132,7 +121,7 @@ internal sealed class RunningMessage : RunningRequest
 
     private async IAsyncEnumerable<TItem> ItemsAsync<TItem>(Func<IAsyncEnumerable<TItem>> work)
     {
-        var sender = await TakeTurnAsync(Scope, _caller).ConfigureAwait(false);
+        var sender = _message is null ? null : await TakeTurnAsync(Scope, _caller).ConfigureAwait(false);
         try
         {
             if (await AcquireAsync(sender?.Transaction).ConfigureAwait(false) is { } conflict)

@@ -54,10 +54,4 @@ internal partial class RunningRequest
     }
 
     private static bool IsProtected(RunningRequest request) => request.Lease is not null || request.MayGetLease || request.IsFenced;
-
-    private void Leave()
-    {
-        _hasEnded = true;
-        _turn?.Release();
-    }
 }

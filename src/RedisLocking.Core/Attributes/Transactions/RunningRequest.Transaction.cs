@@ -9,6 +9,7 @@ internal partial class RunningRequest
 {
     private SemaphoreSlim? _turn;
     private Task? _lastTurn;
+    private RunningRequest? _sender;
 
     /// <summary>The innermost fenced transaction of the current flow, or null.</summary>
     public static OpenTransaction? TransactionOfFlow => Find(static request => request.Transaction is not null)?.Transaction;
@@ -19,7 +20,7 @@ internal partial class RunningRequest
     /// <summary>The fenced transaction that the request runs in. Null if there is none.</summary>
     public OpenTransaction? Transaction { get; private set; }
 
-    /// <summary>What the package of the database knows of the transaction that it has begun for this request. Null before and after it.</summary>
+    /// <summary>What the package of the database knows of the transaction that it has begun for this request. Null after it.</summary>
     public object? DatabaseState { get; set; }
 
     /// <summary>The type of the first fenced message that has committed during the request. That commit cannot contain the request's answer.</summary>
@@ -47,8 +48,26 @@ internal partial class RunningRequest
     public void EndTurn() => _turn!.Release();
 
     /// <summary>Call it before the handler.</summary>
-    public void Join(OpenTransaction transaction) => (_turn, Transaction) = (new SemaphoreSlim(1), transaction);
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="sender">The request whose turn this one has until its end.</param>
+    public void Join(OpenTransaction transaction, RunningRequest? sender = null) => (_turn, _sender, Transaction) = (new SemaphoreSlim(1), sender, transaction);
 
     /// <summary>Waits for the requests that the handler has not awaited. Later ones wait until this request has ended.</summary>
-    public Task WaitForNestedAsync() => _turn is null ? Task.CompletedTask : _lastTurn ??= _turn.WaitAsync();
+    public Task WaitForNestedAsync() => _lastTurn ??= _turn!.WaitAsync();
+
+    // The transaction keeps the lock. The lease is given back first, because a request that still waits for its turn may need it.
+    private async ValueTask ReleaseInTurnAsync(ILockLease? lease)
+    {
+        try
+        {
+            await ReleaseAsync(lease).ConfigureAwait(false);
+        }
+        finally
+        {
+            await WaitForNestedAsync().ConfigureAwait(false);
+            _hasEnded = true;
+            EndTurn();
+            _sender?.EndTurn();
+        }
+    }
 }

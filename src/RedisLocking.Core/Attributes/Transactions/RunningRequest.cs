@@ -58,7 +58,6 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         }
         finally
         {
-            await WaitForNestedAsync().ConfigureAwait(false);
             var lease = Lease?.Latest(); // After an upgrade or a downgrade, that is the new lease.
             try
             {
@@ -66,7 +65,10 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
             }
             finally
             {
-                await ReleaseAsync(lease).ConfigureAwait(false);
+                if (Transaction is null)
+                    await ReleaseAsync(lease).ConfigureAwait(false);
+                else
+                    await ReleaseInTurnAsync(lease).ConfigureAwait(false);
             }
         }
     }
@@ -140,7 +142,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     // Returns what the request releases. An open transaction of the application takes the lease over, and lends it until then.
     private ILockLease? End(ILockLease? lease)
     {
-        Leave();
+        _hasEnded = Transaction is null;
         foreach (var action in Interlocked.Exchange(ref _atEnd, []))
             action();
 
