@@ -22,7 +22,8 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
         var statuses = await PostTwiceAsync(async db =>
         {
             await BuyAsync(db);
-            await (how == "driver" ? db.Database.CurrentTransaction!.GetDbTransaction().CommitAsync() : db.Database.ExecuteSqlRawAsync(how));
+            var sql = how.Replace("BEGIN", Database.Begin);
+            await (how == "driver" ? db.Database.CurrentTransaction!.GetDbTransaction().CommitAsync() : db.Database.ExecuteSqlRawAsync(sql));
             await BuyInBulkAsync(db);
             return Results.Ok();
         });

@@ -6,6 +6,9 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 /// <summary>What a fenced handler writes is committed whole, or not at all.</summary>
 public abstract class HandlerContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
+    // SQL Server would find a missing column when it compiles the batch, and so never run the rollback.
+    internal const string SqlServerRollback = "ROLLBACK; THROW 50000, 'The transaction is rolled back.', 1";
+
     [Fact]
     public async Task Every_kind_of_write_is_in_the_one_commit()
     {
@@ -170,6 +173,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         {
             Provider.PostgreSql => "SELECT 1 / 0",
             Provider.Sqlite => "INSERT OR ROLLBACK INTO products SELECT * FROM products",
+            Provider.SqlServer => SqlServerRollback,
             _ => "ROLLBACK; SELECT missing",
         };
 

@@ -9,6 +9,13 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 /// <summary>The tables of <c>AddLockingTables</c> are those of the scripts.</summary>
 public abstract class TableContract(Databases databases, Provider provider)
 {
+    internal const string SqlServerCatalog =
+        """
+        SELECT CONCAT(COLUMN_NAME, ' ', DATA_TYPE, ' ', CHARACTER_MAXIMUM_LENGTH, ' ', COLLATION_NAME, ' ', IS_NULLABLE, ' ', COLUMN_DEFAULT)
+        FROM INFORMATION_SCHEMA.COLUMNS WHERE TABLE_NAME = '{table}'
+        UNION ALL SELECT CONCAT('key ', COLUMN_NAME) FROM INFORMATION_SCHEMA.KEY_COLUMN_USAGE WHERE TABLE_NAME = '{table}'
+        """;
+
     private const string PostgreSqlCatalog =
         """
         SELECT concat_ws(' ', column_name, data_type, collation_name, is_nullable, column_default, is_identity) FROM information_schema.columns WHERE table_name = '{table}'
@@ -24,7 +31,13 @@ public abstract class TableContract(Databases databases, Provider provider)
 
     private const string SqliteCatalog = """SELECT printf('%d %s %s %d %s %d', cid, name, type, "notnull", dflt_value, pk) FROM pragma_table_info('{table}')""";
 
-    private SqlFenceDialect Dialect => provider switch { Provider.PostgreSql => SqlFenceDialect.PostgreSql, Provider.Sqlite => SqlFenceDialect.Sqlite, _ => SqlFenceDialect.MySql };
+    private SqlFenceDialect Dialect => provider switch
+    {
+        Provider.PostgreSql => SqlFenceDialect.PostgreSql,
+        Provider.Sqlite => SqlFenceDialect.Sqlite,
+        Provider.SqlServer => SqlFenceDialect.SqlServer,
+        _ => SqlFenceDialect.MySql,
+    };
 
     [Fact]
     public async Task A_migration_creates_the_tables_of_the_scripts_whatever_the_conventions()
@@ -80,7 +93,13 @@ public abstract class TableContract(Databases databases, Provider provider)
 
     private async Task<List<string>> CatalogAsync(DbContext db)
     {
-        var query = provider switch { Provider.PostgreSql => PostgreSqlCatalog, Provider.Sqlite => SqliteCatalog, _ => MySqlCatalog };
+        var query = provider switch
+        {
+            Provider.PostgreSql => PostgreSqlCatalog,
+            Provider.Sqlite => SqliteCatalog,
+            Provider.SqlServer => SqlServerCatalog,
+            _ => MySqlCatalog,
+        };
         List<string> lines = [];
         foreach (var table in new[] { SqlFence.DefaultTable, SqlAnswerStore.DefaultTable })
             lines.AddRange((await db.Database.SqlQueryRaw<string>(query.Replace("{table}", table)).ToListAsync()).Order(StringComparer.Ordinal));
@@ -107,7 +126,7 @@ public abstract class TableContract(Databases databases, Provider provider)
             modelBuilder.AddLockingTables();
 
             // MySQL has no schemas.
-            if (Database.IsNpgsql() || Database.IsSqlite())
+            if (Database.IsNpgsql() || Database.IsSqlite() || Database.IsSqlServer())
                 modelBuilder.HasDefaultSchema("My-Shop");
         }
     }

@@ -11,13 +11,15 @@ public enum Provider
     MySqlConnector,
     MySqlData,
     Sqlite,
+    SqlServer,
 }
 
-/// <summary>The servers of the tests. Each starts when it is first needed.</summary>
+/// <summary>The servers of the tests. Each starts when it is first needed, except SQL Server, which the user provides.</summary>
 public sealed class Databases : IAsyncDisposable
 {
     private readonly Lazy<Task<PostgresServer>> _postgres = new(PostgresServer.StartAsync);
     private readonly Lazy<Task<MySqlServer>> _mySql = new(MySqlServer.StartAsync);
+    private readonly ProvidedSqlServer _sqlServer = new();
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("redis-locking-ef-");
     private readonly ConcurrentDictionary<Type, Task<TestDatabase>> _ofClass = [];
 
@@ -32,6 +34,7 @@ public sealed class Databases : IAsyncDisposable
         {
             Provider.PostgreSql => new(provider, $"{(await _postgres.Value).ConnectionString};Database={name}"),
             Provider.Sqlite => new(provider, $"Data Source={Path.Combine(_files.FullName, name)}"),
+            Provider.SqlServer => new(provider, _sqlServer.Reserve(name)),
             _ => new(provider, $"{(await _mySql.Value).ConnectionString};Database={name}", (await _mySql.Value).IsMariaDb),
         };
     }
@@ -53,5 +56,6 @@ public sealed class Databases : IAsyncDisposable
             await (await _mySql.Value).DisposeAsync();
         Microsoft.Data.Sqlite.SqliteConnection.ClearAllPools();
         _files.Delete(recursive: true);
+        await _sqlServer.DisposeAsync();
     }
 }

@@ -1,3 +1,5 @@
+using Microsoft.Data.SqlClient;
+
 namespace RedisLocking.EntityFrameworkCore.Tests.Support;
 
 /// <summary>A test with a product of its own, whose stock is 100, and an application that has called <c>AddFencing</c>.</summary>
@@ -26,6 +28,10 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
     {
         Database = await databases.OfClassAsync(provider, GetType(), database => database.NewShop());
         await using var db = Database.NewShop();
+
+        // A pooled connection of SqlClient keeps the isolation level of an earlier test. A read would then wait for an open transaction.
+        if (db.Database.GetDbConnection() is SqlConnection pooled)
+            SqlConnection.ClearPool(pooled);
         db.Add(new Product { Id = Id, Stock = 100 });
         await db.SaveChangesAsync();
     }

@@ -7,6 +7,9 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
 {
     public bool IsMySql => Provider is Provider.MySqlConnector or Provider.MySqlData;
 
+    /// <summary>The statement that begins a transaction. In T-SQL, <c>BEGIN</c> alone opens a block.</summary>
+    public string Begin => Provider == Provider.SqlServer ? "BEGIN TRANSACTION" : "BEGIN";
+
     /// <summary>Whether contexts get a strategy that retries every failure.</summary>
     public bool Retries { get; init; }
 
@@ -18,6 +21,7 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
             Provider.PostgreSql => options.UseNpgsql(ConnectionString, npgsql => Retry(npgsql.ExecutionStrategy)),
             Provider.MySqlConnector => options.UseMySql(ConnectionString, ServerVersion.Parse(IsMariaDb ? "10.6.0-mariadb" : "8.4.0"), mySql => Retry(mySql.ExecutionStrategy)),
             Provider.MySqlData => options.UseMySQL(ConnectionString, mySql => Retry(mySql.ExecutionStrategy)),
+            Provider.SqlServer => options.UseSqlServer(ConnectionString, sqlServer => Retry(sqlServer.ExecutionStrategy)),
             _ => options.UseSqlite(ConnectionString, sqlite => Retry(sqlite.ExecutionStrategy)),
         };
     }
@@ -42,8 +46,14 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
             return;
         }
 
-        var id = await ScalarAsync(victim, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
         await using var other = NewShop();
+        if (Provider == Provider.SqlServer)
+        {
+            await ScalarAsync(other, ProvidedSqlServer.Kill((short)(await ScalarAsync(victim, "SELECT @@SPID"))!));
+            return;
+        }
+
+        var id = await ScalarAsync(victim, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
         await ScalarAsync(other, IsMySql ? $"KILL {id}" : $"SELECT pg_terminate_backend({id}, 30000)");
     }
 

@@ -6,18 +6,24 @@ namespace RedisLocking.TestSupport;
 /// <param name="from">The lowest level.</param>
 public sealed class RecordedLog(LogLevel from) : ILoggerFactory, ILogger
 {
-    private readonly List<string> _lines = [];
+    private readonly List<(int EventId, string Text)> _lines = [];
 
     public IReadOnlyList<string> Lines
     {
         get
         {
             lock (_lines)
-                return [.. _lines];
+                return [.. _lines.Select(line => line.Text)];
         }
     }
 
     public int Count(string what) => Lines.Count(line => line.Contains(what, StringComparison.Ordinal));
+
+    public int CountEvent(int id)
+    {
+        lock (_lines)
+            return _lines.Count(line => line.EventId == id);
+    }
 
     public ILogger CreateLogger(string categoryName) => this;
 
@@ -33,7 +39,7 @@ public sealed class RecordedLog(LogLevel from) : ILoggerFactory, ILogger
         if (!IsEnabled(logLevel))
             return;
         lock (_lines)
-            _lines.Add(exception is null ? formatter(state, exception) : $"{formatter(state, exception)} {exception}");
+            _lines.Add((eventId.Id, exception is null ? formatter(state, exception) : $"{formatter(state, exception)} {exception}"));
     }
 
     public void Dispose()

@@ -5,7 +5,8 @@
 #
 # DATABASE  mongodb     the tests of RedisLocking.MongoDB, and the crash matrix
 #           mysql       the contracts of the SQL fence and of EF Core, and the crash matrix. The system tier runs them on MariaDB
-#           sqlserver   the contracts of the SQL fence on the server in SQLSERVER_CONNECTION_STRING, whose user may create databases
+#           sqlserver   the contracts of the SQL fence and of EF Core, and the oracle, on the server in SQLSERVER_CONNECTION_STRING.
+#                       Its user needs CREATE ANY DATABASE, ALTER ANY CONNECTION and VIEW SERVER STATE
 #
 # The default is mongodb and mysql. The options after "--" go to xunit, as in: -- -method '*killed*'
 
@@ -14,7 +15,7 @@ runs_of() {
   case $1 in
     mongodb) printf '%s\n' 'MongoDB.Tests *' 'ExactlyOnce.Tests *Mongo*' ;;
     mysql) printf '%s *MySql*\n' Fencing.Tests EntityFrameworkCore.Tests ExactlyOnce.Tests ;;
-    sqlserver) echo 'Fencing.Tests *SqlServer*' ;;
+    sqlserver) printf '%s\n' 'Fencing.Tests *SqlServer*' 'EntityFrameworkCore.Tests *.SqlServer.*' ;;
   esac
 }
 

@@ -1,0 +1,77 @@
+using Microsoft.Data.SqlClient;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
+
+/// <summary>With multiple active result sets, a loop over a query can write. But no transaction can begin there (error 3988).</summary>
+[Trait("Category", "Databases")]
+[Tier.System]
+public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(databases)
+{
+    public static TheoryData<string> Ways => ["bulk", "save"];
+
+    [Theory]
+    [MemberData(nameof(Ways))]
+    public async Task A_write_in_a_loop_over_a_query_works_and_is_reported_once(string way)
+    {
+        StartWithMultipleResultSets();
+
+        await LockedAsync(() => ForEachProductAsync(product => WriteAsync(way, product)));
+        await LockedAsync(() => ForEachProductAsync(product => WriteAsync(way, product)));
+
+        await StockShouldBeAsync(98);
+        UnguardedSqlWarnings.ShouldBe(1);
+    }
+
+    [Theory]
+    [MemberData(nameof(Ways))]
+    public async Task A_write_in_a_loop_over_a_query_is_refused_after_a_later_holder(string way)
+    {
+        StartWithMultipleResultSets();
+
+        await Should.ThrowAsync<LockLostException>(() => LockedAsync(() => ForEachProductAsync(async product =>
+        {
+            await OvertakeAsync(Later);
+            await WriteAsync(way, product);
+        })));
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Theory]
+    [MemberData(nameof(Ways))]
+    public async Task A_write_after_the_loop_is_not_reported(string way)
+    {
+        StartWithMultipleResultSets();
+
+        await LockedAsync(async () =>
+        {
+            await ForEachProductAsync(_ => Task.CompletedTask);
+            await WriteAsync(way, Db.Products.Local.Single());
+        });
+
+        await StockShouldBeAsync(99);
+        UnguardedSqlWarnings.ShouldBe(0);
+    }
+
+    private void StartWithMultipleResultSets() => Start(database: Database with
+    {
+        ConnectionString = new SqlConnectionStringBuilder(Database.ConnectionString) { MultipleActiveResultSets = true }.ConnectionString,
+    });
+
+    private async Task ForEachProductAsync(Func<Product, Task> body)
+    {
+        Db.ChangeTracker.Clear();
+        await foreach (var product in Db.Products.Where(product => product.Id == Id).AsAsyncEnumerable())
+            await body(product);
+    }
+
+    // EF Core saves one row without a transaction.
+    private Task WriteAsync(string way, Product product)
+    {
+        if (way == "bulk")
+            return BuyInBulkAsync(Db);
+
+        product.Stock--;
+        return Db.SaveChangesAsync();
+    }
+}

@@ -1,0 +1,101 @@
+using Microsoft.Data.SqlClient;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
+
+/// <summary>
+/// The usual <c>catch { Rollback(); throw; }</c> keeps its exception. SqlClient refuses the rollback of a transaction that has ended, except
+/// for the first one after the server has rolled back.
+/// </summary>
+[Trait("Category", "Databases")]
+[Tier.System]
+public sealed class RollbackTests(Databases databases) : SqlServerShopTest(databases)
+{
+    internal const string WinDeadlocks = "SET DEADLOCK_PRIORITY HIGH";
+
+    private const int Deadlock = 1205;
+
+    public static TheoryData<bool> IsAsync => [false, true];
+
+    public static TheoryData<bool, bool> AroundLockAndIsAsync => new MatrixTheoryData<bool, bool>([false, true], [false, true]);
+
+    [Theory]
+    [MemberData(nameof(IsAsync))]
+    public async Task It_does_not_hide_a_refused_commit(bool isAsync)
+    {
+        Start();
+
+        await Should.ThrowAsync<LockLostException>(() => LockedAsync(() => InTransactionAsync(isAsync, async () =>
+        {
+            await BuyAsync(Db);
+            await OvertakeAsync(Later);
+        })));
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Theory]
+    [MemberData(nameof(IsAsync))]
+    public async Task It_does_not_hide_a_refused_request_inside_the_transaction(bool isAsync)
+    {
+        Start();
+        await OvertakeAsync(new FakeLease($"product:{Id}", long.MaxValue));
+
+        await Should.ThrowAsync<LockLostException>(() => InTransactionAsync(isAsync, () => LockedAsync(() => BuyAsync(Db))));
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Theory]
+    [MemberData(nameof(AroundLockAndIsAsync))]
+    public async Task It_does_not_hide_a_deadlock(bool isAroundLock, bool isAsync)
+    {
+        var rival = Own(Database.NewShop());
+        rival.Add(new Product { Id = -Id });
+        await rival.SaveChangesAsync();
+        await using var ofRival = await rival.Database.BeginTransactionAsync();
+        await TestDatabase.ScalarAsync(rival, WinDeadlocks);
+        await ChangeOtherProductAsync(rival);
+        var purchaseOfRival = Task.CompletedTask;
+        Start();
+
+        var failure = await Should.ThrowAsync<Exception>(() => isAroundLock
+            ? InTransactionAsync(isAsync, () => LockedAsync(DeadlockAsync))
+            : LockedAsync(() => InTransactionAsync(isAsync, DeadlockAsync)));
+
+        await purchaseOfRival.WithPatience();
+        await ofRival.CommitAsync();
+
+        // EF Core wraps an error that a retry could cure.
+        failure.GetBaseException().ShouldBeOfType<SqlException>().Number.ShouldBe(Deadlock);
+        await StockShouldBeAsync(99);
+
+        async Task DeadlockAsync()
+        {
+            await BuyInBulkAsync(Db);
+            purchaseOfRival = BuyInBulkAsync(rival);
+            await ChangeOtherProductAsync(Db);
+        }
+    }
+
+    private Task<int> ChangeOtherProductAsync(ShopDb db) =>
+        db.Products.Where(product => product.Id == -Id).ExecuteUpdateAsync(set => set.SetProperty(product => product.Stock, product => product.Stock + 1));
+
+    private async Task InTransactionAsync(bool isAsync, Func<Task> work)
+    {
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+        try
+        {
+            await work();
+            await transaction.CommitAsync();
+        }
+        catch
+        {
+            if (isAsync)
+                await transaction.RollbackAsync();
+            else
+                transaction.Rollback();
+            throw;
+        }
+    }
+}

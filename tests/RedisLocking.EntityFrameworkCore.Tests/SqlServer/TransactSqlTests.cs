@@ -1,0 +1,64 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
+
+/// <summary>Procedures and blocks do under a lock what they do without one, and are refused after a later holder.</summary>
+[Trait("Category", "Databases")]
+[Tier.System]
+public sealed class TransactSqlTests(Databases databases) : SqlServerShopTest(databases)
+{
+    // Inside another transaction, this rollback would end that one too, and the call would fail with error 266.
+    internal const string Procedure =
+        """
+        CREATE OR ALTER PROCEDURE buy @id int, @count int AS
+        BEGIN
+          BEGIN TRANSACTION;
+          UPDATE products SET stock = stock - @count WHERE id = @id;
+          IF (SELECT stock FROM products WHERE id = @id) < 0 ROLLBACK; ELSE COMMIT;
+        END
+        """;
+
+    /// <summary>Each buys only if it runs in a transaction.</summary>
+    public static TheoryData<string> Blocks =>
+    [
+        "BEGIN TRY IF @@TRANCOUNT > 0 UPDATE products SET stock = stock - 1 WHERE id = @p0; END TRY BEGIN CATCH THROW; END CATCH",
+        "IF @@TRANCOUNT > 0 BEGIN UPDATE products SET stock = stock - 1 WHERE id = @p0; END",
+    ];
+
+    [Theory]
+    [InlineData(101, 100)]
+    [InlineData(1, 99)]
+    public async Task A_procedure_may_end_its_own_transaction(int count, int stock)
+    {
+        await TestDatabase.ScalarAsync(Db, Procedure);
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await CallAsync(count);
+            await StockShouldBeAsync(stock);
+            await OvertakeAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => CallAsync(1));
+        });
+
+        await StockShouldBeAsync(stock);
+    }
+
+    [Theory]
+    [MemberData(nameof(Blocks))]
+    public async Task A_block_gets_a_transaction_and_is_not_reported(string block)
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await Db.Database.ExecuteSqlRawAsync(block, Id);
+            await StockShouldBeAsync(99);
+            await OvertakeAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlRawAsync(block, Id));
+        });
+
+        await StockShouldBeAsync(99);
+        UnguardedSqlWarnings.ShouldBe(0);
+    }
+
+    private Task<int> CallAsync(int count) => Db.Database.ExecuteSqlAsync($"EXEC buy {Id}, {count}");
+}

@@ -1,0 +1,47 @@
+using System.Reflection;
+using Microsoft.SqlServer.TransactSql.ScriptDom;
+using RedisLocking.EntityFrameworkCore.Tests.Contracts;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.SqlServer;
+
+/// <summary>What can be checked of the tests for SQL Server without a server.</summary>
+[Tier.Unit]
+public sealed class WithoutServerTests
+{
+    private static readonly Type[] Types = typeof(WithoutServerTests).Assembly.GetExportedTypes();
+
+    private static IEnumerable<Type> Suites =>
+        Types.Where(type => type.Namespace == typeof(WithoutServerTests).Namespace && !type.IsAbstract && type != typeof(WithoutServerTests));
+
+    [Fact]
+    public void Every_contract_runs_on_SQL_Server() =>
+        Types.Where(type => type.Name.EndsWith("Contract", StringComparison.Ordinal) && !Suites.Any(suite => suite.IsSubclassOf(type))).ShouldBeEmpty();
+
+    // Without the trait, CI would run the suite and count its skips as failures.
+    [Fact]
+    public void Every_suite_has_the_trait_of_the_other_databases() =>
+        Suites.Where(suite => !suite.GetCustomAttributes<TraitAttribute>().Any(trait => trait is { Name: "Category", Value: "Databases" })).ShouldBeEmpty();
+
+    [Fact]
+    public void The_statements_of_the_tests_are_valid()
+    {
+        string[] batches =
+        [
+            ProvidedSqlServer.Kill(52),
+            ProvidedSqlServer.Drop("shop"),
+            $"COMMIT; {new TestDatabase(Provider.SqlServer, "").Begin}",
+            HandlerContract.SqlServerRollback,
+            TableContract.SqlServerCatalog,
+            RollbackTests.WinDeadlocks,
+            TransactSqlTests.Procedure,
+            .. TransactSqlTests.Blocks.Select(row => row.Data),
+        ];
+
+        foreach (var batch in batches)
+        {
+            using var text = new StringReader(batch);
+            new TSql160Parser(initialQuotedIdentifiers: true).Parse(text, out var errors);
+            errors.Select(error => error.Message).ShouldBeEmpty(batch);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+using System.Collections.Concurrent;
+using Microsoft.Data.SqlClient;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Support;
+
+/// <summary>The SQL Server that <c>SQLSERVER_CONNECTION_STRING</c> names. It outlives the tests, so their databases are dropped at the end.</summary>
+internal sealed class ProvidedSqlServer : IAsyncDisposable
+{
+    private readonly string _server = Environment.GetEnvironmentVariable("SQLSERVER_CONNECTION_STRING")?.Trim() ?? "";
+    private readonly ConcurrentQueue<string> _reserved = [];
+
+    /// <summary>Ends a session and waits for that, because <c>KILL</c> returns at once. The next connection may get the same session id.</summary>
+    public static string Kill(short session) =>
+        $"""
+        DECLARE @connection uniqueidentifier = (SELECT TOP (1) connection_id FROM sys.dm_exec_connections WHERE session_id = {session});
+        KILL {session};
+        WHILE EXISTS (SELECT 1 FROM sys.dm_exec_connections WHERE connection_id = @connection) WAITFOR DELAY '00:00:00.010';
+        """;
+
+    public static string Drop(string name) =>
+        $"IF DB_ID(N'{name}') IS NOT NULL BEGIN ALTER DATABASE {name} SET SINGLE_USER WITH ROLLBACK IMMEDIATE; DROP DATABASE {name}; END";
+
+    /// <summary>
+    /// Returns the connection string of a database that EF Core is to create. EF Core turns on <c>READ_COMMITTED_SNAPSHOT</c>, so a test can
+    /// read beside an open transaction.
+    /// </summary>
+    public string Reserve(string name)
+    {
+        Assert.SkipWhen(_server.Length == 0, "Set SQLSERVER_CONNECTION_STRING to run this on a SQL Server.");
+        var database = new SqlConnectionStringBuilder(_server) { InitialCatalog = name, MultipleActiveResultSets = false };
+        _reserved.Enqueue(name);
+        return database.ConnectionString;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_reserved.IsEmpty)
+            return;
+
+        SqlConnection.ClearAllPools();
+        await using var connection = new SqlConnection(_server);
+        await connection.OpenAsync();
+        while (_reserved.TryDequeue(out var name))
+        {
+            await using var command = new SqlCommand(Drop(name), connection);
+            await command.ExecuteNonQueryAsync();
+        }
+    }
+}
