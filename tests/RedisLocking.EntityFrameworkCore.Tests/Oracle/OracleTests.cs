@@ -1,12 +1,17 @@
+using RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>
 /// Runs generated handlers with plain EF Core and with each way of fencing, alone and with a second holder. A seed repeats its handler.
+/// A second test generates the code around the handlers as well, as scenarios.
 /// For a long run, set <c>ORACLE_HANDLERS</c> to their number and <c>ORACLE_SEED</c> to the first seed. On PostgreSQL, run at most 2,500 at a
 /// time, because Npgsql never returns a connection to its pool that has failed to join a <c>TransactionScope</c>.
 /// </summary>
 public abstract class OracleTests(Databases databases, Provider provider, int usualHandlers)
 {
+    private const int UsualScenarios = 200;
+
     private static readonly Fencing[] Ways = [Fencing.FencedAttribute, Fencing.OwnTransactions];
 
     [Fact]
@@ -43,6 +48,38 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
 
         async Task<Finding?> CheckAsync(Handler handler, Fencing fencing) =>
             await rules.CheckAsync(await runner.RunAsync(handler, new Way(Fencing.None)), handler, fencing, seed: null);
+    }
+
+    /// <summary>Covers the code around a handler: late saves, background tasks, other connections, tenants, migrations and each kind of lock.</summary>
+    [Fact]
+    [Tier.Campaign]
+    public async Task Generated_scenarios_are_refused_only_behind_a_later_holder_and_have_no_gap_without_a_warning()
+    {
+        Assert.SkipUnless(provider is Provider.Sqlite or Provider.PostgreSql or Provider.MySqlConnector, "The scenarios have no SQL for this database.");
+        var (count, mostFindings) = (Number("ORACLE_HANDLERS", UsualScenarios), Number("ORACLE_FINDINGS", 3));
+        await using var runner = await ScenarioRunner.StartAsync(databases, provider);
+        var rules = new ScenarioRules(runner);
+        List<string> findings = [];
+        foreach (var seed in Enumerable.Range(Number("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < mostFindings))
+        {
+            if (await rules.CheckAsync(ScenarioGenerator.Generate(provider, seed), seed) is not { } breach)
+                continue;
+
+            // Each run of a scenario that waits for itself takes a timeout, so a survey of many findings sets ORACLE_SHRINK=0.
+            findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1. {(Number("ORACLE_SHRINK", 1) == 0 ? breach : await rules.ShrinkAsync(breach))}");
+            TestContext.Current.TestOutputHelper!.WriteLine(findings[^1]);
+        }
+
+        TestContext.Current.TestOutputHelper!.WriteLine(
+            $"{count} scenarios: {rules.Invalid} left out, {rules.Waiters} waiters, {rules.Refusals} refused, "
+            + $"{rules.StoppedHolders} earlier holders stopped, {rules.NamedGaps} gaps with a warning.");
+        Assert.True(findings.Count == 0, string.Join('\n', findings));
+
+        // These shares keep the rules from passing because nothing happens.
+        rules.Invalid.ShouldBeLessThanOrEqualTo(count / 50);
+        rules.Waiters.ShouldBeGreaterThanOrEqualTo(count / 2);
+        rules.Refusals.ShouldBeGreaterThanOrEqualTo(count / 5);
+        rules.StoppedHolders.ShouldBeGreaterThanOrEqualTo(count / 4);
     }
 
     private static int Number(string variable, int usual) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text) : usual;

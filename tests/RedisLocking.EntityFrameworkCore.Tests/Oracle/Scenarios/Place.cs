@@ -1,0 +1,131 @@
+using System.Data.Common;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using MySqlConnector;
+using Npgsql;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
+/// <summary>A database, or on PostgreSQL a schema, with its own fence table. It has a connection that no request knows.</summary>
+internal sealed class Place : IAsyncDisposable
+{
+    private static readonly string Start =
+        $"DELETE FROM lock_fence; DELETE FROM articles WHERE id > {StoreDb.Rows}; "
+        + $"UPDATE articles SET stock = {StoreDb.FullStock} WHERE stock <> {StoreDb.FullStock};";
+
+    private static readonly string OldFences = "INSERT INTO lock_fence (resource, token, lease_id, guarded_at) VALUES "
+        + string.Join(", ", LockedRequest.Names.Select(name => $"('{name}', 1, 'old', '2020-01-01')")) + ";";
+
+    private readonly DbConnection _connection;
+
+    private Place(TestDatabase database, int number)
+    {
+        (Database, Number) = (database, number);
+        _connection = Connect(database.ConnectionString);
+    }
+
+    public TestDatabase Database { get; }
+
+    public int Number { get; }
+
+    /// <summary>The name that SQL uses for it.</summary>
+    public string Name => Database.IsMySql ? _connection.Database : $"place{Number}";
+
+    public bool IsSqlite => Database.Provider == Provider.Sqlite;
+
+    /// <summary>For a visitor. On PostgreSQL it fails instead of waiting for a row.</summary>
+    public string ImpatientConnectionString => Database.ConnectionString + ByProvider(sqlite: "", postgreSql: ";Options=-c lock_timeout=1", mySql: "");
+
+    /// <summary>Null on MySQL, whose connection string has no such option.</summary>
+    public string? ReadOnlyConnectionString => Database.IsMySql
+        ? null
+        : Database.ConnectionString + (IsSqlite ? ";Mode=ReadOnly" : ";Options=-c default_transaction_read_only=on");
+
+    /// <summary>Whether SQLite has an open transaction that writes. Its driver would wait for that, so the library is asked directly.</summary>
+    public bool HasSqliteWriter => _connection is SqliteConnection sqlite && SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "BEGIN IMMEDIATE; ROLLBACK") != 0;
+
+    /// <summary>Creates the default place, that of a tenant, and that of a tenant whose tables the scenario creates.</summary>
+    public static async Task<Place[]> CreateAsync(Databases databases, Provider provider)
+    {
+        var first = await databases.NewAsync(provider);
+        var places = new Place[3];
+        for (var number = 0; number < places.Length; number++)
+        {
+            places[number] = new Place(
+                provider == Provider.PostgreSql
+                    ? first with { ConnectionString = $"{first.ConnectionString};Search Path=place{number}" }
+                    : await databases.NewAsync(provider),
+                number);
+            await places[number].FillAsync();
+        }
+
+        return places;
+    }
+
+    /// <summary>For the application. Nothing else runs during its steps, so these timeouts end only a request that waits for itself.</summary>
+    public string ConnectionString(bool isPoolOfOne) => Database.ConnectionString
+        + ByProvider(sqlite: ";Default Timeout=1", postgreSql: ";Options=-c lock_timeout=1000", mySql: ";Default Command Timeout=5")
+        + (isPoolOfOne ? ByProvider(sqlite: "", postgreSql: ";Maximum Pool Size=1;Timeout=3", mySql: ";Maximum Pool Size=1;Connection Timeout=3") : "");
+
+    public T ByProvider<T>(T sqlite, T postgreSql, T mySql) => IsSqlite ? sqlite : Database.IsMySql ? mySql : postgreSql;
+
+    public DbConnection Connect(string connectionString) => Database.Provider switch
+    {
+        Provider.Sqlite => new SqliteConnection(connectionString),
+        Provider.PostgreSql => new NpgsqlConnection(connectionString),
+        _ => new MySqlConnection(connectionString),
+    };
+
+    public void Reset(bool withFences) => Execute($"BEGIN; {Start} {(withFences ? OldFences : "")} COMMIT");
+
+    public void DropTables()
+    {
+        var history = Database.IsMySql ? "__EFMigrationsHistory" : "\"__EFMigrationsHistory\"";
+        string[] tables = ["articles", "lock_fence", "idempotent_answers", history, "__EFMigrationsLock"];
+        Execute(string.Concat(tables.Select(table => $"DROP TABLE IF EXISTS {table};")));
+    }
+
+    /// <summary>The committed stock of each row that the scenario has changed or added. Null if there is no table.</summary>
+    public SortedDictionary<int, int>? ReadChanges()
+    {
+        using var command = _connection.CreateCommand();
+        command.CommandText = $"SELECT id, stock FROM articles WHERE stock <> {StoreDb.FullStock} AND id <> {StoreDb.RowOfVisitor}";
+        try
+        {
+            using var reader = command.ExecuteReader();
+            SortedDictionary<int, int> rows = [];
+            while (reader.Read())
+                rows[reader.GetInt32(0)] = reader.GetInt32(1);
+            return rows;
+        }
+        catch (DbException missing) when (missing.SqlState is "42P01" or "42S02" || missing is SqliteException { SqliteErrorCode: 1 })
+        {
+            return null;
+        }
+    }
+
+    public ValueTask DisposeAsync() => _connection.DisposeAsync();
+
+    private async Task FillAsync()
+    {
+        await using var db = new StoreDb(Database.Options<StoreDb>().Options);
+        var creator = db.GetService<IRelationalDatabaseCreator>();
+        if (!await creator.ExistsAsync())
+            await creator.CreateAsync();
+
+        await _connection.OpenAsync();
+        MomentWatcher.SkipDisk(_connection);
+        if (Database.Provider == Provider.PostgreSql)
+            Execute($"CREATE SCHEMA {Name}");
+        await creator.CreateTablesAsync();
+        Execute($"UPDATE articles SET place = {Number}");
+    }
+
+    private void Execute(string sql)
+    {
+        using var command = _connection.CreateCommand();
+        command.CommandText = sql;
+        command.ExecuteNonQuery();
+    }
+}

@@ -1,0 +1,210 @@
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
+/// <summary>Runs a scenario once, and records how each step ends.</summary>
+/// <remarks>
+/// It skips a step for which plain EF Core would wait for itself or need a distributed transaction. It decides that from the earlier steps and never
+/// from the state of a context, so that every run of a scenario skips the same steps.
+/// </remarks>
+internal sealed partial class Play(Scenario scenario, Server server, Place main, Place tenant, Visitor? visitor)
+{
+    private const string Skipped = "skipped";
+
+    private readonly List<Session> _sessions = [];
+    private readonly List<(TaskCompletionSource Resume, Task Task)> _background = [];
+    private IServiceProvider _scope = null!;
+    private int _lastRow = StoreDb.RowOfCaller;
+    private int _added;
+    private bool _isInSqlFence;
+    private bool _hasDroppedChanges;
+    private string _lastStep = "the start";
+
+    public Server Server => server;
+
+    public List<Result> Results { get; } = [];
+
+    public List<Hold> Holds { get; } = [];
+
+    /// <summary>The visits that each moment of this run offers.</summary>
+    public List<Visit> Chances { get; } = [];
+
+    /// <summary>Describes the first lock that was still held when its work had ended.</summary>
+    public string? Overstay { get; private set; }
+
+    /// <summary>The changed rows of each place after the run, by its number.</summary>
+    public Dictionary<int, SortedDictionary<int, int>?> Changes { get; } = [];
+
+    /// <summary>The locks that were held after the run.</summary>
+    public IReadOnlyList<LockName> LeftHeld { get; private set; } = [];
+
+    public Visitor? Visitor => visitor;
+
+    private int Moments { get; set; }
+
+    private static bool IsInScope => System.Transactions.Transaction.Current is not null;
+
+    private bool HoldsConnection => _sessions.Exists(session => session.HoldsConnection);
+
+    private bool HasTransaction => IsInScope || _isInSqlFence || _sessions.Exists(session => session.IsInTransaction);
+
+    private IEnumerable<Place> Places => scenario.AllSteps.Any(step => step.IsMove) ? [main, tenant] : [main];
+
+    public async Task RunAsync()
+    {
+        foreach (var place in Places)
+        {
+            if (place == tenant && scenario.Has(Setup.TenantIsEmpty))
+                place.DropTables();
+            else
+                place.Reset(scenario.Has(Setup.FenceRowsExist));
+        }
+
+        await (visitor?.StartAsync() ?? Task.CompletedTask);
+        await using (var scope = server.Services.CreateAsyncScope())
+        {
+            _scope = scope.ServiceProvider;
+            _sessions.Add(NewSession(_scope.GetRequiredService<StoreDb>(), main));
+            _ = await Record.ExceptionAsync(() => RunAsync(scenario.Steps, new Frame(_sessions[0], StoreDb.RowOfCaller, [])));
+        }
+
+        _sessions.Clear();
+        _lastStep = "the end of the scope";
+        NoteOverstay(server.Locks.Held);
+        Reach("between two steps");
+        foreach (var (resume, task) in _background)
+        {
+            resume.SetResult();
+            await task;
+        }
+
+        await (visitor?.EndAsync(this) ?? Task.CompletedTask);
+        LeftHeld = server.Locks.Held;
+        foreach (var place in Places)
+            Changes[place.Number] = place.ReadChanges();
+    }
+
+    /// <summary>Describes the first difference in the results or the rows. Returns null if there is none.</summary>
+    public string? Compare(Play expected) => FirstDifference(expected) is var (actual, wanted)
+        ? $"expected: {wanted}\nactual:   {actual}"
+        : Run.CompareRows(expected.DescribeRows(), DescribeRows());
+
+    public (Result? Actual, Result? Expected)? FirstDifference(Play expected) => Enumerable.Range(0, Math.Max(Results.Count, expected.Results.Count))
+        .Select(index => (Actual: Results.ElementAtOrDefault(index), Expected: expected.Results.ElementAtOrDefault(index)))
+        .Where(pair => pair.Actual?.IsLike(pair.Expected) != true)
+        .Select(pair => ((Result?, Result?)?)pair)
+        .FirstOrDefault();
+
+    private string DescribeRows() =>
+        string.Join("; ", Changes.Select(place => $"place {place.Key}: {(place.Value is null ? "no table" : string.Join(", ", place.Value))}"));
+
+    private async Task RunAsync(IReadOnlyList<Node> steps, Frame frame)
+    {
+        foreach (var step in steps)
+        {
+            try
+            {
+                var value = !CanRun(step, frame) ? Skipped : await (step.IsBlock ? RunBlockAsync(step, frame) : RunStatementAsync(step, frame));
+                Results.Add(new Result(step, value?.ToString(), null));
+            }
+            catch (Exception failure)
+            {
+                Results.Add(new Result(step, null, failure));
+                throw;
+            }
+            finally
+            {
+                _lastStep = $"step {Results.Count}, `{step}`";
+                if (frame.Holds.Length == 0 && !frame.IsInBackground)
+                    NoteOverstay(server.Locks.Held.Where(name => !MayKeep(name)));
+                Reach("between two steps");
+            }
+        }
+    }
+
+    private bool CanRun(Node step, Frame frame)
+    {
+        var session = frame.Session;
+        var mayWrite = !main.IsSqlite || !(_isInSqlFence || _sessions.Exists(other => other != session && other.IsInTransaction));
+        var mayConnect = _lastRow < StoreDb.Rows && !(HoldsConnection && (IsInScope || scenario.Has(Setup.PoolOfOne)));
+        var isInTransaction = session.IsInTransaction || IsInScope;
+        return step.Act switch
+        {
+            Act.SaveChanges or Act.ExecuteUpdate or Act.ExecuteSql or Act.DapperExecute => mayWrite,
+            Act.ExecuteSqlWithOwnCommit or Act.Transaction or Act.TransactionRolledBack => mayWrite && !isInTransaction,
+            Act.QueryOnReadOnlyConnection => !IsInScope && main.ReadOnlyConnectionString is not null,
+            Act.SetConnectionString or Act.SetStringOfDbConnection => !session.HoldsConnection && !IsInScope,
+            Act.SetSearchPathOrUse or Act.SetSearchPathOrUseByDapper or Act.SetConfig => session.HoldsConnection || IsInScope,
+            Act.SetLocalSearchPath => isInTransaction,
+            Act.TransactionScope => !HasTransaction && !HoldsConnection,
+            Act.OpenConnection => !session.HoldsConnection,
+            Act.ContextOfFactory or Act.ContextOfNewScope => mayConnect,
+            Act.BackgroundTaskThatSavesLater => mayConnect && !IsInScope,
+            Act.SqlFenceOnOwnConnection => _lastRow < StoreDb.Rows && frame.Holds is [.., { Request.IsExclusive: true }]
+                && !_isInSqlFence && !IsInScope && !(main.IsSqlite && HasTransaction),
+            _ => LockedRequest.Of(step.Act) is not { } request
+                || (_lastRow < StoreDb.Rows && session == _sessions[0] && !frame.Holds.Any(hold => hold.Request.Name == request.Name)),
+        };
+    }
+
+    // Changes that the caller has dropped may keep a lease until the scope ends.
+    private bool MayKeep(LockName name) => (HasTransaction || _sessions[0].HasChanges || _hasDroppedChanges)
+        && Holds.Exists(hold => hold.Request.IsExclusive && name == hold.Request.Name);
+
+    private void NoteOverstay(IEnumerable<LockName> held) =>
+        Overstay ??= held.FirstOrDefault() is { } name ? $"The lock '{name}' is held after {_lastStep}." : null;
+
+    private void Reach(string moment)
+    {
+        if (visitor is null)
+            Chances.AddRange(Visit.Offered(Moments, Holds, [.. Places], server));
+        else
+            visitor.Reach(this, Moments, $"{moment}, after {_lastStep}");
+        Moments++;
+    }
+
+    private Session NewSession(StoreDb db, Place place)
+    {
+        db.OnMoment = Reach;
+        if (place != main)
+            db.Database.SetConnectionString(ConnectionString(place));
+        return new Session(db) { Place = place };
+    }
+
+    private string ConnectionString(Place place) => place.ConnectionString(scenario.Has(Setup.PoolOfOne));
+
+    private Frame WithNewRow(Frame frame)
+    {
+        _lastRow++;
+        foreach (var hold in frame.Holds)
+            hold.Rows.Add(_lastRow);
+        return frame with { Row = _lastRow };
+    }
+
+    /// <summary>Where a step runs: its context, its row, and the requests around it that protect this row.</summary>
+    private sealed record Frame(Session Session, int Row, Hold[] Holds, bool IsInBackground = false);
+
+    /// <summary>A context, and what the steps have done with it.</summary>
+    private sealed class Session(StoreDb db)
+    {
+        public StoreDb Db => db;
+
+        /// <summary>The place of its connection string.</summary>
+        public required Place Place { get; set; }
+
+        public bool IsOpen { get; set; }
+
+        public bool IsInTransaction { get; set; }
+
+        public bool HasChanges { get; set; }
+
+        public bool HoldsConnection => IsOpen || IsInTransaction;
+    }
+}
+
+/// <summary>How a step has ended. A block ends after its body.</summary>
+internal sealed record Result(Node Step, string? Value, Exception? Failure)
+{
+    public bool IsLike(Result? other) =>
+        other is not null && Step.Act == other.Step.Act && Failure?.GetType() == other.Failure?.GetType() && Value == other.Value;
+
+    public override string ToString() => $"{Step} {(Failure is null ? $"gives {Value ?? "nothing"}" : $"throws {Outcome.Describe(Failure)}")}";
+}

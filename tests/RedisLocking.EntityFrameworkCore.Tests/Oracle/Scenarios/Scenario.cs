@@ -1,0 +1,123 @@
+using System.Text;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
+/// <summary>What a step does. Each handler, second context and <c>SqlFence</c> works on a row of its own, so their writes never wait for each other.</summary>
+internal enum Act
+{
+    // Statements of EF Core.
+    Query,
+    FromSql,
+    QueryOnReadOnlyConnection,
+    LoadAndChange,
+    Add,
+    SaveChanges,
+    ExecuteUpdate,
+    ExecuteSql,
+    ExecuteSqlWithOwnCommit,
+
+    // Commands on the context's connection, as Dapper sends them.
+    DapperQuery,
+    DapperExecute,
+
+    // Ways to move the context to the tenant.
+    SetConnectionString,
+    SetStringOfDbConnection,
+    SetSearchPathOrUse,
+    SetSearchPathOrUseByDapper,
+    SetLocalSearchPath,
+    SetConfig,
+
+    // Ways to fill an empty database.
+    QueryCatalog,
+    Migrate,
+    RunCreateScript,
+    CreateTables,
+    EnsureCreated,
+
+    Throw,
+
+    // Requests, by their lock.
+    SendMutex,
+    SendOtherMutex,
+    SendWrite,
+    SendRead,
+    SendPermits,
+    SendMutexWithMinHold,
+    SendPermitsWithMinHold,
+    SendFenced,
+
+    // Other blocks.
+    Transaction,
+    TransactionRolledBack,
+    TransactionScope,
+    OpenConnection,
+    ContextOfFactory,
+    ContextOfNewScope,
+    SqlFenceOnOwnConnection,
+    BackgroundTaskThatSavesLater,
+    CatchAndClear,
+}
+
+[Flags]
+internal enum Setup
+{
+    None = 0,
+    PoolOfOne = 1,
+    FenceRowsExist = 2,
+    TenantIsEmpty = 4,
+}
+
+/// <param name="Act">What the step does.</param>
+/// <param name="IsAsync">Whether it calls the asynchronous methods.</param>
+/// <param name="Body">The steps inside it, if it is a block.</param>
+internal sealed record Node(Act Act, bool IsAsync, IReadOnlyList<Node> Body)
+{
+    public bool IsBlock => Act >= Act.SendMutex;
+
+    public bool IsMove => Act is >= Act.SetConnectionString and <= Act.SetConfig;
+
+    public override string ToString() => IsAsync ? $"await {Act}" : $"{Act}";
+}
+
+/// <summary>What an application does in one scope: its locked requests, and the code around them.</summary>
+internal sealed record Scenario(Setup Setup, IReadOnlyList<Node> Steps)
+{
+    public IEnumerable<Node> AllSteps => Flatten(Steps);
+
+    public bool Has(Setup setup) => Setup.HasFlag(setup);
+
+    /// <summary>The scenarios with one step or one setting less.</summary>
+    public IEnumerable<Scenario> Smaller() => Smaller(Steps).Select(steps => this with { Steps = steps })
+        .Concat(((Setup[])[Setup.PoolOfOne, Setup.FenceRowsExist]).Where(Has).Select(setup => this with { Setup = Setup & ~setup }));
+
+    public override string ToString()
+    {
+        var text = new StringBuilder().AppendLine($"// Setup: {Setup}.");
+        Print(Steps, "");
+        return text.ToString();
+
+        void Print(IReadOnlyList<Node> steps, string indent)
+        {
+            foreach (var step in steps)
+            {
+                text.Append(indent).AppendLine(step.IsBlock ? $"{step} {{" : $"{step};");
+                Print(step.Body, indent + "    ");
+                if (step.IsBlock)
+                    text.Append(indent).AppendLine("}");
+            }
+        }
+    }
+
+    private static IEnumerable<Node> Flatten(IReadOnlyList<Node> steps) => steps.SelectMany(step => Flatten(step.Body).Prepend(step));
+
+    private static IEnumerable<Node[]> Smaller(IReadOnlyList<Node> steps) =>
+        steps.Select((_, index) => Replace(steps, index, []))
+            .Concat(steps.SelectMany((step, index) => Replacements(step).Select(others => Replace(steps, index, others))));
+
+    private static IEnumerable<IReadOnlyList<Node>> Replacements(Node step) =>
+        step.Body.Count == 0 ? [] : Smaller(step.Body).Select(body => (IReadOnlyList<Node>)[step with { Body = body }]).Prepend(step.Body);
+
+    private static Node[] Replace(IReadOnlyList<Node> steps, int index, IReadOnlyList<Node> others) =>
+        [.. steps.Take(index), .. others, .. steps.Skip(index + 1)];
+}

@@ -1,0 +1,160 @@
+using CsCheck;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
+/// <summary>Makes the scenario of a seed. It may put a step where plain EF Core would wait for itself, because <see cref="Play"/> skips those.</summary>
+internal sealed class ScenarioGenerator
+{
+    private readonly PCG _dice;
+    private readonly Provider _provider;
+
+    // The first numbers of neighbouring states are alike.
+    private ScenarioGenerator(Provider provider, int seed) =>
+        (_provider, _dice) = (provider, new PCG(2, unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15)));
+
+    private int OnServer => _provider == Provider.Sqlite ? 0 : 1;
+
+    private int OnPostgreSql => _provider == Provider.PostgreSql ? 1 : 0;
+
+    public static Scenario Generate(Provider provider, int seed) => new ScenarioGenerator(provider, seed).Generate();
+
+    private Scenario Generate()
+    {
+        var setup = Pick((2, Setup.None), (OnServer, Setup.PoolOfOne)) | Pick((1, Setup.None), (1, Setup.FenceRowsExist));
+
+        // Creating tables takes as long as ten other scenarios, so it is rare.
+        return _dice.Next(40) switch
+        {
+            0 => new Scenario(setup | Setup.TenantIsEmpty, NewTenant()),
+            1 or 2 when _provider != Provider.Sqlite => new Scenario(setup | Setup.PoolOfOne, ContextsInTurn()),
+            _ => new Scenario(setup, OneOf((10, () => Caller(Requests)), (4, Tenant), (2, Fenced), (2, Series))),
+        };
+    }
+
+    private Node[] Caller(Func<Node[]> requests) =>
+    [
+        .. OneOf((3, Nothing), (1, Statement)),
+        .. OneOf((6, requests), (4, () => InTransaction([.. requests(), .. Maybe(LateSave)])), (1, () => Step(Act.OpenConnection, requests()))),
+        .. OneOf((1, Nothing), (3, LateSave)),
+    ];
+
+    private Node[] Requests() => OneOf(
+        (5, () => Send(depth: 2)), (2, () => [.. Send(depth: 1), .. Send(depth: 1)]), (1, () => Step(Act.CatchAndClear, Send(depth: 2))));
+
+    private Node[] LateSave() => OneOf((3, Save), (1, () => InTransaction(Save())));
+
+    private Node[] Send(int depth) => Step(AnyLock(), [.. Body(depth, most: 3), .. OneOf((2, Nothing), (1, Change))]);
+
+    private Act AnyLock() => Pick(
+        (10, Act.SendMutex), (4, Act.SendOtherMutex), (3, Act.SendWrite), (2, Act.SendRead), (1, Act.SendPermits), (1, Act.SendMutexWithMinHold),
+        (1, Act.SendPermitsWithMinHold));
+
+    private Node[] Body(int depth, int most) => Repeat(1, most, () => depth == 0 ? Statement() : OneOf(
+        (12, Statement),
+        (3, () => InTransaction(Body(depth - 1, 2))),
+        (3, () => SecondContext(Body(depth - 1, 2))),
+        (2, () => Send(depth - 1)),
+        (2, () => Step(Act.SqlFenceOnOwnConnection, Maybe(() => Body(depth - 1, 2)))),
+        (2, () => Step(Act.BackgroundTaskThatSavesLater, [.. Maybe(Statement), .. Maybe(Change)])),
+        (1, () => Step(Act.OpenConnection, Body(depth - 1, 2))),
+        (1, () => Step(Act.CatchAndClear, [.. Body(depth - 1, 2), .. Maybe(() => Step(Act.Throw))]))));
+
+    private Node[] Statement() => OneOf(
+        (30, SavedStatement), (3, Change), (1, Save), (1, () => Step(Act.Throw)), (1, () => Step(Act.ExecuteSqlWithOwnCommit)),
+        (1, () => [.. Step(Act.QueryOnReadOnlyConnection), .. Write()]));
+
+    private Node[] SavedStatement() => OneOf((2, Read), (3, Write), (2, () => [.. Read(), .. Write()]));
+
+    private Node[] Read() => Step(Pick((3, Act.Query), (1, Act.FromSql), (2, Act.DapperQuery)));
+
+    private Node[] Write() => OneOf((1, () => [.. Change(), .. Save()]), (1, () => Step(Any(Act.ExecuteUpdate, Act.ExecuteSql, Act.DapperExecute))));
+
+    private Node[] Change() => Step(Pick((4, Act.LoadAndChange), (1, Act.Add)));
+
+    private Node[] Save() => Step(Act.SaveChanges);
+
+    private Node[] SecondContext(Node[] body) => Step(Any(Act.ContextOfFactory, Act.ContextOfNewScope), body);
+
+    private Node[] InTransaction(Node[] body) => Step(Pick((4, Act.Transaction), (1, Act.TransactionRolledBack), (3 * OnServer, Act.TransactionScope)), body);
+
+    private Node[] Tenant()
+    {
+        var move = Pick(
+            (2, Act.SetConnectionString), (3, Act.SetStringOfDbConnection), (3 * OnServer, Act.SetSearchPathOrUse),
+            (OnServer, Act.SetSearchPathOrUseByDapper), (3 * OnPostgreSql, Act.SetLocalSearchPath), (2 * OnPostgreSql, Act.SetConfig));
+        Node[] work = [.. Read(), .. Body(depth: 1, most: 1), .. Write()];
+        Node[] send = OneOf(
+            (4, () => Step(Act.SendMutex, [.. Maybe(Read), .. Keeping([.. Maybe(Read), .. Step(move), .. work])])),
+            (2, () => Keeping(Step(Act.SendMutex, [.. Maybe(Read), .. Step(move), .. work]))),
+            (1, () => Keeping([.. Step(move), .. Step(Act.SendMutex, work)])));
+        return [.. send, .. Maybe(LateSave)];
+
+        // What SQL has chosen lasts only as long as its transaction or its open connection.
+        Node[] Keeping(Node[] steps) => move switch
+        {
+            Act.SetConnectionString or Act.SetStringOfDbConnection => steps,
+            Act.SetLocalSearchPath => InTransaction(steps),
+            _ => OneOf((1, () => InTransaction(steps)), (2, () => Step(Act.OpenConnection, steps))),
+        };
+    }
+
+    // It has only what [Fenced] promises to leave as it is. The handlers of HandlerGenerator cover what it changes.
+    private Node[] Fenced()
+    {
+        var body = Repeat(1, 4, () => OneOf(
+            (6, SavedStatement),
+            (1, () => Step(Any(Act.SendOtherMutex, Act.SendWrite, Act.SendPermits), SavedStatement())),
+            (1, () => Repeat(2, 3, () => Step(Act.SendPermitsWithMinHold, Maybe(SavedStatement)))),
+            (1, () => Step(Act.BackgroundTaskThatSavesLater, Change()))));
+        var send = Step(Act.SendFenced, body);
+        return
+        [
+            .. OneOf((3, Nothing), (1, () => Step(Any(Act.SetConnectionString, Act.SetStringOfDbConnection)))),
+            .. OneOf((3, () => send), (1, () => InTransaction(send)), (1, () => Step(Act.OpenConnection, send))),
+        ];
+    }
+
+    // Requests for one lock meet what the earlier ones have left held.
+    private Node[] Series()
+    {
+        var locks = Any<Act[]>(
+            [Act.SendPermitsWithMinHold], [Act.SendPermitsWithMinHold], [Act.SendMutexWithMinHold], [Act.SendRead, Act.SendWrite], [Act.SendPermits],
+            [Act.SendMutex, Act.SendOtherMutex]);
+        var sends = Repeat(3, 4, () => Step(Any(locks), Maybe(Statement)));
+        return [.. OneOf((3, () => InTransaction(sends)), (1, () => sends)), .. Maybe(LateSave)];
+    }
+
+    private Node[] ContextsInTurn()
+    {
+        Node[] work = [.. SavedStatement(), .. SecondContext(SavedStatement()), .. Maybe(SavedStatement)];
+        return OneOf(
+            (2, () => Step(Act.SendMutex, Step(Act.TransactionScope, work))),
+            (1, () => Step(Act.TransactionScope, [.. Maybe(Read), .. Step(Act.SendMutex, work)])));
+    }
+
+    private Node[] NewTenant()
+    {
+        Node[] create = OneOf(
+            (3, () => Step(Act.Migrate)), (1, () => Step(Act.EnsureCreated)), (2, () => Step(Any(Act.RunCreateScript, Act.CreateTables))),
+            (1, () => Step(Act.Transaction, Step(Any(Act.RunCreateScript, Act.CreateTables)))));
+        Node[] work = [.. Maybe(() => Step(Act.QueryCatalog)), .. create, .. Maybe(SavedStatement)];
+        return OneOf(
+            (1, () => [.. Step(Act.SetConnectionString), .. Step(Act.SendMutex, work)]),
+            (1, () => Step(Act.SendMutex, [.. Maybe(Read), .. Step(Act.SetConnectionString), .. work])));
+    }
+
+    private static Node[] Nothing() => [];
+
+    private Node[] Step(Act act, Node[]? body = null) => [new Node(act, IsAsync: _dice.Next(2) == 0, body ?? [])];
+
+    private Node[] Maybe(Func<Node[]> steps) => OneOf((1, steps), (1, Nothing));
+
+    private Node[] Repeat(int least, int most, Func<Node[]> steps) =>
+        [.. Enumerable.Range(0, least + (int)_dice.Next((uint)(most - least + 1))).SelectMany(_ => steps())];
+
+    private Node[] OneOf(params (int Weight, Func<Node[]> Steps)[] choices) => Pick(choices)();
+
+    private T Any<T>(params T[] choices) => choices[_dice.Next((uint)choices.Length)];
+
+    private T Pick<T>(params (int Weight, T Value)[] choices) => Any([.. choices.SelectMany(choice => Enumerable.Repeat(choice.Value, choice.Weight))]);
+}

@@ -1,0 +1,130 @@
+using System.Data.Common;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
+/// <summary>
+/// What must hold for every scenario, apart from the <see cref="Allowances"/>:
+/// <list type="number">
+/// <item>Alone, or beside a request that waits for the lock, its results and rows are those of plain EF Core. No lock outlasts its work.</item>
+/// <item>Nothing is refused unless a later holder has claimed the lock.</item>
+/// <item>A write is committed after a later holder's read only where a warning names the gap. The scenario plays either holder.</item>
+/// </list>
+/// </summary>
+internal sealed class ScenarioRules(ScenarioRunner runner)
+{
+    /// <summary>How many scenarios were left out, because they fail in the database with plain EF Core too.</summary>
+    public int Invalid { get; private set; }
+
+    /// <summary>How many waiters have run.</summary>
+    public int Waiters { get; private set; }
+
+    /// <summary>How many scenarios have failed because a later holder had read.</summary>
+    public int Refusals { get; private set; }
+
+    /// <summary>How many earlier holders were stopped by a read of the scenario.</summary>
+    public int StoppedHolders { get; private set; }
+
+    /// <summary>How many gaps a warning has named.</summary>
+    public int NamedGaps { get; private set; }
+
+    /// <summary>Checks the scenario alone, and with visits that the seed chooses. An earlier holder always follows the first read in a tenant.</summary>
+    public Task<Breach?> CheckAsync(Scenario scenario, int seed) => CheckAsync(scenario, chances => chances
+        .GroupBy(visit => visit.Kind)
+        .Where(kind => kind.Key != (seed % 2 == 0 ? VisitKind.LaterHolderAfterLoss : VisitKind.LossWithoutRival))
+        .Select(kind => kind.ElementAt(seed / 2 % kind.Count()))
+        .Union(chances.Where(visit => visit is { Kind: VisitKind.EarlierHolder, Place.Number: > 0 }).Take(1))
+        .OrderBy(visit => visit.Kind));
+
+    /// <summary>Takes away from a scenario as long as it breaks the same rule at any moment.</summary>
+    public async Task<Breach> ShrinkAsync(Breach breach)
+    {
+        foreach (var smaller in breach.Scenario.Smaller())
+        {
+            if (await CheckAsync(smaller, chances => chances.Where(visit => visit.Kind == breach.Visit)) is { } found && found.Rule == breach.Rule)
+                return await ShrinkAsync(found);
+        }
+
+        return breach;
+    }
+
+    private static bool ReportsLoss(Exception? failure) => Outcome.Causes(failure).Any(cause => cause is LockLostException);
+
+    // A visitor needs the tables from the start.
+    private static bool CanMeet(Scenario scenario, Visit visit) => !scenario.Has(Setup.TenantIsEmpty) || visit.Place.Number == 0;
+
+    private async Task<Breach?> CheckAsync(Scenario scenario, Func<Visit[], IEnumerable<Visit>> choose)
+    {
+        var plain = await runner.RunAsync(scenario, hasFencing: false);
+        if (plain.Results.Find(result => Outcome.Causes(result.Failure).Any(cause => cause is DbException)) is { } invalid)
+        {
+            TestContext.Current.TestOutputHelper!.WriteLine($"Left out, because plain EF Core fails:\n{scenario}{invalid}");
+            Invalid++;
+            return null;
+        }
+
+        var alone = await runner.RunAsync(scenario, hasFencing: true);
+        if (alone.Compare(plain) is { } difference)
+            return new Breach(scenario, null, "Alone, it differs from plain EF Core.", difference);
+        if (alone.Overstay is { } overstay)
+            return new Breach(scenario, null, "Alone, a lock outlasts its work.", overstay);
+
+        foreach (var visit in choose([.. alone.Chances.Distinct().Where(visit => CanMeet(scenario, visit))]))
+        {
+            var visited = await runner.RunAsync(scenario, hasFencing: true, visit);
+            if (await FindBrokenRuleAsync(scenario, visited, plain) is var (rule, evidence))
+                return new Breach(scenario, visit.Kind, rule, $"{visited.Visitor!.Moment}\n{evidence}");
+        }
+
+        return null;
+    }
+
+    private async Task<(string Rule, string Evidence)?> FindBrokenRuleAsync(Scenario scenario, Play visited, Play plain)
+    {
+        var (visitor, kind) = (visited.Visitor!, visited.Visitor!.Visit.Kind);
+        if (visitor.Failure is not null || (kind == VisitKind.Waiter && !visitor.HasRun))
+            return ("The other request has failed.", Outcome.Describe(visitor.Failure));
+        if (visited.LeftHeld.Count > 0)
+            return ("It leaves a lock held.", string.Join(", ", visited.LeftHeld));
+
+        Waiters += kind == VisitKind.Waiter ? 1 : 0;
+        StoppedHolders += kind == VisitKind.EarlierHolder && !visitor.HasRun ? 1 : 0;
+        if (visited.Compare(plain) is { } difference)
+        {
+            if (visited.FirstDifference(plain)?.Actual is not { } first || !ReportsLoss(first.Failure))
+                return ("It differs from plain EF Core without a LockLostException.", difference);
+            if (kind is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss && visitor.HasRun)
+                Refusals++;
+            else if (kind is not (VisitKind.LossWithoutRival or VisitKind.LaterHolderAfterLoss) || !Allowances.MayRefuseLostLease(scenario, first))
+                return (kind == VisitKind.Waiter ? "It is refused beside a waiter." : "It is refused although no later holder has claimed.", difference);
+        }
+
+        return await FindSilentGapAsync(scenario, visited);
+    }
+
+    private async Task<(string Rule, string Evidence)?> FindSilentGapAsync(Scenario scenario, Play visited)
+    {
+        var visit = visited.Visitor!.Visit;
+        foreach (var (hold, evidence) in visited.Visitor.Interleaved(visited).Where(gap => !Allowances.NeedsNoWarning(gap.Hold, visited)))
+        {
+            var warnings = await runner.WarningsAsync(scenario, visit);
+            if (warnings.Any(warning => Allowances.NamesGap(warning, visit.Kind, hold)))
+            {
+                NamedGaps++;
+                continue;
+            }
+
+            var rule = visit.Kind == VisitKind.EarlierHolder
+                ? "An earlier holder has committed between its read and its write, and no warning names the gap."
+                : "It has committed after a later holder's read, and no warning names the gap.";
+            return (rule, $"{evidence}\nwarnings: {string.Join(", ", warnings)}");
+        }
+
+        return null;
+    }
+}
+
+/// <summary>A scenario that breaks a rule, alone or with a kind of visit.</summary>
+internal sealed record Breach(Scenario Scenario, VisitKind? Visit, string Rule, string Evidence)
+{
+    public override string ToString() => $"{Rule}\n{Scenario}{Evidence}\n";
+}

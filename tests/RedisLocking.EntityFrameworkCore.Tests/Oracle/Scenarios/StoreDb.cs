@@ -1,0 +1,98 @@
+using System.Data.Common;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
+internal sealed class StoreDb(DbContextOptions<StoreDb> options) : DbContext(options)
+{
+    /// <summary>The number of the rows from the start. The first is for visitors, and the second for the code outside of any request.</summary>
+    public const int Rows = 16;
+
+    public const int RowOfVisitor = 1, RowOfCaller = 2, FullStock = 1_000;
+
+    public DbSet<Article> Articles => Set<Article>();
+
+    /// <summary>Is called before each command and commit of EF Core.</summary>
+    public Action<string>? OnMoment { get; set; }
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
+        modelBuilder.AddLockingTables();
+        var articles = modelBuilder.Entity<Article>().ToTable("articles");
+        articles.Property(article => article.Id).HasColumnName("id").ValueGeneratedNever();
+        articles.Property(article => article.Stock).HasColumnName("stock");
+        articles.Property(article => article.Place).HasColumnName("place");
+        articles.HasData(Enumerable.Range(1, Rows).Select(id => new Article { Id = id, Stock = FullStock }));
+    }
+}
+
+internal sealed class Article
+{
+    public int Id { get; set; }
+
+    public int Stock { get; set; }
+
+    /// <summary>The number of the place that has this row, so that a read shows where it went.</summary>
+    public int Place { get; set; }
+}
+
+/// <summary>Creates the tables of the model, in the SQL of any provider.</summary>
+[DbContext(typeof(StoreDb))]
+[Migration("20300101000000_CreateStore")]
+internal sealed class CreateStore : Migration
+{
+    public static AsyncLocal<string> Script { get; } = new();
+
+    protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.Sql(Script.Value!);
+}
+
+/// <summary>Tells a context of the moments inside a step.</summary>
+internal sealed class MomentWatcher : IDbCommandInterceptor, IDbTransactionInterceptor, IDbConnectionInterceptor
+{
+    public static MomentWatcher Instance { get; } = new();
+
+    // SQLite has no option in the connection string that keeps a commit from waiting for the disk.
+    public static void SkipDisk(DbConnection connection)
+    {
+        if (connection is SqliteConnection sqlite)
+            _ = SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "PRAGMA synchronous = OFF");
+    }
+
+    public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
+        Reach(eventData, "a command", result);
+
+    public ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
+        DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result, CancellationToken cancellationToken = default) =>
+        new(Reach(eventData, "a command", result));
+
+    public InterceptionResult<int> NonQueryExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<int> result) =>
+        Reach(eventData, "a command", result);
+
+    public ValueTask<InterceptionResult<int>> NonQueryExecutingAsync(
+        DbCommand command, CommandEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
+        new(Reach(eventData, "a command", result));
+
+    public InterceptionResult TransactionCommitting(DbTransaction transaction, TransactionEventData eventData, InterceptionResult result) =>
+        Reach(eventData, "a commit", result);
+
+    public ValueTask<InterceptionResult> TransactionCommittingAsync(
+        DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
+        new(Reach(eventData, "a commit", result));
+
+    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) => SkipDisk(connection);
+
+    public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default)
+    {
+        SkipDisk(connection);
+        return Task.CompletedTask;
+    }
+
+    private static T Reach<T>(DbContextEventData eventData, string what, T result)
+    {
+        (eventData.Context as StoreDb)?.OnMoment?.Invoke($"before {what}");
+        return result;
+    }
+}

@@ -1,0 +1,155 @@
+using MySqlConnector;
+using Npgsql;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
+
+internal enum VisitKind
+{
+    /// <summary>A request waits for the lock, and runs at the first moment at which the lock is free.</summary>
+    Waiter,
+
+    /// <summary>A holder with a smaller token has read before the scenario, and now writes.</summary>
+    EarlierHolder,
+
+    /// <summary>A holder with a greater token reads. The scenario does not learn of its loss.</summary>
+    LaterHolder,
+
+    /// <summary>The same, but the scenario's lease is known to be lost.</summary>
+    LaterHolderAfterLoss,
+
+    /// <summary>The lease is lost, and no other holder comes.</summary>
+    LossWithoutRival,
+}
+
+/// <summary>What happens to a lock of a scenario at one of its moments.</summary>
+internal sealed record Visit(VisitKind Kind, int Moment, string Name, Place Place)
+{
+    public static IEnumerable<Visit> Offered(int moment, List<Hold> holds, Place[] places, Server server) =>
+        from hold in holds
+        from place in places
+        from kind in Enum.GetValues<VisitKind>()
+        where IsOffered(kind, hold, place, server)
+        select new Visit(kind, moment, hold.Request.Name, place);
+
+    // The loss of a lease with a MinHold frees its lock for the later requests of the scenario.
+    private static bool IsOffered(VisitKind kind, Hold hold, Place place, Server server) => kind switch
+    {
+        VisitKind.Waiter => hold.Request is { IsExclusive: true, HasMinHold: false } && server.Holds(hold.Request.Name),
+        VisitKind.LossWithoutRival or VisitKind.LaterHolderAfterLoss => !hold.Request.HasMinHold && server.Holds(hold.Request.Name),
+        VisitKind.EarlierHolder => hold.Request.IsExclusive && hold.PlacesRead.Contains(place.Number),
+        _ => true,
+    };
+}
+
+/// <summary>
+/// The other request of a visit. It reads and then writes a row of its own, while the scenario stands still. It gives up instead of waiting for the
+/// database, so no result depends on time. Only a waiter tries again, because other visits cover the later moments.
+/// </summary>
+/// <param name="visit">What it does, and when.</param>
+/// <param name="server">Its process.</param>
+internal sealed class Visitor(Visit visit, Server server)
+{
+    private readonly TaskCompletionSource _hasRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _mayWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task<bool> _earlier = Task.FromResult(false);
+    private SortedDictionary<int, int>? _seen;
+    private Hold[] _overtaken = [];
+
+    public Visit Visit => visit;
+
+    /// <summary>The visit in words.</summary>
+    public string? Moment { get; private set; }
+
+    /// <summary>Whether its request has been committed.</summary>
+    public bool HasRun { get; private set; }
+
+    public Exception? Failure { get; private set; }
+
+    /// <summary>The requests that it has come into the middle of: their rows have changed since.</summary>
+    public IEnumerable<(Hold Hold, string Evidence)> Interleaved(Play play) =>
+        from hold in _overtaken
+        let evidence = Run.CompareRows(hold.Describe(_seen), hold.Describe(play.Changes[visit.Place.Number]))
+        where evidence is not null
+        select (hold, evidence);
+
+    public async Task StartAsync()
+    {
+        if (visit.Kind != VisitKind.EarlierHolder)
+            return;
+
+        _earlier = OutsideOfTheFlow.RunAsync(RequestAsync);
+        await await Task.WhenAny(_hasRead.Task, _earlier);
+    }
+
+    public void Reach(Play play, int moment, string description)
+    {
+        var isDue = visit.Kind == VisitKind.Waiter ? moment >= visit.Moment && !HasRun && !play.Server.Holds(visit.Name) : moment == visit.Moment;
+        if (!isDue || Failure is not null)
+            return;
+
+        Moment = $"{visit.Kind} of '{visit.Name}' in place {visit.Place.Number}, {description}.";
+        if (visit.Kind is VisitKind.LossWithoutRival or VisitKind.LaterHolderAfterLoss)
+            play.Server.Locks.Lose(visit.Name);
+        if (visit.Kind == VisitKind.LossWithoutRival || visit.Place.HasSqliteWriter)
+            return;
+
+        var isEarlier = visit.Kind == VisitKind.EarlierHolder;
+        _mayWrite.TrySetResult(true);
+        HasRun = (isEarlier ? _earlier : OutsideOfTheFlow.RunAsync(RequestAsync)).GetAwaiter().GetResult();
+        if (!HasRun)
+            return;
+
+        _seen = OutsideOfTheFlow.RunAsync(() => Task.FromResult(visit.Place.ReadChanges())).GetAwaiter().GetResult();
+        _overtaken = [.. play.Holds.Where(hold => hold.Request.Name == visit.Name && (!isEarlier || hold.PlacesRead.Contains(visit.Place.Number)))];
+    }
+
+    public async Task EndAsync(Play play)
+    {
+        Reach(play, int.MaxValue, "at the end");
+        _mayWrite.TrySetResult(false);
+        await _earlier;
+    }
+
+    private static bool IsLockTimeout(Exception failure) =>
+        failure is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } or MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout };
+
+    private async Task<bool> RequestAsync()
+    {
+        await using var scope = server.Services.CreateAsyncScope();
+        var db = scope.ServiceProvider.GetRequiredService<StoreDb>();
+        db.Database.SetConnectionString(visit.Place.ImpatientConnectionString);
+        await db.Database.OpenConnectionAsync();
+        if (visit.Place.Database.IsMySql)
+            await TestDatabase.ScalarAsync(db, "SET innodb_lock_wait_timeout = 0");
+
+        try
+        {
+            var locks = scope.ServiceProvider.GetRequiredService<IMessageLocks>();
+            return await locks.RunAsync(LockedRequest.Excluding(visit.Name), scope.ServiceProvider, _ => HandleAsync(db));
+        }
+        catch (Exception failure)
+        {
+            var isExpected = Outcome.Causes(failure).Any(IsLockTimeout) || (visit.Kind == VisitKind.EarlierHolder && failure is LockLostException);
+            Failure = isExpected ? null : failure;
+            return false;
+        }
+    }
+
+    // A later holder only reads, because its claim alone must stop the scenario.
+    private async Task<bool> HandleAsync(StoreDb db)
+    {
+        var article = await db.Articles.SingleAsync(article => article.Id == StoreDb.RowOfVisitor);
+        _hasRead.TrySetResult();
+        if (!await _mayWrite.Task)
+            return false;
+
+        if (visit.Kind is VisitKind.Waiter or VisitKind.EarlierHolder)
+        {
+            article.Stock--;
+            await db.SaveChangesAsync();
+        }
+
+        return true;
+    }
+}
