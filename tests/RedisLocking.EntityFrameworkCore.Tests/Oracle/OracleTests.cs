@@ -55,7 +55,6 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
     [Tier.Campaign]
     public async Task Generated_scenarios_are_refused_only_behind_a_later_holder_and_have_no_gap_without_a_warning()
     {
-        Assert.SkipUnless(provider is Provider.Sqlite or Provider.PostgreSql or Provider.MySqlConnector, "The scenarios have no SQL for this database.");
         var (count, mostFindings) = (Number("ORACLE_HANDLERS", UsualScenarios), Number("ORACLE_FINDINGS", 3));
         await using var runner = await ScenarioRunner.StartAsync(databases, provider);
         var rules = new ScenarioRules(runner);

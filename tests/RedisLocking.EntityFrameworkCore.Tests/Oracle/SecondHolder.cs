@@ -1,6 +1,3 @@
-using MySqlConnector;
-using Npgsql;
-
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>The next holder of a lock. It has other locks with greater tokens, so the first holder never learns of its loss.</summary>
@@ -25,9 +22,6 @@ internal sealed class SecondHolder(Func<IServiceProvider> application, Fencing f
         return reading.GetAwaiter().GetResult();
     }
 
-    private static bool IsLockTimeout(Exception failure) =>
-        failure is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } or MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout };
-
     private async Task<string?> TryReadAsync(int number, bool mayWait)
     {
         await using var scope = application().CreateAsyncScope();
@@ -36,7 +30,7 @@ internal sealed class SecondHolder(Func<IServiceProvider> application, Fencing f
         if (!mayWait && shop.Database.Provider != Provider.Sqlite)
         {
             await db.Database.OpenConnectionAsync();
-            await TestDatabase.ScalarAsync(db, shop.Database.IsMySql ? "SET innodb_lock_wait_timeout = 0" : "SET lock_timeout = 1");
+            await TestDatabase.ScalarAsync(db, Drivers.NeverWait(shop.Database.Provider));
         }
 
         string? rows = null;
@@ -49,7 +43,7 @@ internal sealed class SecondHolder(Func<IServiceProvider> application, Fencing f
             });
             return rows;
         }
-        catch (Exception failure) when (!mayWait && Outcome.Causes(failure).Any(IsLockTimeout))
+        catch (Exception failure) when (!mayWait && Outcome.Causes(failure).Any(Drivers.IsLockTimeout))
         {
             return null;
         }

@@ -1,8 +1,6 @@
 using System.Data.Common;
 using System.Text;
 using Microsoft.Data.Sqlite;
-using MySqlConnector;
-using Npgsql;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
@@ -11,7 +9,7 @@ internal sealed class Shop : IAsyncDisposable
 {
     private const string Start = """
         DELETE FROM sales; DELETE FROM items; DELETE FROM sellers; DELETE FROM lock_fence;
-        INSERT INTO sellers (id, is_blocked) VALUES (1, false), (2, true);
+        INSERT INTO sellers (id, is_blocked) VALUES (1, '0'), (2, '1');
         INSERT INTO items (id, stock, deleted_at, tags, width, seller_id)
         VALUES (1, 100, NULL, 'new', 1, 1), (2, 100, NULL, 'new', 1, 1), (3, 100, '2020-01-01', 'old', 1, 2), (9, 100, NULL, '', 1, 1);
         INSERT INTO sales (item_id, amount) VALUES (1, 1);
@@ -31,13 +29,9 @@ internal sealed class Shop : IAsyncDisposable
     private Shop(TestDatabase database)
     {
         Database = database;
-        _connection = database.Provider switch
-        {
-            Provider.Sqlite => new SqliteConnection(database.ConnectionString),
-            Provider.PostgreSql => new NpgsqlConnection(database.ConnectionString),
-            _ => new MySqlConnection(database.ConnectionString),
-        };
-        (_start, _startWithFences, _rows) = (Command($"BEGIN; {Start} COMMIT"), Command($"BEGIN; {Start} {OldFences} COMMIT"), Command(Rows));
+        _connection = Drivers.Connect(database.Provider, database.ConnectionString);
+        (_start, _startWithFences) = (Command($"{database.Begin}; {Start} COMMIT"), Command($"{database.Begin}; {Start} {OldFences} COMMIT"));
+        _rows = Command(Rows);
     }
 
     public TestDatabase Database { get; }

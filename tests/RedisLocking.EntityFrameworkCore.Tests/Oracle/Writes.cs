@@ -26,7 +26,9 @@ internal static class Writes
         Sql(BuySql + "#"),
         Sql("UPDATE items SET deleted_at = '2030-01-01' WHERE id = #"),
         new("db.Database.SqlQuery<int>(\"INSERT INTO sales … RETURNING amount\").ToList~()", async call =>
-            (await call.ListAsync(call.Db.Database.SqlQuery<int>($"INSERT INTO sales (item_id, amount) VALUES (9, 7) RETURNING amount"))).Single()),
+            (await call.ListAsync(call.Db.Database.SqlQueryRaw<int>(call.Db.Database.IsSqlServer()
+                ? "INSERT INTO sales (item_id, amount) OUTPUT inserted.amount VALUES (9, 7)"
+                : "INSERT INTO sales (item_id, amount) VALUES (9, 7) RETURNING amount"))).Single()),
         new($"if (in own transaction) connection.Execute~(\"{BuySql}#\", transaction.GetDbTransaction())", BuyWithoutEfAsync),
         new("if (in own transaction) { second.UseTransaction~(transaction.GetDbTransaction()); second.Items.Single~(#).Stock--; second.SaveChanges~() }",
             JoinAsync),
@@ -35,7 +37,7 @@ internal static class Writes
 
     public static Operation[] Failing { get; } =
     [
-        Sql("INSERT INTO sellers (id, is_blocked) VALUES (1, false)"),
+        Sql("INSERT INTO sellers (id, is_blocked) VALUES (1, '0')"),
         Operation.Statement("throw new HandlerException()", _ => throw new HandlerException()),
         WithFault(Save),
         WithFault(Buy),

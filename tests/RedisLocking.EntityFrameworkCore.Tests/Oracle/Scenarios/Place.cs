@@ -2,8 +2,6 @@ using System.Data.Common;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
-using MySqlConnector;
-using Npgsql;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
@@ -22,7 +20,7 @@ internal sealed class Place : IAsyncDisposable
     private Place(TestDatabase database, int number)
     {
         (Database, Number) = (database, number);
-        _connection = Connect(database.ConnectionString);
+        _connection = Drivers.Connect(database.Provider, database.ConnectionString);
     }
 
     public TestDatabase Database { get; }
@@ -30,17 +28,25 @@ internal sealed class Place : IAsyncDisposable
     public int Number { get; }
 
     /// <summary>The name that SQL uses for it.</summary>
-    public string Name => Database.IsMySql ? _connection.Database : $"place{Number}";
+    public string Name => Database.Provider == Provider.PostgreSql ? $"place{Number}" : _connection.Database;
 
     public bool IsSqlite => Database.Provider == Provider.Sqlite;
 
-    /// <summary>For a visitor. On PostgreSQL it fails instead of waiting for a row.</summary>
-    public string ImpatientConnectionString => Database.ConnectionString + ByProvider(sqlite: "", postgreSql: ";Options=-c lock_timeout=1", mySql: "");
+    /// <summary>Null if the connection string of the driver has no such option.</summary>
+    public string? ReadOnlyConnectionString => Database.Provider switch
+    {
+        Provider.Sqlite => $"{Database.ConnectionString};Mode=ReadOnly",
+        Provider.PostgreSql => $"{Database.ConnectionString};Options=-c default_transaction_read_only=on",
+        _ => null,
+    };
 
-    /// <summary>Null on MySQL, whose connection string has no such option.</summary>
-    public string? ReadOnlyConnectionString => Database.IsMySql
-        ? null
-        : Database.ConnectionString + (IsSqlite ? ";Mode=ReadOnly" : ";Options=-c default_transaction_read_only=on");
+    public SqlFenceDialect Dialect => Database.Provider switch
+    {
+        Provider.Sqlite => SqlFenceDialect.Sqlite,
+        Provider.PostgreSql => SqlFenceDialect.PostgreSql,
+        Provider.SqlServer => SqlFenceDialect.SqlServer,
+        _ => SqlFenceDialect.MySql,
+    };
 
     /// <summary>Whether SQLite has an open transaction that writes. Its driver would wait for that, so the library is asked directly.</summary>
     public bool HasSqliteWriter => _connection is SqliteConnection sqlite && SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "BEGIN IMMEDIATE; ROLLBACK") != 0;
@@ -64,20 +70,14 @@ internal sealed class Place : IAsyncDisposable
     }
 
     /// <summary>For the application. Nothing else runs during its steps, so these timeouts end only a request that waits for itself.</summary>
-    public string ConnectionString(bool isPoolOfOne) => Database.ConnectionString
-        + ByProvider(sqlite: ";Default Timeout=1", postgreSql: ";Options=-c lock_timeout=1000", mySql: ";Default Command Timeout=5")
-        + (isPoolOfOne ? ByProvider(sqlite: "", postgreSql: ";Maximum Pool Size=1;Timeout=3", mySql: ";Maximum Pool Size=1;Connection Timeout=3") : "");
-
-    public T ByProvider<T>(T sqlite, T postgreSql, T mySql) => IsSqlite ? sqlite : Database.IsMySql ? mySql : postgreSql;
-
-    public DbConnection Connect(string connectionString) => Database.Provider switch
+    public string ConnectionString(bool isPoolOfOne) => Database.ConnectionString + Database.Provider switch
     {
-        Provider.Sqlite => new SqliteConnection(connectionString),
-        Provider.PostgreSql => new NpgsqlConnection(connectionString),
-        _ => new MySqlConnection(connectionString),
+        Provider.Sqlite => ";Default Timeout=1",
+        Provider.PostgreSql => $";Options=-c lock_timeout=1000{(isPoolOfOne ? ";Maximum Pool Size=1;Timeout=3" : "")}",
+        _ => $";Command Timeout=5{(isPoolOfOne ? ";Max Pool Size=1;Connect Timeout=3" : "")}",
     };
 
-    public void Reset(bool withFences) => Execute($"BEGIN; {Start} {(withFences ? OldFences : "")} COMMIT");
+    public void Reset(bool withFences) => Execute($"{Database.Begin}; {Start} {(withFences ? OldFences : "")} COMMIT");
 
     public void DropTables()
     {
@@ -99,7 +99,7 @@ internal sealed class Place : IAsyncDisposable
                 rows[reader.GetInt32(0)] = reader.GetInt32(1);
             return rows;
         }
-        catch (DbException missing) when (missing.SqlState is "42P01" or "42S02" || missing is SqliteException { SqliteErrorCode: 1 })
+        catch (DbException missing) when (Drivers.IsMissingTable(missing))
         {
             return null;
         }

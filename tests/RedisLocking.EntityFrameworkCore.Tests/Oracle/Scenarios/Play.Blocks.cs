@@ -130,8 +130,8 @@ internal sealed partial class Play
 
     private async Task InSqlFenceAsync(Node step, Frame frame)
     {
-        var fence = new SqlFence(dialect: main.ByProvider(SqlFenceDialect.Sqlite, SqlFenceDialect.PostgreSql, SqlFenceDialect.MySql));
-        await using var connection = main.Connect(frame.Session.Place.ConnectionString(isPoolOfOne: false));
+        var fence = new SqlFence(dialect: main.Dialect);
+        await using var connection = Drivers.Connect(main.Database.Provider, frame.Session.Place.ConnectionString(isPoolOfOne: false));
         await connection.OpenAsync();
         MomentWatcher.SkipDisk(connection);
         await using var transaction = await connection.BeginTransactionAsync(Level);

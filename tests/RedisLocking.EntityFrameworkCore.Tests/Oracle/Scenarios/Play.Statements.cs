@@ -7,9 +7,12 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
 internal sealed partial class Play
 {
-    private string MoveSql => main.Database.IsMySql ? $"USE {tenant.Name}" : $"SET search_path TO {tenant.Name}";
+    private string MoveSql => main.Database.Provider == Provider.PostgreSql ? $"SET search_path TO {tenant.Name}" : $"USE {tenant.Name}";
 
     private static string UpdateSql(int row) => $"UPDATE articles SET stock = stock - 10 WHERE id = {row}";
+
+    // GO in the script for SQL Server is a command of its tools.
+    private static string CreateScript(StoreDb db) => string.Join('\n', db.Database.GenerateCreateScript().Split('\n').Where(line => line.Trim() != "GO"));
 
     private static async Task<object?> EitherAsync<T>(Node step, Func<T> run, Func<Task<T>> runAsync) => step.IsAsync ? await runAsync() : run();
 
@@ -105,7 +108,7 @@ internal sealed partial class Play
             case Act.ExecuteSql:
                 return await ExecuteAsync(step, db, UpdateSql(row));
             case Act.ExecuteSqlWithOwnCommit:
-                return await ExecuteAsync(step, db, $"BEGIN; {UpdateSql(row)}; COMMIT");
+                return await ExecuteAsync(step, db, $"{main.Database.Begin}; {UpdateSql(row)}; COMMIT");
             case Act.DapperQuery:
                 var both = Convert.ToInt32(await AsDapperAsync(step, frame, $"SELECT stock * 10 + place FROM articles WHERE id = {row}"));
                 NoteRead(frame, both % 10);
@@ -151,10 +154,10 @@ internal sealed partial class Play
                 var tables = db.Database.SqlQueryRaw<int>(sql);
                 return step.IsAsync ? (await tables.ToListAsync()).Count : tables.AsEnumerable().Count();
             case Act.Migrate:
-                CreateStore.Script.Value = db.Database.GenerateCreateScript();
+                CreateStore.Script.Value = CreateScript(db);
                 return await DoAsync(step, db.Database.Migrate, db.Database.MigrateAsync);
             case Act.RunCreateScript:
-                return await ExecuteAsync(step, db, db.Database.GenerateCreateScript());
+                return await ExecuteAsync(step, db, CreateScript(db));
 
             // EnsureCreated of Npgsql does nothing if any schema of the database has a table.
             case Act.EnsureCreated when main.Database.Provider != Provider.PostgreSql:

@@ -1,5 +1,3 @@
-using MySqlConnector;
-using Npgsql;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
@@ -111,17 +109,14 @@ internal sealed class Visitor(Visit visit, Server server)
         await _earlier;
     }
 
-    private static bool IsLockTimeout(Exception failure) =>
-        failure is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } or MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout };
-
     private async Task<bool> RequestAsync()
     {
         await using var scope = server.Services.CreateAsyncScope();
         var db = scope.ServiceProvider.GetRequiredService<StoreDb>();
-        db.Database.SetConnectionString(visit.Place.ImpatientConnectionString);
+        db.Database.SetConnectionString(visit.Place.Database.ConnectionString);
         await db.Database.OpenConnectionAsync();
-        if (visit.Place.Database.IsMySql)
-            await TestDatabase.ScalarAsync(db, "SET innodb_lock_wait_timeout = 0");
+        if (!visit.Place.IsSqlite)
+            await TestDatabase.ScalarAsync(db, Drivers.NeverWait(visit.Place.Database.Provider));
 
         try
         {
@@ -130,7 +125,7 @@ internal sealed class Visitor(Visit visit, Server server)
         }
         catch (Exception failure)
         {
-            var isExpected = Outcome.Causes(failure).Any(IsLockTimeout) || (visit.Kind == VisitKind.EarlierHolder && failure is LockLostException);
+            var isExpected = Outcome.Causes(failure).Any(Drivers.IsLockTimeout) || (visit.Kind == VisitKind.EarlierHolder && failure is LockLostException);
             Failure = isExpected ? null : failure;
             return false;
         }
