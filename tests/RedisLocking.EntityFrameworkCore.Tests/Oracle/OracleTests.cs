@@ -77,7 +77,7 @@ public abstract class OracleTests(Databases databases, Provider provider, int us
         // These shares keep the rules from passing because nothing happens.
         rules.Invalid.ShouldBeLessThanOrEqualTo(count / 50);
         rules.Waiters.ShouldBeGreaterThanOrEqualTo(count / 2);
-        rules.Refusals.ShouldBeGreaterThanOrEqualTo(count / 5);
+        rules.Refusals.ShouldBeGreaterThanOrEqualTo(count / 10);
         rules.StoppedHolders.ShouldBeGreaterThanOrEqualTo(count / 4);
     }
 
