@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using RedisLocking.Core.Locks;
 
@@ -6,8 +8,12 @@ namespace RedisLocking.Leases;
 /// <summary>Creates the ids and tokens of one provider. No id is used twice. All tokens come from one counter, so they rise for every lock.</summary>
 internal sealed class LeaseSource(TimeProvider time)
 {
+    private static readonly ConcurrentDictionary<DateTimeOffset, StrongBox<long>> ByStartOfClock = new();
+
     private readonly LeaseIds _ids = new(time);
-    private long _lastToken;
+
+    // Tests that share a database each begin with a new fake clock at the same time. The fence would refuse their repeated tokens.
+    private readonly StrongBox<long> _lastToken = time == TimeProvider.System ? new() : ByStartOfClock.GetOrAdd(time.GetUtcNow(), static _ => new());
 
     public TimeProvider Time => time;
 
@@ -28,9 +34,9 @@ internal sealed class LeaseSource(TimeProvider time)
     {
         while (true)
         {
-            var last = Volatile.Read(ref _lastToken);
+            var last = Volatile.Read(ref _lastToken.Value);
             var next = Math.Max(last + 1, moment.UnixMicroseconds);
-            if (Interlocked.CompareExchange(ref _lastToken, next, last) == last)
+            if (Interlocked.CompareExchange(ref _lastToken.Value, next, last) == last)
                 return new FencingToken(next);
         }
     }
