@@ -60,8 +60,12 @@ public sealed class AfterCommitTests : IAsyncDisposable
     public async Task Outside_of_a_fenced_handler_it_runs_at_once_unless_a_transaction_is_open()
     {
         await AfterCommit.RunAsync(_app.Step("mail"));
-        using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        {
             await Should.ThrowAsync<InvalidOperationException>(() => AfterCommit.RunAsync(_app.Step("too early")));
+            scope.Complete();
+            await Should.ThrowAsync<InvalidOperationException>(() => AfterCommit.RunAsync(_app.Step("still too early")));
+        }
 
         _app.Database().Steps.ShouldBe("mail");
     }

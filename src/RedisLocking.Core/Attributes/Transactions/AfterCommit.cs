@@ -1,3 +1,4 @@
+using System.Transactions;
 using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Core.Attributes.Transactions;
@@ -11,7 +12,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
     {
         ArgumentNullException.ThrowIfNull(work);
         var transaction = RunningRequest.TransactionOfFlow;
-        if (transaction?.IsJoined ?? (ApplicationTransactions.Ambient is not null || RunningRequest.Innermost is { Transactions.IsAnyOpen: true }))
+        if (transaction?.IsJoined ?? (IsInScope() || RunningRequest.Innermost is { Transactions.IsAnyOpen: true }))
         {
             throw new InvalidOperationException(
                 $"{nameof(IAfterCommit)} cannot wait for a transaction that the application has begun. "
@@ -19,6 +20,19 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
         }
 
         return transaction is null ? work() : transaction.LaterWork.AddAsync(() => RunOrLogAsync(work));
+    }
+
+    // A scope that is complete commits only when it is disposed. Until then it hides its transaction.
+    private static bool IsInScope()
+    {
+        try
+        {
+            return Transaction.Current is not null;
+        }
+        catch (InvalidOperationException)
+        {
+            return true;
+        }
     }
 
     // The request has committed, so its caller must not be told that it has failed.
