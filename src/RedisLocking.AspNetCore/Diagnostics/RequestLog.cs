@@ -106,4 +106,12 @@ internal static partial class RequestLog
     [LoggerMessage(30, LogLevel.Error,
         "ForRoute(\"{Route}\") seems only to show a form, but its lock or key needs what is sent. Choose the route to which the form is sent")]
     public static partial void OnlyShowsForm(this ILogger logger, string route);
+
+    [LoggerMessage(31, LogLevel.Warning,
+        "An earlier start of this application kept its idempotent answers outside of Redis, with AddFencing or another IAnswerStore. They are "
+        + "not found any more, so a repeat of such a request runs again. To prevent that, keep that store until its answers have expired")]
+    public static partial void AnswersLeftBehind(this ILogger logger);
+
+    [LoggerMessage(32, LogLevel.Debug, "Redis could not be asked whether an earlier start kept its idempotent answers elsewhere")]
+    public static partial void AnswersNotCompared(this ILogger logger, Exception failure);
 }

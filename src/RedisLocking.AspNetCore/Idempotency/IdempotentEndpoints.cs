@@ -43,6 +43,8 @@ internal sealed class IdempotentEndpoints
         _read = endpoint => Effective(endpoint.Metadata) is { } idempotent ? Read(endpoint, idempotent) : null;
     }
 
+    private string Application => _options.Value.Application ?? _host?.ApplicationName ?? "";
+
     /// <summary>The attribute that applies; null if there is none, or if the endpoint switches it off.</summary>
     public static IdempotentAttribute? Effective(IReadOnlyList<object> metadata) =>
         EffectiveAttribute<IdempotentAttribute, DisableIdempotencyAttribute>.Of(metadata);
@@ -80,7 +82,7 @@ internal sealed class IdempotentEndpoints
             throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
 
         if (hasAny && _storesChecked.TryTake())
-            _stores.Run();
+            _stores.Run(Application);
     }
 
     private static IdempotencyPolicy? InlinePolicy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent) =>
@@ -114,7 +116,7 @@ internal sealed class IdempotentEndpoints
 
     private EndpointIdentity Identify(Endpoint endpoint)
     {
-        var identity = new EndpointIdentity(_options.Value.Application ?? _host?.ApplicationName ?? "", endpoint, _all?.Endpoints ?? []);
+        var identity = new EndpointIdentity(Application, endpoint, _all?.Endpoints ?? []);
         if (identity.HasLookalike)
             _logger.TwinsLookAlike(EndpointLocks.Route(endpoint));
         return identity;

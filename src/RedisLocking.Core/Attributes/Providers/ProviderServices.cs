@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RedisLocking.Core.Attributes.Transactions;
+using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Core.Attributes.Providers;
 
@@ -13,6 +14,12 @@ internal static class ProviderServices
 
     /// <summary>Whether a registration of <see cref="IAnswerStore"/> is that of a lock provider, and not the application's.</summary>
     public static bool IsStoreOfProvider(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, StoreOfProvider);
+
+    /// <summary>The store of the lock provider, also if another one is in use. Null if the provider has none.</summary>
+    public static IAnswerStore? FindStore(IServiceProvider services) =>
+        services.GetService<Func<IServiceProvider, IAnswerStore>>() is not null && services.GetService<ILockProvider>() is { } locks
+            ? ProviderFeatures.Find<IAnswerStore>(locks)
+            : null;
 
     /// <param name="services">The services to add to.</param>
     /// <param name="answers">Returns the provider's own store. It is used only if the application registers none, before or after.</param>
