@@ -9,6 +9,7 @@ using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Idempotency;
 using RedisLocking.AspNetCore.Transactions;
 using RedisLocking.Core.Attributes.SetUp;
+using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
@@ -19,6 +20,8 @@ internal sealed class SetUpCheck(
 {
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
+        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(ApplicationTransactions)) is true)
+            app.Use(UnsavedChanges.Around);
         next(app);
         if (services.GetService<EndpointDataSource>() is { } endpoints)
             Check(endpoints);

@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.Sql;
 
@@ -36,6 +37,7 @@ internal static class BegunRecord
     private static Task<object[]?> SendAsync(TransactionWatch watch, string statements, AnswerToKeep answer, CancellationToken cancellationToken)
     {
         var (table, session) = (watch.Tables.Answers, new SqlSession(watch.Connection, watch.Local));
+        session.CommandTimeout = watch.Context.Database.GetCommandTimeout();
         SqlValue[] values = [new("@name", table.Key(answer.Name)), new("@token", answer.Token.Value), new("@answer", answer.Answer.ToArray())];
         return table.UseAsync(session, () => session.FindAsync(table.Fill(statements), values, cancellationToken), cancellationToken);
     }

@@ -7,7 +7,9 @@ internal static class CommandRules
 {
     /// <summary>A fenced handler has guarded its locks itself, so <c>GuardOwnTransactions</c> leaves its database alone.</summary>
     public static FenceSteps Decide(CommandFacts command) =>
-        OfGuard(command) | (command.IsCovered || command.Effect is SqlEffect.Setting ? FenceSteps.None : Warnings(command) | OfClaims(command));
+        OfGuard(command)
+        | When(command.Effect is not (SqlEffect.Read or SqlEffect.Write) && command.Source is not CommandSource.ValueGenerator, FenceSteps.ForgetPlace)
+        | When(!command.IsCovered && command.Effect is not SqlEffect.Setting, Warnings(command) | OfClaims(command));
 
     // FromSql counts as a write, because it can be UPDATE … RETURNING.
     private static FenceSteps OfGuard(CommandFacts command)
@@ -21,10 +23,11 @@ internal static class CommandRules
         };
     }
 
-    private static FenceSteps Warnings(CommandFacts command) =>
-        When(command is { HasLease: true, HasLocks: false, Effect: SqlEffect.Write }, FenceSteps.WarnOfManyHolders)
-        | When(command is { HasLocks: true, Effect: SqlEffect.Unguardable }, FenceSteps.WarnOfUnguardedSql)
-        | When(command is { HasLocks: true, Source: CommandSource.SaveChanges }, FenceSteps.WarnOfOldEntities);
+    private static FenceSteps Warnings(CommandFacts command) => !command.HasLocks
+        ? When(command.HasLease && command.Effect.Writes(), FenceSteps.WarnOfManyHolders)
+        : When(command is { Effect: >= SqlEffect.First } or { Effect: SqlEffect.Standalone, Transaction: TransactionKind.None }, FenceSteps.WarnOfUnguardedSql)
+            | When(command.Source is CommandSource.SaveChanges, FenceSteps.WarnOfOldEntities)
+            | When(command.Effect is SqlEffect.Write or SqlEffect.RawWrite, FenceSteps.NoteWrite);
 
     private static FenceSteps OfClaims(CommandFacts command) => command switch
     {
@@ -36,19 +39,20 @@ internal static class CommandRules
     private static FenceSteps WithoutTransaction(CommandFacts command) => command.Effect switch
     {
         SqlEffect.Maintenance => FenceSteps.None,
-        SqlEffect.Unguardable => FenceSteps.ClaimAgain,
+        >= SqlEffect.Standalone => FenceSteps.ClaimAgain,
         SqlEffect.Read => command.HasWriterBeside ? FenceSteps.LeaveToWriter : FenceSteps.Claim,
         _ => FenceSteps.Claim | FenceSteps.BeginTransaction
             | When(command.Source is not (CommandSource.LinqQuery or CommandSource.FromSqlQuery), FenceSteps.LimitIdleTime)
-            | When(command.Effect is SqlEffect.RawWrite, FenceSteps.WatchForCommit),
+            | When(command.Effect is not SqlEffect.Write, FenceSteps.WatchForCommit),
     };
 
-    private static FenceSteps InTransaction(CommandFacts command) =>
-        FenceSteps.Depend | FenceSteps.Claim
-        | When(command.Effect is not SqlEffect.Read, FenceSteps.Reopen)
-        | When(command is { Effect: > SqlEffect.Write } or { Transaction: TransactionKind.OfScope }, FenceSteps.Hold)
-        | When(command is { Effect: SqlEffect.Write, Transaction: TransactionKind.HandedOut }, FenceSteps.Hold)
-        | When(command.Effect is SqlEffect.Unguardable, FenceSteps.ForgetHeld);
+    private static FenceSteps InTransaction(CommandFacts command) => FenceSteps.Depend | command switch
+    {
+        { Effect: SqlEffect.First } => FenceSteps.None,
+        { Effect: SqlEffect.Read } => command.Transaction is TransactionKind.OfScope ? FenceSteps.Hold : FenceSteps.Claim,
+        { Effect: SqlEffect.Write, Transaction: TransactionKind.OfContext } => FenceSteps.Reopen | FenceSteps.Claim,
+        _ => FenceSteps.Reopen | FenceSteps.Hold | When(command.Effect is SqlEffect.Unguardable, FenceSteps.ForgetHeld),
+    };
 
     private static FenceSteps When(bool applies, FenceSteps steps) => applies ? steps : FenceSteps.None;
 }

@@ -20,7 +20,7 @@ internal enum FenceSteps
     /// <summary>Leaves the claims to the transaction of the other context. No other holder can write before its commit raises the rows.</summary>
     LeaveToWriter = 1 << 7,
 
-    /// <summary>Claims the locks again. A pause between that and the command is not covered.</summary>
+    /// <summary>Checks the claims again. A pause between that and the command is not covered.</summary>
     ClaimAgain = 1 << 8,
 
     /// <summary>Makes the commit of the transaction depend on the locks.</summary>
@@ -39,9 +39,15 @@ internal enum FenceSteps
     /// <summary>The command may end that transaction itself, which is reported afterwards.</summary>
     WatchForCommit = 1 << 14,
 
-    /// <summary>Holds the rows now, because the commit may not pass through EF.</summary>
+    /// <summary>Claims the locks and holds their rows now, because the commit may not pass through EF.</summary>
     Hold = 1 << 15,
 
+    /// <summary>Reports a second commit under one lease, and a write after reads without a claim.</summary>
+    NoteWrite = 1 << 16,
+
     /// <summary>The command may end the transaction, and so give up the rows.</summary>
-    ForgetHeld = 1 << 16,
+    ForgetHeld = 1 << 17,
+
+    /// <summary>The command may move the connection to another fence table, so the next one checks the claims again.</summary>
+    ForgetPlace = 1 << 18,
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Commands;
 
@@ -9,35 +10,58 @@ internal static partial class RawSql
 
     /// <summary>Returns the strongest effect of the statements.</summary>
     /// <param name="sql">One or more statements.</param>
-    /// <param name="hasWritingFunctions">Whether any query may write.</param>
-    public static SqlEffect EffectOf(string sql, bool hasWritingFunctions)
+    /// <param name="database">The database, whose words differ from those of others.</param>
+    public static SqlEffect EffectOf(string sql, SqlDatabase database)
     {
-        var effects = NotCode.Replace(sql, " ").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-            .Select(statement => EffectOfOne(statement, hasWritingFunctions)).ToList();
-        return effects.Contains(SqlEffect.Maintenance) && effects.Contains(SqlEffect.RawWrite) ? SqlEffect.Unguardable : effects.DefaultIfEmpty().Max();
+        var statements = NotCode.Replace(sql, " ").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        var effects = Array.ConvertAll(statements, statement => EffectOfOne(statement, database));
+        var commits = effects.Contains(SqlEffect.Maintenance) || (effects.Contains(SqlEffect.Standalone) && database == SqlDatabase.MySql);
+        return effects.DefaultIfEmpty().Max() switch
+        {
+            _ when commits && effects.Contains(SqlEffect.RawWrite) => SqlEffect.Unguardable,
+            SqlEffect.First when Array.TrueForAll(effects, effect => effect is SqlEffect.First or SqlEffect.Setting) => SqlEffect.Setting,
+            var strongest => strongest,
+        };
     }
 
     // Strings, quoted names, comments, and the quoted bodies of PostgreSQL.
     [GeneratedRegex("""'[^']*'|"[^"]*"|`[^`]*`|--[^\n]*|/\*.*?\*/|(?<tag>\$\w*\$).*?\k<tag>""", Options, Timeout.Infinite)]
     private static partial Regex NotCode { get; }
 
-    [GeneratedRegex(@"^[\s(]*(?<word>\w*)", Options, Timeout.Infinite)]
-    private static partial Regex FirstWord { get; }
+    [GeneratedRegex(@"^[\s(]*(?<first>\w*)\s*(?<second>\w*)", Options, Timeout.Infinite)]
+    private static partial Regex FirstWords { get; }
 
     // SQL Server needs no semicolon between statements, and a query can have a writing part.
-    [GeneratedRegex(@"\b(INSERT|UPDATE|DELETE|MERGE|INTO|EXEC|EXECUTE)\b", Options, Timeout.Infinite)]
+    [GeneratedRegex(@"\b(INSERT|(?<!FOR\s+(NO\s+KEY\s+)?)UPDATE|DELETE|MERGE|INTO|EXEC|EXECUTE)\b", Options, Timeout.Infinite)]
     private static partial Regex WritingWord { get; }
 
-    private static string FirstWordOf(string statement) => FirstWord.Match(statement).Groups["word"].Value.ToUpperInvariant();
+    // There, BEGIN and END also enclose a block.
+    [GeneratedRegex(@"\b(BEGIN\s+(DISTRIBUTED\s+)?TRAN(SACTION)?|COMMIT|ROLLBACK)\b", Options, Timeout.Infinite)]
+    private static partial Regex ControlOfSqlServer { get; }
 
-    private static SqlEffect EffectOfOne(string statement, bool hasWritingFunctions) => FirstWordOf(statement) switch
+    [GeneratedRegex(@"\bEXEC(UTE)?\b", Options, Timeout.Infinite)]
+    private static partial Regex CallOfSqlServer { get; }
+
+    private static SqlEffect EffectOfOne(string statement, SqlDatabase database)
     {
-        "BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "XA" or "LOCK" or "UNLOCK" => SqlEffect.Unguardable,
-        "CREATE" or "ALTER" or "DROP" or "VACUUM" or "REINDEX" or "CLUSTER" or "OPTIMIZE" or "ANALYZE" or "DISCARD" or "ATTACH" or "DETACH"
-            or "BACKUP" or "RESTORE" or "DBCC" => SqlEffect.Maintenance,
-        _ when WritingWord.IsMatch(statement) => SqlEffect.RawWrite,
-        "SET" or "RESET" or "SHOW" or "USE" or "PRAGMA" or "LISTEN" or "UNLISTEN" or "SAVEPOINT" or "RELEASE" => SqlEffect.Setting,
-        "SELECT" or "WITH" or "VALUES" or "EXPLAIN" when !hasWritingFunctions => SqlEffect.Read,
-        _ => SqlEffect.RawWrite,
-    };
+        var words = FirstWords.Match(statement.ToUpperInvariant()).Groups;
+        var (isPostgreSql, isSqlServer) = (database == SqlDatabase.PostgreSql, database == SqlDatabase.SqlServer);
+        return (words["first"].Value, words["second"].Value) switch
+        {
+            ("CREATE" or "ALTER" or "DROP", _) => SqlEffect.Standalone,
+            _ when isSqlServer && ControlOfSqlServer.IsMatch(statement) => SqlEffect.Unguardable,
+            _ when isSqlServer && CallOfSqlServer.IsMatch(statement) => SqlEffect.Standalone,
+            ("CALL", _) when isPostgreSql => SqlEffect.Standalone,
+            ("LOCK", _) when isPostgreSql => SqlEffect.First,
+            ("PRAGMA", _) or ("SET", "TRANSACTION") when !isSqlServer => SqlEffect.First,
+            ("ROLLBACK", "TO") => SqlEffect.Setting,
+            ("BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "XA" or "LOCK" or "UNLOCK", _) when !isSqlServer => SqlEffect.Unguardable,
+            ("VACUUM" or "REINDEX" or "CLUSTER" or "OPTIMIZE" or "ANALYZE" or "DISCARD" or "ATTACH" or "DETACH" or "BACKUP" or "RESTORE" or "DBCC", _) =>
+                SqlEffect.Maintenance,
+            _ when WritingWord.IsMatch(statement) => SqlEffect.RawWrite,
+            ("SET" or "RESET" or "SHOW" or "USE" or "LISTEN" or "UNLISTEN" or "SAVEPOINT" or "RELEASE", _) => SqlEffect.Setting,
+            ("SELECT" or "WITH" or "VALUES" or "EXPLAIN", _) => isPostgreSql || database == SqlDatabase.MySql ? SqlEffect.RawQuery : SqlEffect.Read,
+            _ => SqlEffect.RawWrite,
+        };
+    }
 }

@@ -3,7 +3,7 @@ namespace RedisLocking.EntityFrameworkCore.Commands;
 /// <summary>What a command may do, and so what the fence does before it.</summary>
 internal enum SqlEffect
 {
-    /// <summary>It touches no row, and may have to be the first statement of its transaction.</summary>
+    /// <summary>It touches no row, and may have to be the first statement of its transaction. Also stands for an effect that was not asked for.</summary>
     Setting,
 
     Read,
@@ -11,12 +11,27 @@ internal enum SqlEffect
     /// <summary>EF has generated it, so it writes and does nothing else.</summary>
     Write,
 
-    /// <summary>It may write, and a procedure may also commit.</summary>
+    /// <summary>It looks like a query, but may call a function that writes.</summary>
+    RawQuery,
+
+    /// <summary>It writes, or is of an unknown kind.</summary>
     RawWrite,
 
-    /// <summary>It changes the schema or maintains the database, which many statements cannot do in a transaction.</summary>
+    /// <summary>It maintains the database, and changes no row.</summary>
     Maintenance,
 
-    /// <summary>It begins or ends a transaction, or it writes together with a statement that cannot run in one.</summary>
+    /// <summary>It changes the schema or calls a procedure. A transaction that the application does not expect could change its result.</summary>
+    Standalone,
+
+    /// <summary>It reads or writes together with a statement that must be the first of its transaction, or outside of one.</summary>
+    First,
+
+    /// <summary>It begins or ends a transaction, or it writes together with a statement that does.</summary>
     Unguardable,
+}
+
+internal static class SqlEffects
+{
+    /// <summary>Whether the command is meant to change rows.</summary>
+    public static bool Writes(this SqlEffect effect) => effect is SqlEffect.Write or SqlEffect.RawWrite or >= SqlEffect.Standalone;
 }

@@ -9,7 +9,7 @@ public sealed class DbContextFencingOptions
     /// Whether every <c>[Locked]</c> endpoint and message is fenced in the application's own transactions, with no further attribute. A write of
     /// the context under such a lock is committed only if no later holder has used the database. Default: false.
     /// </summary>
-    /// <remarks>A refused write throws <see cref="LockLostException"/>. A lock that is used inside an open transaction stays held until that ends.</remarks>
+    /// <remarks>A refused write throws <see cref="LockLostException"/>. The lock stays held until the work of its request is committed.</remarks>
     public bool GuardOwnTransactions { get; set; }
 
     /// <summary>

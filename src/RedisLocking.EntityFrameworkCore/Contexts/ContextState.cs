@@ -26,16 +26,23 @@ internal sealed class ContextState
     private OuterTransaction? _outer;
     private TransactionWatch? _watch;
     private TrackingHistory? _history;
+    private Unsaved? _unsaved;
+    private bool _isSaved;
 
     private ContextState(DbContext context)
     {
         _connection = context.GetService<IRelationalConnection>();
         _options = context.GetInfrastructure().GetService<DbContextFencingOptions>();
         _hasManager = context.GetService<IDbContextTransactionManager>() is FencingTransactionManager;
-        Fence = _hasManager && _options!.GuardOwnTransactions ? new ContextFence(_connection, _options.IdleLimit) : null;
+        var interceptors = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.Interceptors ?? [];
+        Fence = _hasManager && _options!.GuardOwnTransactions
+            ? new ContextFence(_connection, _options.IdleLimit, context.GetService<ConnectionOpens>(), [.. interceptors])
+            : null;
     }
 
     public DbContext Context => _connection.Context;
+
+    public IRelationalConnection Connection => _connection;
 
     /// <summary>The fence of <c>GuardOwnTransactions</c>. Null without that option.</summary>
     public ContextFence? Fence { get; }
@@ -101,6 +108,16 @@ internal sealed class ContextState
         }
 
         Fence?.NoteUse();
+        if (Fence is not null && _outer is not null)
+            (RunningRequest.Innermost?.Transactions as ScopeContexts)?.NoteTransaction(this);
+    }
+
+    /// <summary>Releases the leases that were kept for unsaved changes, or leaves that to the transaction that has them now.</summary>
+    /// <remarks>A request that has borrowed such a lease may leave new changes, so its end decides.</remarks>
+    public Task AfterSaveAsync()
+    {
+        _isSaved = _unsaved is { Kept.IsLent: true };
+        return _isSaved ? Task.CompletedTask : ReleaseSavedAsync();
     }
 
     /// <summary>Call it when a request starts inside the open transaction. Other requests may run in parallel, unless they use the connection.</summary>
@@ -127,12 +144,25 @@ internal sealed class ContextState
     public void Reset()
     {
         _ = _outer?.Kept.ReleaseAsync();
-        _outer = null;
+        _ = _unsaved?.Kept.ReleaseAsync();
+        (_outer, _unsaved) = (null, null);
         lock (_users)
             _users.Clear();
         Fence?.Reset();
     }
 
+    private Task ReleaseSavedAsync()
+    {
+        if (Interlocked.Exchange(ref _unsaved, null) is not var (kept, scope))
+            return Task.CompletedTask;
+
+        kept.Heir = _outer is { IsOpen: true } ? _outer.Owner?.Kept : ApplicationTransactions.KeptByScope;
+        if (kept.Heir is not null)
+            scope.Note(kept.Heir);
+        return kept.ReleaseAsync();
+    }
+
+    // It runs on the thread of the request, while a task that outlives the request may use the context.
     private void OnRequestEnd(RunningRequest request)
     {
         lock (_users)
@@ -140,13 +170,38 @@ internal sealed class ContextState
             if (!_users.Remove(request))
                 return;
 
-            Fence?.NoteEnd(request).ForEach(ScopeContexts.NoteEnded);
-            if (Outer is not { IsOpen: true } outer)
+            var open = _outer is { IsOpen: true } outer ? outer : null;
+            if (open is null)
                 _ = _outer?.Kept.ReleaseAsync(); // The application may have committed through the driver.
-            else if (Fence is not null && outer.Owner is { } owner)
-                request.KeepIn(owner.Kept);
-            else if (Fence is null && Watch?.Passed.Includes(request.Lease!) != true)
+            if (Fence is not null)
+                KeepIfNeeded(request, Fence, open);
+            else if (open is not null && _watch?.Passed.Includes(request.Lease!) != true)
                 request.ReportOpen($"a transaction of {Context.GetType().Name}");
         }
     }
+
+    private void KeepIfNeeded(RunningRequest request, ContextFence fence, OuterTransaction? open)
+    {
+        var scope = request.Transactions as ScopeContexts;
+        var hasUnsaved = fence.NoteEnd(request, isOfScope: scope?.Owns(Context) is true, hasTransaction: open is not null);
+        scope?.NoteEnd(request);
+        var transaction = open?.Owner?.Kept;
+        if (transaction is not null)
+            request.KeepIn(transaction);
+
+        if (Interlocked.Exchange(ref _isSaved, false) && (!hasUnsaved || request.HasThrown))
+            _ = ReleaseSavedAsync();
+
+        // The changes of a handler that has thrown are rarely saved, and its caller may try again in another scope.
+        if (!hasUnsaved || request.HasThrown)
+            return;
+
+        var (kept, _) = _unsaved = _unsaved is { Kept.HasEnded: false } ? _unsaved : new(scope!.KeepForSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl), scope);
+        if ((transaction ?? scope!.Kept) is { } earlier)
+            earlier.Heir = kept;
+        else
+            request.KeepIn(kept);
+    }
+
+    private sealed record Unsaved(KeptLeases Kept, ScopeContexts Scope);
 }

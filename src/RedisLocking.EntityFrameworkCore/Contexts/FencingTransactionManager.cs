@@ -4,7 +4,6 @@ using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.EntityFrameworkCore.Guards;
-using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.Contexts;
@@ -35,7 +34,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     public IDbContextTransaction BeginTransaction(IsolationLevel isolationLevel)
     {
         if (Nested(isolationLevel) is not { } nested)
-            return Begun(State.Fence.ClaimBefore(() => connection.BeginTransaction(isolationLevel)));
+            return Begun(connection.BeginTransaction(isolationLevel));
 
         nested.Begin();
         return nested;
@@ -44,10 +43,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     public async Task<IDbContextTransaction> BeginTransactionAsync(IsolationLevel isolationLevel, CancellationToken cancellationToken = default)
     {
         if (Nested(isolationLevel) is not { } nested)
-        {
-            return Begun(await State.Fence.ClaimBeforeAsync(() => connection.BeginTransactionAsync(isolationLevel, cancellationToken), cancellationToken)
-                .ConfigureAwait(false));
-        }
+            return Begun(await connection.BeginTransactionAsync(isolationLevel, cancellationToken).ConfigureAwait(false));
 
         await nested.BeginAsync(cancellationToken).ConfigureAwait(false);
         return nested;
@@ -129,6 +125,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
     private SavepointTransaction? Nested(IsolationLevel level)
     {
         var watch = State.Watch;
+        State.Fence?.Opens.IsExpected = watch is null;
         watch?.ThrowIfFailed();
         if (watch is not { HasHandler: true, Local: { } local })
             return null;

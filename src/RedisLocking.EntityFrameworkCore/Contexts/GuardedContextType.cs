@@ -12,6 +12,7 @@ internal sealed class GuardedContextType
         if (Find(context) is not { Lifetime: ServiceLifetime.Scoped } registered)
             return;
 
+        IsScoped = true;
         HasScopedOptions = Find(options)?.Lifetime == ServiceLifetime.Scoped;
         IsSameWheneverCreated = !HasScopedOptions && (registered.ImplementationType is { } type
             ? type.GetConstructors().SelectMany(constructor => constructor.GetParameters()).All(needed => needed.ParameterType.IsAssignableFrom(options))
@@ -21,6 +22,8 @@ internal sealed class GuardedContextType
     }
 
     public Type Type { get; }
+
+    public bool IsScoped { get; }
 
     /// <summary>Whether a scope builds the options when it creates its context.</summary>
     public bool HasScopedOptions { get; }

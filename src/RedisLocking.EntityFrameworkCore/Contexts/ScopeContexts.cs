@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Core.Attributes.Transactions;
@@ -8,12 +9,14 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>Finds the open transactions of the contexts of a scope, because a request may work in one without a command of EF.</summary>
 /// <remarks>It asks the scope only for a context that exists or is always the same. Another one could be created before its tenant is chosen.</remarks>
-internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedContextType> types) : ApplicationTransactions
+internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedContextType> types, TimeProvider? time = null)
+    : ApplicationTransactions(time ?? TimeProvider.System)
 {
     private readonly ConcurrentQueue<Type> _created = [];
     private readonly Dictionary<LockName, List<HeldLock>> _ended = [];
+    private ImmutableList<ContextState> _used = [];
 
-    public override bool IsAnyOpen => WithOpenTransaction().Any();
+    public override bool IsAnyOpen => Existing().Any(state => state.Latest is { IsOpen: true });
 
     /// <summary>Call it when the options of a context are built.</summary>
     public static void NoteOptions(IServiceProvider services, Type context)
@@ -22,24 +25,36 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
             (Of(services) as ScopeContexts)?._created.Enqueue(context);
     }
 
-    /// <summary>Another context of the request's scope that has an open transaction in the same database.</summary>
+    /// <summary>Another context of the request or its scope that has an open transaction in the same database.</summary>
     public static ContextState? FindWriterBeside(DbContext reader) =>
-        (RunningRequest.Innermost?.Transactions as ScopeContexts)?.WithOpenTransaction().FirstOrDefault(open =>
-            !ReferenceEquals(open.Context, reader) && open.Context.Database.GetConnectionString() == reader.Database.GetConnectionString());
+        RunningRequest.Innermost?.Transactions is ScopeContexts contexts
+            ? contexts.Existing().Concat(contexts._used).FirstOrDefault(other => other.Latest is { IsOpen: true }
+                && !ReferenceEquals(other.Context, reader) && other.Connection.ConnectionString == reader.Database.GetConnectionString())
+            : null;
 
-    /// <summary>Notes a lease that has ended before its changes were committed. The scope may take its lock again, for example in a retry.</summary>
-    public static void NoteEnded(HeldLock ended)
+    /// <summary>Whether the scope has created this context. Call it after a request that has used it, when its tenant is chosen.</summary>
+    public bool Owns(DbContext context) => types.Any(type => type.IsScoped && type.Type.IsInstanceOfType(context) && ReferenceEquals(Find(scope, type.Type), context));
+
+    /// <summary>Notes a context with a transaction that a request has used. It may come from a factory.</summary>
+    public void NoteTransaction(ContextState state)
     {
-        if (ended.Request.Transactions is not ScopeContexts scope)
-            return;
+        if (!_used.Contains(state))
+            ImmutableInterlocked.Update(ref _used, static (used, added) => used.RemoveAll(other => other.Latest is not { IsOpen: true }).Add(added), state);
+    }
 
-        lock (scope._ended)
+    /// <summary>Notes the leases that end before their changes are committed. The scope may take their locks again, for example in a retry.</summary>
+    public void NoteEnd(RunningRequest request)
+    {
+        lock (_ended)
         {
-            var earlier = scope._ended.GetValueOrDefault(ended.Claim.Name, []);
-            scope._ended[ended.Claim.Name] = [.. earlier.Where(other => !other.HasSuccessor && other != ended), ended];
+            foreach (var ended in HeldLock.Of(request).Where(held => held.IsNeededLater))
+            {
+                var earlier = _ended.GetValueOrDefault(ended.Claim.Name, []);
+                _ended[ended.Claim.Name] = [.. earlier.Where(other => !other.HasSuccessor && other != ended), ended];
 
-            // Otherwise a loop in one scope would keep all of its leases.
-            earlier.FindAll(other => other.HasSuccessor).ForEach(other => other.Earlier = []);
+                // Otherwise a loop in one scope would keep all of its leases.
+                earlier.FindAll(other => other.HasSuccessor).ForEach(other => other.Earlier = []);
+            }
         }
     }
 
@@ -51,12 +66,17 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
                 held.Earlier = _ended.GetValueOrDefault(held.Claim.Name, []).FindAll(ended => ended.Claim.Token < held.Claim.Token);
         }
 
-        foreach (var state in request.IsFenced ? [] : WithOpenTransaction())
-            state.NoteStart(request);
+        foreach (var state in request.IsFenced ? [] : Existing())
+        {
+            if (state.Latest is { IsOpen: true })
+                state.NoteStart(request);
+            else
+                state.Fence!.WarnOfOpenConnection(request);
+        }
     }
 
-    private IEnumerable<ContextState> WithOpenTransaction() => types
+    private IEnumerable<ContextState> Existing() => types
         .Where(type => type.IsSameWheneverCreated || _created.Contains(type.Type))
         .Select(type => ContextState.Find(Find(scope, type.Type) as DbContext)).OfType<ContextState>()
-        .Where(state => state is { Fence: not null, Latest.IsOpen: true });
+        .Where(state => state.Fence is not null);
 }

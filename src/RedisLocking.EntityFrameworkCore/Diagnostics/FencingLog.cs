@@ -28,8 +28,9 @@ internal static partial class FencingLog
     public static partial void LoadedBeforeLock(ILogger logger, string request, string entity);
 
     [LoggerMessage(105, LogLevel.Warning,
-        "{Request} sends SQL through {Context} that controls a transaction or cannot run in one. Its lease is checked before that SQL, but "
-        + "not together with its writes. Begin the transaction with Database.BeginTransaction(), and commit it there")]
+        "{Request} sends SQL through {Context} that controls a transaction, changes the schema, calls a procedure, or cannot get a transaction. "
+        + "Its lease is checked before that SQL, but not together with its writes. If the SQL allows it, begin a transaction with "
+        + "Database.BeginTransaction(), and commit it there")]
     public static partial void UnguardedSql(ILogger logger, string request, string context);
 
     [LoggerMessage(106, LogLevel.Warning,
@@ -41,4 +42,30 @@ internal static partial class FencingLog
         "Fencing has replaced the transaction manager {Manager} of {Context}, because a context can have only one. Remove that library's "
         + "manager, or guard with SqlFence in place of AddFencing")]
     public static partial void ManagerReplaced(ILogger logger, string manager, string context);
+
+    [LoggerMessage(109, LogLevel.Warning,
+        "{Request} commits with {Context} for the second time under one lease. If a later holder comes between two commits, the first stays and "
+        + "the second is refused, so the work is cut in half. Put the writes into one transaction, or add [Fenced]")]
+    public static partial void SecondCommit(ILogger logger, string request, string context);
+
+    [LoggerMessage(110, LogLevel.Warning,
+        "{Request} writes with {Context} after a read that its lease had not claimed, so an earlier holder may have written in between. It has "
+        + "read through a read-only connection, in a transaction that was rolled back, or after SQL that EF Core does not see had changed the "
+        + "schema. Read what you change through the context that writes, after its tenant is chosen")]
+    public static partial void ReadUnclaimed(ILogger logger, string request, string context);
+
+    [LoggerMessage(111, LogLevel.Warning,
+        "{Request} has the connection of {Context} open for its own SQL, as Dapper does. Such a write is not fenced, and neither is a read in "
+        + "a TransactionScope or after SQL that changes the schema. If it sends one of these, call Database.BeginTransaction() first, and pass "
+        + "GetDbTransaction() to the command")]
+    public static partial void ConnectionOpened(ILogger logger, string request, string context);
+
+    [LoggerMessage(112, LogLevel.Warning,
+        "{Request} sends SQL through {Context} to a database without the fence table, so that SQL is not fenced. Add a migration, and apply it")]
+    public static partial void NoFenceTable(ILogger logger, string request, string context);
+
+    [LoggerMessage(113, LogLevel.Warning,
+        "{Request} has ended before a {Context} that it had used is saved, so that save is not fenced. Only the context of the request's scope "
+        + "keeps the lock. Save before the handler returns, or take the lock in the background work")]
+    public static partial void SavedAfterRequest(ILogger logger, string request, string context);
 }

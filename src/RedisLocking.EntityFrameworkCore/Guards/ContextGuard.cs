@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using RedisLocking.EntityFrameworkCore.Tracking;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
@@ -68,38 +69,26 @@ internal static class ContextGuard
 
     private static async Task PassAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
-        var fence = watch.Tables.Fence;
-
         // A limit that cannot be taken off again would end the next user of the pooled connection.
-        var idleLimit = watch.RemoveAtEnd is null && watch.Tables.Provider.HasSessionIdleLimit ? null : DbContextFencingOptions.LimitFor(lease, watch.IdleLimit);
-        if (watch.Local is null)
-        {
-            await PassInScopeAsync(watch, lease, idleLimit, cancellationToken).ConfigureAwait(false);
-        }
-        else if (idleLimit is { } limit)
-        {
-            var set = await fence.GuardAsync(watch.Local, lease, limit, cancellationToken).ConfigureAwait(false);
-            if (watch.Tables.Provider.HasSessionIdleLimit)
-                watch.RemoveAtEnd!(set);
-        }
-        else
-        {
-            await fence.GuardAsync(watch.Local, lease, cancellationToken).ConfigureAwait(false);
-        }
-    }
+        var staysOnConnection = watch.Tables.Provider.HasSessionIdleLimit;
+        var idleLimit = staysOnConnection && watch.RemoveAtEnd is null ? null : DbContextFencingOptions.LimitFor(lease, watch.IdleLimit);
 
-    // The driver keeps the physical connection for the scope, also while EF has closed it.
-    private static async Task PassInScopeAsync(TransactionWatch watch, ILockLease lease, TimeSpan? idleLimit, CancellationToken cancellationToken)
-    {
-        var (database, fence) = (watch.Context.Database, watch.Tables.Fence);
-        await database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        // The driver keeps the physical connection for a scope, also while EF has closed it.
+        var database = watch.Context.Database;
+        if (watch.Local is null)
+            await database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            await (idleLimit is { } limit ? fence.GuardAsync(watch.Connection, lease, limit, cancellationToken) : fence.GuardAsync(watch.Connection, lease, cancellationToken)).ConfigureAwait(false);
+            FencedTransaction transaction = watch.Local is null ? ScopeTransaction.Join(watch.Connection, lease.Name) : SqlFence.Open(watch.Local, lease.Name);
+            transaction.CommandTimeout = database.GetCommandTimeout();
+            var limit = await watch.Tables.Fence.GuardCoreAsync(transaction, lease, idleLimit, cancellationToken).ConfigureAwait(false);
+            if (staysOnConnection && idleLimit is not null)
+                watch.RemoveAtEnd!(limit);
         }
         finally
         {
-            await database.CloseConnectionAsync().ConfigureAwait(false);
+            if (watch.Local is null)
+                await database.CloseConnectionAsync().ConfigureAwait(false);
         }
     }
 }

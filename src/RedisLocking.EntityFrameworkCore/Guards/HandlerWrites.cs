@@ -39,7 +39,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         _isProbed = false;
         _isSaveUnderWay |= isSave;
         _hasSentRawSql |= source is CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery;
-        Any |= !isSave && RawSql.EffectOf(sql, hasWritingFunctions: false) == SqlEffect.RawWrite;
+        Any |= !isSave && RawSql.EffectOf(sql, watch.Tables.Fences.Database!) is SqlEffect.RawWrite or SqlEffect.Standalone;
     }
 
     public void NoteSaved(int entities) => (_isSaveUnderWay, _isProbed, Any) = (false, false, Any || entities > 0);

@@ -23,6 +23,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         // A migration may be the one that creates the fence table.
         var (state, source) = (ContextState.Of(context), eventData.CommandSource);
         state.HasRawSql = hasRawSql;
+        state.Fence?.Opens.IsExpected = true;
         if (source != CommandSource.Migrations)
             state.NoteUse();
 

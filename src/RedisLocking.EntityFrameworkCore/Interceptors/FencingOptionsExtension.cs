@@ -5,6 +5,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.EntityFrameworkCore.Tracking;
 
@@ -35,7 +36,13 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings) 
         services.AddSingleton<IInterceptor, FencingInterceptor>();
         services.AddSingleton<IInterceptor, QueryTags>();
         if (settings.GuardOwnTransactions)
+        {
+            services.AddScoped<ConnectionOpens>().AddScoped<IConcurrencyDetector>(static scope => scope.GetRequiredService<ConnectionOpens>());
+            services.AddSingleton<IInterceptor, OwnConnectionInterceptor>();
             services.AddSingleton<IInterceptor, OwnTransactionInterceptor>();
+            services.AddSingleton<IInterceptor, OwnCommandInterceptor>();
+        }
+
         if (services.LastOrDefault(service => service.ServiceType == typeof(IDbContextTransactionManager) && IsForeign(service)) is { } other)
             services.AddSingleton(new ReplacedManager($"{other.ImplementationType ?? other.ImplementationFactory?.Method.DeclaringType}"));
         services.RemoveAll<IDbContextTransactionManager>().AddScoped<IDbContextTransactionManager, FencingTransactionManager>();

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
@@ -9,27 +10,42 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// </summary>
 internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
 {
-    public GuardedTransaction Guarded { get; } = new(local);
+    public GuardedTransaction Guarded { get; } = new(local) { IsHidden = true };
 
     public DbCommand Command => command;
 
     public DbDataReader? Reader { get; set; }
 
     /// <summary>Whether the command is raw SQL, which may have ended the transaction.</summary>
-    public bool IsRaw { get; private init; }
+    public bool IsRaw { get; set; }
 
-    /// <summary>Returns null if the application has begun a transaction on the connection without telling EF. Npgsql lets EF work in that.</summary>
-    public static async Task<CommandTransaction?> BeginAsync(DbCommand command, bool isRaw, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns null if no transaction can begin. The application may have begun one on the connection without telling EF, which Npgsql allows.
+    /// SQL Server refuses while another command of the connection is being read.
+    /// </summary>
+    public static async Task<CommandTransaction?> BeginAsync(DbCommand command, CancellationToken cancellationToken)
     {
         try
         {
             command.Transaction = await command.Connection!.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
-            return new CommandTransaction(command.Transaction, command) { IsRaw = isRaw };
+            return new CommandTransaction(command.Transaction, command);
         }
-        catch (InvalidOperationException)
+        catch (Exception failure) when (failure is InvalidOperationException || failure.Data["HelpLink.EvtID"] is "3988")
         {
             return null;
         }
+    }
+
+    /// <summary>Lets the command commit in its own round trip. Its rows are then committed while they are read, as they are without us.</summary>
+    [SuppressMessage("Security", "CA2100", Justification = "It only appends a constant.")]
+    public void AppendCommit() => command.CommandText += "\n;COMMIT";
+
+    /// <summary>Lets the command run without the transaction.</summary>
+    public Task GiveUpAsync()
+    {
+        command.Transaction = null;
+        Guarded.End();
+        return DisposeAsync();
     }
 
     /// <summary>Commits the transaction of the command, unless the fence has refused it.</summary>
@@ -41,6 +57,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
         {
             if (Guarded.Refusal is null && LocalTransaction.Find(local) is not null)
                 await local.CommitAsync(CancellationToken.None).ConfigureAwait(false);
+            Guarded.HasCommitted = !hasFailed;
         }
         catch (Exception failure) when (hasFailed && SqlSession.IsFailureOfConnection(failure))
         {

@@ -1,4 +1,4 @@
-using System.Data.Common;
+using System.Data;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -6,7 +6,6 @@ using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
-using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
@@ -16,29 +15,82 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// </summary>
 /// <param name="connection">The connection of the context.</param>
 /// <param name="idleLimit">The option of that name.</param>
-internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? idleLimit)
+/// <param name="opens">Knows who opens the connection.</param>
+/// <param name="interceptors">Those of the application. They can send SQL that EF does not show.</param>
+internal sealed partial class ContextFence(IRelationalConnection connection, TimeSpan? idleLimit, ConnectionOpens opens, IInterceptor[] interceptors)
 {
     private readonly LockClaims _claims = new(connection, idleLimit);
     private readonly TrackedUnderLocks _tracked = new(connection.Context);
     private GuardedTransaction? _transaction;
-    private CommandTransaction? _ofCommand;
+    private bool _hasSessionChanged;
 
-    /// <summary>Whether a lock of the flow lacks a claim that is committed. A fenced handler has guarded its locks itself.</summary>
-    public bool LacksClaim => !FencedHandlers.Covers(Context) && HeldLock.OfFlow().Exists(held => !_claims.IsClaimed(held, transaction: null));
+    public ConnectionOpens Opens => opens;
 
-    /// <summary>Whether such a claim would wait for any transaction that writes.</summary>
-    public bool NeedsTheWriter => LacksClaim && _claims.Rows.Provider.HasOneWriter;
+    /// <summary>Whether the fence has rolled the transaction back.</summary>
+    public bool HasRefused => _transaction?.Refusal is not null;
 
-    public IRelationalConnection Connection => connection;
+    /// <summary>Whether a claim is due that would wait for any transaction that writes.</summary>
+    public bool NeedsTheWriter => Unclaimed().Count > 0 && _claims.Rows.Provider.HasOneWriter;
 
     private DbContext Context => connection.Context;
 
-    /// <summary>Whether a <c>TransactionScope</c> was begun under the locks, and the context has not used it yet. Then their claims can precede it.</summary>
+    /// <summary>
+    /// Whether a <c>TransactionScope</c> was begun under locks that no context has claimed yet. Then the claims can precede it. Later, the scope
+    /// may have the last connection of the pool.
+    /// </summary>
     public bool CanClaimBefore(System.Transactions.Transaction scope) =>
-        !scope.Equals(_transaction?.Identity) && LacksClaim && HeldLock.OfFlow().TrueForAll(held => held.Request.AmbientAtStart != scope);
+        !scope.Equals(_transaction?.Identity) && Unclaimed() is [_, ..]
+        && HeldLock.OfFlow().TrueForAll(held => held.Request.AmbientAtStart != scope && !held.HasRead && !held.WasRaised);
 
-    /// <summary>Claims the locks of the flow on an open connection without a transaction.</summary>
-    public Task ClaimAloneAsync(CancellationToken cancellationToken) => _claims.ClaimAsync(HeldLock.OfFlow(), transaction: null, cancellationToken);
+    /// <summary>Claims the locks before a transaction begins, whose rollback would undo a claim. The next command reports a refusal.</summary>
+    public async Task ClaimEarlyAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (connection.DbConnection.State == ConnectionState.Open && Unclaimed() is [_, ..] locks && Current() is null)
+                await _claims.ClaimAsync(locks, transaction: null, SqlEffect.Read, cancellationToken).ConfigureAwait(false);
+        }
+        catch (LockLostException)
+        {
+            // EF would leave the connection open after an exception here.
+        }
+    }
+
+    /// <summary>A new session has lost the settings of the last one, and an interceptor may have chosen a tenant for it.</summary>
+    public void NoteOpened()
+    {
+        if (_hasSessionChanged || interceptors.OfType<IDbConnectionInterceptor>().Any())
+            _claims.Forget();
+        (_hasSessionChanged, _claims.WasHandedOut) = (false, false);
+    }
+
+    /// <summary>Claims the locks for the SQL that the application sends on the connection that it has opened.</summary>
+    /// <exception cref="LockLostException">A later holder has claimed a lock, and the application has opened the connection without EF.</exception>
+    public async Task ClaimForApplicationAsync(CancellationToken cancellationToken)
+    {
+        // The driver may not have joined a scope yet.
+        if (ApplicationTransactions.Ambient is null && Unclaimed() is [_, ..] locks)
+        {
+            await (Opens.IsThroughEF ? ClaimEarlyAsync(cancellationToken) : _claims.ClaimAsync(locks, transaction: null, SqlEffect.Read, cancellationToken))
+                .ConfigureAwait(false);
+        }
+
+        NoteHandedOut(HeldLock.OfFlow());
+    }
+
+    /// <summary>Call it while the application has the connection open. Only then is it known that no migration has opened it.</summary>
+    public void WarnOfOpenConnection(RunningRequest? request)
+    {
+        if (Opens.IsOfApplication && request is not null && HeldLock.Of(request).Any() && !request.IsFenced)
+            request.WarnOnce(FencingLog.ConnectionOpened, Context.GetType().Name);
+    }
+
+    /// <summary>An interceptor may choose a tenant for the transaction that is about to begin.</summary>
+    public void NoteBegin()
+    {
+        if (interceptors.OfType<IDbTransactionInterceptor>().Any())
+            _claims.Forget();
+    }
 
     /// <summary>Call it when the context has got a transaction, so that requests which start inside it find it.</summary>
     public void NoteTransaction() => Current();
@@ -54,119 +106,83 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
     public void NoteStart(RunningRequest request)
     {
         foreach (var held in HeldLock.Of(request))
+        {
+            held.IsNeededLater = true;
             _transaction?.Inside.Enqueue(held);
+        }
     }
 
-    /// <summary>Call it when a request ends that has used the context. Returns its locks if what it has done is not committed yet.</summary>
-    public List<HeldLock> NoteEnd(RunningRequest request)
+    /// <summary>Call it when a request ends that has used the context. Returns whether it leaves unsaved changes.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="isOfScope">Whether this is the context of the request's scope. Another thread may be using any other.</param>
+    /// <param name="hasTransaction">Whether the application has a transaction open.</param>
+    public bool NoteEnd(RunningRequest request, bool isOfScope, bool hasTransaction)
     {
+        WarnOfOpenConnection(request);
         List<HeldLock> locks = [.. HeldLock.Of(request)];
-        locks.ForEach(_claims.Forget);
-        var hasUnsaved = locks.Count > 0 && !request.IsFenced && _tracked.NoteEnd(locks);
-        if (hasUnsaved || _transaction is { IsOpen: true })
-            return locks;
+        var hasUnsaved = isOfScope && locks.Count > 0 && !request.IsFenced && _tracked.NoteEnd(locks);
+        if (hasUnsaved || hasTransaction || _transaction is { Local: null, IsOpen: true })
+        {
+            locks.ForEach(held => held.IsNeededLater = true);
+            return hasUnsaved;
+        }
+
+        if (!isOfScope && locks.Count > 0)
+            _tracked.NoteOutlived(request);
         if (request.Around is null)
             _tracked.NoteLastLockEnded();
-        return [];
+        return false;
     }
 
-    /// <summary>Adds what this fence knows to the facts of a command whose connection is open, and finds the locks that it works under.</summary>
-    public async ValueTask<(CommandFacts Facts, List<HeldLock> Locks)> DescribeAsync(DbCommand command, CommandFacts facts, bool isHandedOut)
+    /// <summary>Call it when the application takes the driver's transaction. It may read, write and commit with it, which EF does not see.</summary>
+    public async Task BeforeHandOutAsync()
     {
-        var (locks, hasLease) = (HeldLock.OfFlow(), RunningRequest.Find(static request => request.Lease is not null) is not null);
-        var transaction = Current();
-        _tracked.NoteCommand(isLocked: locks.Count > 0, isQuery: facts.Source is CommandSource.LinqQuery or CommandSource.FromSqlQuery);
-        if (facts.Source == CommandSource.SaveChanges)
-            locks.AddRange(_tracked.OfUnsaved());
-        await EndFinishedCommandAsync().ConfigureAwait(false);
-        if (_ofCommand is not null)
-            (command.Transaction, transaction) = (_ofCommand.Guarded.Local, _ofCommand.Guarded);
-
-        facts = facts with { HasLease = hasLease, HasLocks = locks.Count > 0, TransactionHasLocks = transaction is { Locks.Count: > 0 } };
-        if (facts is { HasLease: false, HasLocks: false, TransactionHasLocks: false })
-            return (facts, locks); // The other facts cost time, and change nothing then.
-
-        var kind = transaction?.SessionOn(connection.DbConnection) is null ? TransactionKind.None
-            : transaction.Local is null ? TransactionKind.OfScope
-            : isHandedOut ? TransactionKind.HandedOut
-            : TransactionKind.OfContext;
-        return (facts with { IsCovered = FencedHandlers.Covers(Context), Effect = EffectOf(command, facts), Transaction = kind }, locks);
-    }
-
-    /// <summary>Carries out the steps that concern this fence.</summary>
-    public async Task BeforeCommandAsync(DbCommand command, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
-    {
-        Warn(steps);
-        var transaction = steps.HasFlag(FenceSteps.Depend) ? _ofCommand?.Guarded ?? _transaction : null;
-        transaction?.Locks.UnionWith(locks);
-        if (steps.HasFlag(FenceSteps.ClaimAgain))
-            await _claims.CheckAsync(locks, cancellationToken).ConfigureAwait(false);
-        if (steps.HasFlag(FenceSteps.Reopen))
-            await ReopenIfEndedAsync(transaction!, cancellationToken).ConfigureAwait(false);
-        if (steps.HasFlag(FenceSteps.Claim))
-            await _claims.ClaimAsync(locks, transaction, cancellationToken).ConfigureAwait(false);
-        if (steps.HasFlag(FenceSteps.BeginTransaction))
-            await BeginForCommandAsync(command, steps, locks, cancellationToken).ConfigureAwait(false);
-        if (steps.HasFlag(FenceSteps.Hold))
-            await _claims.HoldAsync(transaction!.Locks, transaction, isCommitNext: false, cancellationToken).ConfigureAwait(false);
-        if (steps.HasFlag(FenceSteps.ForgetHeld))
-            transaction!.ForgetHeld();
-    }
-
-    /// <summary>Call it when the application takes the driver's transaction. It may write and commit with it, which EF does not see.</summary>
-    public Task BeforeHandOutAsync() =>
-        Current() is { Refusal: null } transaction && transaction.CollectLocks() && !FencedHandlers.Covers(Context)
-            ? _claims.HoldAsync(transaction.Locks, transaction, isCommitNext: false, CancellationToken.None)
-            : Task.CompletedTask;
-
-    public Task BeforeCommitAsync(CancellationToken cancellationToken) =>
-        Current() is { } transaction && transaction.CollectLocks()
-            ? _claims.HoldAsync(transaction.Locks, transaction, isCommitNext: true, cancellationToken)
-            : Task.CompletedTask;
-
-    /// <summary>Holds the rows again, because the rollback gives up those that were taken after the savepoint.</summary>
-    public Task AfterRollbackToSavepointAsync() =>
-        Current() is { Refusal: null } transaction && transaction.ForgetHeld() is [_, ..] held
-            ? _claims.HoldAsync(held, transaction, isCommitNext: false, CancellationToken.None)
-            : Task.CompletedTask;
-
-    /// <summary>Call it when a transaction of EF has ended or failed, while its connection is open.</summary>
-    public Task AfterTransactionAsync() => _transaction?.RemoveIdleLimitAsync() ?? Task.CompletedTask;
-
-    public void NoteReader(DbCommand command, DbDataReader reader)
-    {
-        if (_ofCommand?.Command == command)
-            _ofCommand.Reader = reader;
-    }
-
-    public bool HasTransactionOf(DbCommand command) => _ofCommand?.Command == command;
-
-    /// <summary>With a retrying strategy, EF reads all rows at once, but tells of the reader's end only when the application has used them.</summary>
-    public Task EndFinishedCommandAsync() => _ofCommand?.Reader is { IsClosed: true } ? EndCommandAsync(hasFailed: false) : Task.CompletedTask;
-
-    /// <inheritdoc cref="CommandTransaction.EndAsync"/>
-    public async Task EndCommandAsync(bool hasFailed)
-    {
-        if (Interlocked.Exchange(ref _ofCommand, null) is not { } hidden)
+        if (Current() is not { Refusal: null } transaction || !transaction.CollectLocks() || FencedHandlers.Covers(Context))
             return;
 
-        try
-        {
-            var session = hidden.Guarded.SessionOn(connection.DbConnection);
-            if (hidden.IsRaw && !hasFailed && !await IsStillOpenAsync(session, CancellationToken.None).ConfigureAwait(false))
-                RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, Context.GetType().Name);
-        }
-        finally
-        {
-            await hidden.EndAsync(hasFailed).ConfigureAwait(false);
-        }
+        // The application may ask again while it reads, when no statement can be sent.
+        transaction.Effect = SqlEffect.RawWrite;
+        var locks = transaction.Locks.Where(held => !transaction.Holds(held));
+        await _claims.HoldAsync(locks, transaction, SqlEffect.RawQuery, isCommitNext: false, CancellationToken.None).ConfigureAwait(false);
+        NoteHandedOut(transaction.Locks);
+    }
+
+    /// <param name="isHandedOut">Whether the application has the driver's transaction, with which it can have undone the claims.</param>
+    /// <param name="cancellationToken">The token of the commit.</param>
+    public async Task BeforeCommitAsync(bool isHandedOut, CancellationToken cancellationToken)
+    {
+        if (Current() is not { } transaction || !transaction.CollectLocks())
+            return;
+
+        if (isHandedOut)
+            _claims.Forget();
+        await _claims.HoldAsync(transaction.Locks, transaction, transaction.Effect, isCommitNext: true, cancellationToken).ConfigureAwait(false);
+        if (transaction.Effect.Writes())
+            WarnOfUnclaimedReads(transaction.Locks);
+    }
+
+    /// <summary>Holds the rows again, because the rollback gives up those that were taken after the savepoint.</summary>
+    public Task AfterRollbackToSavepointAsync()
+    {
+        if (Current() is not { Refusal: null } transaction || transaction.ForgetHeld() is not [_, ..] held)
+            return Task.CompletedTask;
+
+        _claims.Forget();
+        return _claims.HoldAsync(held, transaction, SqlEffect.Standalone, isCommitNext: false, CancellationToken.None);
+    }
+
+    /// <summary>Call it when a transaction of EF has ended or failed, while its connection is open.</summary>
+    public Task AfterTransactionAsync(bool hasCommitted)
+    {
+        _transaction?.HasCommitted |= hasCommitted;
+        return _transaction?.RemoveIdleLimitAsync() ?? Task.CompletedTask;
     }
 
     public void Reset()
     {
         _transaction?.End();
-        (_transaction, _ofCommand) = (null, null);
-        _claims.Clear();
+        (_transaction, _ofCommand, opens.IsExpected, opens.IsOfApplication) = (null, null, false, false);
+        _claims.Forget();
         _tracked.Clear();
     }
 
@@ -179,7 +195,7 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
             _transaction = null;
         }
 
-        return identity is null ? null : _transaction ??= new GuardedTransaction(identity);
+        return identity is null ? null : _transaction ??= GuardedTransaction.Of(identity);
     }
 
     private System.Transactions.Transaction? EnlistedScope() =>
@@ -188,44 +204,24 @@ internal sealed class ContextFence(IRelationalConnection connection, TimeSpan? i
             ? enlistment.EnlistedTransaction ?? enlistment.CurrentAmbientTransaction
             : null;
 
-    private SqlEffect EffectOf(DbCommand command, CommandFacts facts) => facts.Source switch
-    {
-        CommandSource.Migrations or CommandSource.Scaffolding or CommandSource.ValueGenerator => SqlEffect.Setting,
-        CommandSource.SaveChanges or CommandSource.ExecuteUpdate or CommandSource.ExecuteDelete => SqlEffect.Write,
-        CommandSource.LinqQuery when !facts.HasRawSql => SqlEffect.Read,
-        _ => RawSql.EffectOf(command.CommandText, _claims.Rows.Provider.HasWritingFunctions),
-    };
+    private List<HeldLock> Unclaimed() => HeldLock.OfFlow() is [_, ..] locks && !FencedHandlers.Covers(Context)
+        ? locks.FindAll(held => !_claims.IsClaimed(held, transaction: null))
+        : [];
 
-    private void Warn(FenceSteps steps)
+    private void NoteHandedOut(IEnumerable<HeldLock> locks)
     {
-        if (steps.HasFlag(FenceSteps.WarnOfManyHolders))
-            RunningRequest.Innermost?.WarnOnce(FencingLog.ManyHolders, Context.GetType().Name);
-        if (steps.HasFlag(FenceSteps.WarnOfUnguardedSql))
-            RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, Context.GetType().Name);
-        if (steps.HasFlag(FenceSteps.WarnOfOldEntities) && RunningRequest.Innermost is { } request)
-            _tracked.WarnOfOldEntities(request);
+        foreach (var held in locks)
+            held.HasRead = true;
+        _claims.WasHandedOut = true;
+        ForgetPlace();
     }
 
-    private async Task BeginForCommandAsync(DbCommand command, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
+    private void ForgetPlace()
     {
-        _ofCommand = await CommandTransaction.BeginAsync(command, isRaw: steps.HasFlag(FenceSteps.WatchForCommit), cancellationToken).ConfigureAwait(false);
-        await (_ofCommand is null
-            ? BeforeCommandAsync(command, FenceSteps.WarnOfUnguardedSql | FenceSteps.ClaimAgain, locks, cancellationToken)
-            : _claims.HoldAsync(locks, _ofCommand.Guarded, isCommitNext: steps.HasFlag(FenceSteps.LimitIdleTime), cancellationToken)).ConfigureAwait(false);
+        _hasSessionChanged = true;
+        _claims.Forget();
     }
 
-    // After a deadlock or a statement that commits, MySQL would commit each later write by itself. A new transaction puts them under the check.
-    private async Task ReopenIfEndedAsync(GuardedTransaction transaction, CancellationToken cancellationToken)
-    {
-        var session = transaction.SessionOn(connection.DbConnection)!;
-        if (transaction is not { Local: not null, Locks.Count: > 0, Refusal: null } || await IsStillOpenAsync(session, cancellationToken).ConfigureAwait(false))
-            return;
-
-        transaction.ForgetHeld();
-        await session.ExecuteAsync("START TRANSACTION", [], cancellationToken).ConfigureAwait(false);
-    }
-
-    private async Task<bool> IsStillOpenAsync(SqlSession? session, CancellationToken cancellationToken) =>
-        session is not null
-        && (!_claims.Rows.Provider.EndsTransactionsUnnoticed || await _claims.Rows.IsInTransactionAsync(session, cancellationToken).ConfigureAwait(false));
+    private void WarnOfUnclaimedReads(IEnumerable<HeldLock> locks) =>
+        locks.FirstOrDefault(held => held.HasReadUnclaimed)?.Request.WarnOnce(FencingLog.ReadUnclaimed, Context.GetType().Name);
 }

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.EntityFrameworkCore.Tables;
 using RedisLocking.Sql;
 
@@ -20,52 +21,52 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     private SqlTable Table => _tables.Fences;
 
-    private string Place => $"{Connection.DataSource}\n{Connection.Database}\n{Table.Name}";
+    private SqlDatabase Database => Table.Database!;
 
     /// <summary>Whether nothing can be committed anyway: on a replica, in a read-only transaction, or in one that has failed.</summary>
     public static bool CannotWrite(DbException failure) =>
         failure.SqlState is "25006" or "25P02" || failure.Data["Server Error Code"] is 1290 or 1836 || failure.Data["HelpLink.EvtID"] is "3906"
         || failure.Message.Contains("readonly database", StringComparison.Ordinal);
 
+    public bool LacksTable(InvalidOperationException failure) => failure.InnerException is DbException cause && Database.IsOtherTable(cause);
+
+    /// <summary>Whether a statement of the application has committed, as a change of the schema does on MySQL.</summary>
+    public bool HasEndedUnnoticed(ArgumentException failure) => failure.InnerException is DbException cause && Database.IsOutsideOfTransaction(cause);
+
+    public DatabaseClaim ClaimOf(HeldLock held) => DatabaseClaim.Of(held.Lease, Connection, Table);
+
     /// <summary>The lease whose claim counts for this one.</summary>
-    public HeldLock Latest(HeldLock held) => held.HasSuccessor && held.In(Place).Successor is { } successor ? Latest(successor) : held;
+    public HeldLock Latest(HeldLock held) => held.HasSuccessor && ClaimOf(held).Successor is { } successor ? Latest(HeldLock.Of(successor)) : held;
 
-    public bool IsHeldBeside(HeldLock held, GuardedTransaction? transaction) => held.In(Place).IsHeldBeside(held, transaction);
+    /// <summary>Whether another transaction of the lease has raised the row. It keeps the next holder out, and this connection would wait for it forever.</summary>
+    public bool IsHeldBeside(HeldLock held) => ClaimOf(held).HoldersBeside(Connection).Any(holder => holder.IsExclusive);
 
-    /// <summary>Whether the row has this lease. It waits for no transaction that shares the row.</summary>
-    public Task<bool> IsClaimedAsync(HeldLock held, CancellationToken cancellationToken) =>
-        FindAsync(new SqlSession(Connection), DatabaseProvider.FindClaim, held, cancellationToken);
+    public SqlEffect EffectOf(string sql) => RawSql.EffectOf(sql, Database);
 
-    /// <summary>Raises the row in a statement that commits by itself.</summary>
-    /// <exception cref="LockLostException">A later holder has raised it.</exception>
-    public async Task RaiseAloneAsync(HeldLock held, CancellationToken cancellationToken)
+    public LockLostException Refusal(HeldLock held) => held.Claim.Refusal(Table);
+
+    /// <summary>Whether a later lease has claimed the lock. It waits for no transaction.</summary>
+    public async Task<bool> IsOvertakenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
+        (await FindMissingAsync(session, Database.FindLaterRow, [held], cancellationToken).ConfigureAwait(false)).Count == 0;
+
+    /// <summary>Returns the locks whose rows lack the claim.</summary>
+    /// <param name="session">The transaction, or the connection.</param>
+    /// <param name="locks">The locks.</param>
+    /// <param name="holds">Whether the next holder must wait for the transaction. Otherwise this waits for no transaction that shares a row.</param>
+    /// <param name="cancellationToken">Cancels the wait for a row.</param>
+    public Task<List<HeldLock>> FindUnclaimedAsync(SqlSession session, List<HeldLock> locks, bool holds, CancellationToken cancellationToken) =>
+        FindMissingAsync(session, holds ? Database.ShareRow : SqlDatabase.FindClaim, locks, cancellationToken);
+
+    /// <summary>Raises the rows, which a transaction holds from then on. Returns the first lock that a later holder has claimed, or null.</summary>
+    public async Task<HeldLock?> RaiseAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
     {
-        var session = new SqlSession(Connection);
-        await SucceedEndedAsync(held, session, cancellationToken).ConfigureAwait(false);
-        if (!await FindAsync(session, Table.Database!.Alone(Table.Database.Guard), held, cancellationToken).ConfigureAwait(false))
-            throw held.Claim.Refusal(Table);
-        held.In(Place).NoteRaised(transaction: null);
-    }
+        foreach (var held in locks)
+            await SucceedEndedAsync(held, session, cancellationToken).ConfigureAwait(false);
+        if (session is not FencedTransaction transaction)
+            return (await FindMissingAsync(session, Database.Alone(Database.Guard), locks, cancellationToken).ConfigureAwait(false)).FirstOrDefault();
 
-    /// <summary>Raises the row in a transaction, which holds it from then on.</summary>
-    /// <inheritdoc cref="RaiseAloneAsync"/>
-    public async Task RaiseAsync(HeldLock held, GuardedTransaction transaction, FencedTransaction session, CancellationToken cancellationToken)
-    {
-        await SucceedEndedAsync(held, session, cancellationToken).ConfigureAwait(false);
-        if (await _tables.Fence.FindRefusedAsync(session, [held.Claim], cancellationToken).ConfigureAwait(false) is not null)
-            throw held.Claim.Refusal(Table);
-        transaction.NoteHeld(held);
-        held.In(Place).NoteRaised(transaction);
-    }
-
-    /// <summary>Makes the next holder wait for the transaction. If the row lacks the claim, it is raised again, or refuses the lease.</summary>
-    /// <inheritdoc cref="RaiseAloneAsync"/>
-    public async Task HoldAsync(HeldLock held, GuardedTransaction transaction, FencedTransaction session, CancellationToken cancellationToken)
-    {
-        if (await FindAsync(session, Provider.ShareRow, held, cancellationToken).ConfigureAwait(false))
-            transaction.NoteHeld(held);
-        else
-            await RaiseAsync(held, transaction, session, cancellationToken).ConfigureAwait(false);
+        var refused = await _tables.Fence.FindRefusedAsync(transaction, [.. locks.Select(held => held.Claim)], cancellationToken).ConfigureAwait(false);
+        return locks.Find(held => held.Claim == refused);
     }
 
     public async Task<IAsyncDisposable> LimitIdleTimeAsync(FencedTransaction session, TimeSpan limit, CancellationToken cancellationToken)
@@ -89,10 +90,11 @@ internal sealed class FenceRows(IRelationalConnection connection)
         }
     }
 
-    /// <summary>Whether a statement on the fence table would make the whole transaction fail, although the application only reads.</summary>
-    public async Task<bool> IsReadOnlyAsync(GuardedTransaction transaction, SqlSession session, CancellationToken cancellationToken) =>
-        transaction.IsReadOnly ??= Provider.FindReadOnly is { } query
-            && await session.FindAsync(query, [], cancellationToken).ConfigureAwait(false) is not null;
+    /// <summary>Finds what would make the whole transaction fail at a statement on the fence table.</summary>
+    public async Task<(bool IsReadOnly, bool LacksTable)> FindObstaclesAsync(SqlSession session, CancellationToken cancellationToken) =>
+        Provider.FindObstacles is { } query && await session.FindAsync(Table.Fill(query), [], cancellationToken).ConfigureAwait(false) is [bool isReadOnly, bool lacksTable]
+            ? (isReadOnly, lacksTable)
+            : default;
 
     public Task DoomAsync(FencedTransaction session) => session.DoomAsync(Table.Dialect);
 
@@ -101,12 +103,18 @@ internal sealed class FenceRows(IRelationalConnection connection)
     {
         foreach (var ended in held.Earlier.Where(ended => Latest(ended) == ended))
         {
-            if (!ended.WasRaised || !await FindAsync(session, Provider.ShareLaterRow, ended, cancellationToken).ConfigureAwait(false))
-                ended.In(Place).Successor = held;
+            if (!ended.WasRaised || await FindMissingAsync(session, Database.ShareLaterRow, [ended], cancellationToken).ConfigureAwait(false) is [_])
+                ClaimOf(ended).Successor = held.Lease;
         }
     }
 
-    private async Task<bool> FindAsync(SqlSession session, string statements, HeldLock held, CancellationToken cancellationToken) =>
-        await Table.UseAsync(session, () => session.FindAsync(Table.Fill(statements), held.Claim.Values(Table), cancellationToken), cancellationToken)
-            .ConfigureAwait(false) is not null;
+    private async Task<List<HeldLock>> FindMissingAsync(SqlSession session, string statements, List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        if (locks.Count == 0)
+            return [];
+
+        FenceClaim[] claims = [.. locks.Select(held => held.Claim)];
+        var missing = await Table.UseAsync(session, () => Database.FindMissingAsync(session, statements, Table, claims, cancellationToken), cancellationToken).ConfigureAwait(false);
+        return locks.FindAll(held => missing.Contains(held.Claim));
+    }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore.Storage;
+using RedisLocking.EntityFrameworkCore.Commands;
 using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
@@ -26,13 +27,30 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>The reason why the transaction can commit nothing.</summary>
     public LockLostException? Refusal { get; set; }
 
-    /// <summary>Null until the database was asked.</summary>
-    public bool? IsReadOnly { get; set; }
+    /// <summary>Whether it is the transaction of a single command, which EF does not know.</summary>
+    public bool IsHidden { get; init; }
+
+    /// <summary>Whether the database has said that the transaction can use the fence table.</summary>
+    public bool IsUsable { get; set; }
+
+    /// <summary>What its commit does: <see cref="SqlEffect.Write"/> once EF has written, and <see cref="SqlEffect.RawWrite"/> if others may have.</summary>
+    public SqlEffect Effect { get; set => field = field == SqlEffect.Write ? field : value; } = SqlEffect.Read;
+
+    /// <summary>False also if the application has committed through the driver.</summary>
+    public bool HasCommitted { get; set; }
 
     /// <summary>Takes the idle limit off the connection.</summary>
     public IAsyncDisposable? IdleLimit { get; set; }
 
-    public bool IsOpen => Local is null ? IsActive((Transaction)identity) : !_hasEnded && LocalTransaction.Find(Local) is not null;
+    public bool IsOpen => Local is null ? ScopeTransaction.StatusOf((Transaction)identity) == TransactionStatus.Active : !_hasEnded && LocalTransaction.Find(Local) is not null;
+
+    public static GuardedTransaction Of(object identity)
+    {
+        var transaction = new GuardedTransaction(identity);
+        if (identity is Transaction scope)
+            scope.TransactionCompleted += (_, ended) => transaction.HasCommitted = ScopeTransaction.StatusOf(ended.Transaction!) == TransactionStatus.Committed;
+        return transaction;
+    }
 
     /// <summary>Adds the locks under which another context has read, and returns whether the commit depends on any lock.</summary>
     public bool CollectLocks()
@@ -45,6 +63,13 @@ internal sealed class GuardedTransaction(object identity)
     {
         lock (_held)
             return _held.Contains(held);
+    }
+
+    /// <summary>Whether it has also raised the row for a later lease of the same lock. No other holder can have come between the two.</summary>
+    public bool HasReplaced(HeldLock held)
+    {
+        lock (_held)
+            return _held.Contains(held) && _held.Any(later => later.Claim.Name == held.Claim.Name && later.Claim.Token > held.Claim.Token);
     }
 
     public void NoteHeld(HeldLock held)
@@ -76,16 +101,4 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Returns null if the driver knows that the transaction has ended.</summary>
     public FencedTransaction? SessionOn(DbConnection connection) =>
         Local is null ? ScopeTransaction.Joined(connection, (Transaction)identity) : LocalTransaction.Find(Local);
-
-    private static bool IsActive(Transaction scope)
-    {
-        try
-        {
-            return scope.TransactionInformation.Status == TransactionStatus.Active;
-        }
-        catch (ObjectDisposedException)
-        {
-            return false;
-        }
-    }
 }

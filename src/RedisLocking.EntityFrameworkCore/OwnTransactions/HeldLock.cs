@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.Core.Locks;
@@ -11,10 +11,13 @@ internal sealed class HeldLock
 {
     private static readonly ConditionalWeakTable<ILockLease, HeldLock> OfLease = [];
 
-    private readonly ConcurrentDictionary<string, DatabaseClaim> _claims = new(StringComparer.Ordinal);
+    private readonly DateTimeOffset _since;
 
-    private HeldLock(ILockLease lease, RunningRequest request) =>
-        (Lease, Request, Claim) = (lease, request, new FenceClaim(lease.Name, lease.FencingToken, lease.LeaseId));
+    private HeldLock(ILockLease lease, RunningRequest request)
+    {
+        (Lease, Request, Claim) = (lease, request, FenceClaim.OfSingle(lease));
+        _since = Now;
+    }
 
     public ILockLease Lease { get; }
 
@@ -24,21 +27,43 @@ internal sealed class HeldLock
     public FenceClaim Claim { get; }
 
     /// <summary>Whether a context has raised the row of the lock in any database.</summary>
-    public bool WasRaised => _claims.Any(static claim => claim.Value.IsRaised);
+    public bool WasRaised => DatabaseClaim.AllOf(Lease).Any(static claim => claim.IsRaised);
 
-    public bool HasSuccessor => _claims.Any(static claim => claim.Value.Successor is not null);
+    public bool HasSuccessor => DatabaseClaim.AllOf(Lease).Any(static claim => claim.Successor is not null);
 
     /// <summary>The leases of this lock that have ended in the same scope before their changes were committed. This one must not refuse them.</summary>
     public IReadOnlyList<HeldLock> Earlier { get; set; } = [];
+
+    /// <summary>Whether a transaction or unsaved changes depend on the lease after its request.</summary>
+    public bool IsNeededLater { get; set; }
+
+    /// <summary>Whether the request has ended in order, and a command of one of its tasks has merely begun before that.</summary>
+    public bool IsOutlived => Request.HasEnded && !IsNeededLater && !Lease.Lost.IsCancellationRequested && !OfFlow().Contains(this);
+
+    /// <summary>Whether it is lost, and so old that the row of a later holder may have been removed. The row cannot decide then.</summary>
+    public bool MayOutliveRows => Lease.Lost.IsCancellationRequested && Now - _since > FenceAge.Least / 2;
+
+    public bool HasRead { get; set; }
+
+    /// <summary>Whether it has read while an earlier holder could still commit.</summary>
+    public bool HasReadUnclaimed { get; set; }
+
+    /// <summary>The latest transaction that has raised the row. Its rollback takes the claim back.</summary>
+    public GuardedTransaction? RaisedIn { get; set; }
+
+    /// <summary>The latest transaction that has written.</summary>
+    public GuardedTransaction? WrittenIn { get; set; }
+
+    private DateTimeOffset Now => (Request.Transactions?.Time ?? TimeProvider.System).GetUtcNow();
 
     /// <summary>The locks of a request that have one holder at a time.</summary>
     public static IEnumerable<HeldLock> Of(RunningRequest request) => request is { Lease: { } lease, Policy: { } policy } && policy.CanGuard()
         ? lease.Singles().Select(single => OfLease.GetOrAdd(single, static (single, request) => new HeldLock(single, request), request))
         : [];
 
+    /// <summary>For a lease that a request has worked under.</summary>
+    public static HeldLock Of(ILockLease single) => OfLease.TryGetValue(single, out var held) ? held : throw new UnreachableException();
+
     /// <summary>The locks of all requests that the current flow runs under.</summary>
     public static List<HeldLock> OfFlow() => [.. RunningRequest.OfFlow().SelectMany(Of)];
-
-    /// <param name="place">The fence table.</param>
-    public DatabaseClaim In(string place) => _claims.GetOrAdd(place, static _ => new DatabaseClaim());
 }

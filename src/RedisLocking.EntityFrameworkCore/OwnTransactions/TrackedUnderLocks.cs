@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Tracking;
@@ -12,6 +13,7 @@ internal sealed class TrackedUnderLocks(DbContext context)
     private readonly List<(HeldLock Lock, HashSet<object> Entities)> _unsaved = [];
     private HashSet<object> _loadedBefore = [];
     private bool _hasReadWithoutLock;
+    private volatile RunningRequest? _outlived;
 
     /// <summary>The ended locks under which changes were made that are still unsaved. The save that writes them is fenced too.</summary>
     public IEnumerable<HeldLock> OfUnsaved()
@@ -28,20 +30,28 @@ internal sealed class TrackedUnderLocks(DbContext context)
     public void Clear()
     {
         _unsaved.Clear();
-        (_loadedBefore, _hasReadWithoutLock) = ([], false);
+        (_loadedBefore, _hasReadWithoutLock, _outlived) = ([], false, null);
     }
 
     /// <summary>Call it before each command.</summary>
-    public void NoteCommand(bool isLocked, bool isQuery)
+    public void NoteCommand(bool isLocked, CommandSource source)
     {
+        if (!isLocked && source == CommandSource.SaveChanges)
+            _outlived?.WarnOnce(FencingLog.SavedAfterRequest, context.GetType().Name);
+        if (isLocked || source == CommandSource.SaveChanges)
+            _outlived = null;
+
         if (!isLocked)
-            (_loadedBefore, _hasReadWithoutLock) = ([], _hasReadWithoutLock || isQuery);
+            (_loadedBefore, _hasReadWithoutLock) = ([], _hasReadWithoutLock || source is CommandSource.LinqQuery or CommandSource.FromSqlQuery);
         else if (_hasReadWithoutLock)
             (_loadedBefore, _hasReadWithoutLock) = (TrackedEntities.Objects(EntriesAsTheyAre().Where(CanOverwrite)), false);
     }
 
     /// <summary>What was loaded under an earlier lease is as old as what was loaded without one.</summary>
     public void NoteLastLockEnded() => _hasReadWithoutLock = true;
+
+    /// <summary>Call it in place of <see cref="NoteEnd"/> for a context that another thread may use.</summary>
+    public void NoteOutlived(RunningRequest request) => _outlived = request;
 
     /// <summary>Call it before a save writes under a lock.</summary>
     public void WarnOfOldEntities(RunningRequest request)

@@ -6,11 +6,6 @@ namespace RedisLocking.EntityFrameworkCore.Tables;
 /// <summary>What differs between the providers of EF. The types are those of the scripts in RedisLocking.Fencing.</summary>
 internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Types)
 {
-    /// <summary>Returns a row if the lease is the latest that has claimed its lock. It locks nothing.</summary>
-    public const string FindClaim = $"SELECT token FROM {{table}} WHERE {IsClaimed}";
-
-    private const string IsClaimed = "resource = @resource AND token = @token AND lease_id = @lease_id";
-
     private static readonly DatabaseProvider PostgreSql = new(SqlFenceDialect.PostgreSql, new("text", "bigint", "text", "timestamp with time zone", "bytea", "bytea")
     {
         KeyCollation = "C",
@@ -18,17 +13,15 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         PrimaryKeySuffix = "_pkey",
     })
     {
-        ShareRow = $"SELECT token FROM {{table}} WHERE {IsClaimed} FOR SHARE",
-        FindReadOnly = "SELECT 1 WHERE current_setting('transaction_read_only') = 'on'",
-        HasWritingFunctions = true,
+        FindObstacles = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL",
+        BeginWithDefaults = "COMMIT; BEGIN",
+        CommitsInCommand = true,
     };
 
     private static readonly DatabaseProvider MySql = new(SqlFenceDialect.MySql, new("varbinary(2048)", "bigint", "blob", "datetime(6)", "blob", "longblob") { HasBinaryNames = true })
     {
         Probe = "SAVEPOINT fenced_probe; RELEASE SAVEPOINT fenced_probe",
         HasSessionIdleLimit = true,
-        ShareRow = $"SELECT token FROM {{table}} WHERE {IsClaimed} LOCK IN SHARE MODE",
-        HasWritingFunctions = true,
         EndsTransactionsUnnoticed = true,
     };
 
@@ -48,7 +41,6 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     {
         Probe = "SAVE TRANSACTION fenced_probe",
         ReleasesSavepoints = false,
-        ShareRow = $"SELECT token FROM {{table}} WITH (REPEATABLEREAD, ROWLOCK) WHERE {IsClaimed}",
     };
 
     /// <summary>The level of a fenced handler. With a snapshot, the guard of a nested request could not show what earlier holders committed.</summary>
@@ -63,20 +55,14 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// <summary>Whether the idle limit stays on the connection after the transaction.</summary>
     public bool HasSessionIdleLimit { get; init; }
 
-    /// <summary>
-    /// Like <see cref="FindClaim"/>, and makes the next claim wait for the transaction. The lock is shared, because a handler can have several
-    /// transactions at once. SQLite needs none, because it has one writer.
-    /// </summary>
-    public string ShareRow { get; init; } = FindClaim;
+    /// <summary>Returns whether a transaction is read-only, and whether the table is missing. Null if a transaction goes on after such an error.</summary>
+    public string? FindObstacles { get; init; }
 
-    /// <summary>Returns a row if a later lease has claimed the lock. A query that locks nothing would fix MySQL's snapshot before the claim.</summary>
-    public string ShareLaterRow => ShareRow.Replace(IsClaimed, "resource = @resource AND token > @token", StringComparison.Ordinal);
+    /// <summary>Begins a new transaction again with the isolation level of the server, which its driver has overruled.</summary>
+    public string? BeginWithDefaults { get; init; }
 
-    /// <summary>Returns a row in a read-only transaction. Null if a transaction goes on after a refused write.</summary>
-    public string? FindReadOnly { get; init; }
-
-    /// <summary>Whether a <c>SELECT</c> can write, by calling a function.</summary>
-    public bool HasWritingFunctions { get; init; }
+    /// <summary>Whether a command can carry its own commit, and the driver notices that.</summary>
+    public bool CommitsInCommand { get; init; }
 
     /// <summary>Whether the driver goes on with automatic commits after a deadlock or a statement that has committed.</summary>
     public bool EndsTransactionsUnnoticed { get; init; }

@@ -3,11 +3,16 @@ namespace RedisLocking.Sql;
 /// <summary>What a transaction wants to write into the row of one lock.</summary>
 internal sealed record FenceClaim(LockName Name, FencingToken Token, string LeaseId)
 {
+    /// <summary>The lease of the single lock. Null for a token without a lease.</summary>
+    public ILockLease? Lease { get; private init; }
+
     /// <summary>One claim for each lock, ordered by name, so that two transactions with the same locks cannot wait for each other.</summary>
     public static FenceClaim[] Of(ILockLease lease) =>
         lease.Parts.Count == 0
-            ? [new(lease.Name, lease.FencingToken, lease.LeaseId)]
+            ? [OfSingle(lease)]
             : [.. lease.Parts.SelectMany(Of).OrderBy(claim => claim.Name.Value, StringComparer.Ordinal)];
+
+    public static FenceClaim OfSingle(ILockLease single) => new(single.Name, single.FencingToken, single.LeaseId) { Lease = single };
 
     public LockLostException Refusal(SqlTable table) => new(
         Name,

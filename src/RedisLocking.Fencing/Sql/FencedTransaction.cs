@@ -5,6 +5,9 @@ namespace RedisLocking.Sql;
 /// <summary>An open transaction of the application, in which a fence checks leases or prevents the commit.</summary>
 internal abstract class FencedTransaction(DbConnection connection, DbTransaction? transaction) : SqlSession(connection, transaction)
 {
+    /// <summary>Whether the transaction goes on, as far as its driver knows.</summary>
+    public abstract bool IsOpen { get; }
+
     /// <summary>Runs a step. If it fails for any reason, the transaction can commit nothing.</summary>
     /// <returns>Removes the idle limit from the connection.</returns>
     public async Task<IAsyncDisposable> RunOrDoomAsync(SqlTable table, TimeSpan? idleLimit, Func<Task> step, CancellationToken cancellationToken)

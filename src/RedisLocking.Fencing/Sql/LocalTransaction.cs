@@ -11,14 +11,21 @@ internal sealed class LocalTransaction : FencedTransaction
     private LocalTransaction(DbConnection connection, DbTransaction transaction)
         : base(connection, transaction) => _transaction = transaction;
 
+    // Npgsql uses the object again for the next user of the physical connection.
+    public override bool IsOpen => Find(_transaction)?.Connection == Connection;
+
     /// <summary>The transaction, if it is open. After its end, drivers would run its statements with automatic commits.</summary>
     public static LocalTransaction? Find(DbTransaction transaction)
     {
         try
         {
-            // After the end, Npgsql keeps the connection, but no longer returns the isolation level. Other drivers set the connection to null.
+            // Most drivers set the connection to null. SqlClient would make the owner's rollback throw if it were asked anything else then.
+            if (transaction.Connection is not { State: ConnectionState.Open } connection)
+                return null;
+
+            // After the end, Npgsql keeps the connection, but no longer returns the isolation level.
             _ = transaction.IsolationLevel;
-            return transaction.Connection is { State: ConnectionState.Open } connection ? new LocalTransaction(connection, transaction) : null;
+            return new LocalTransaction(connection, transaction);
         }
         catch (InvalidOperationException)
         {

@@ -12,6 +12,21 @@ internal sealed class ScopeTransaction : FencedTransaction
     private ScopeTransaction(DbConnection connection, Transaction transaction)
         : base(connection, null) => _transaction = transaction;
 
+    public override bool IsOpen => StatusOf(_transaction) == TransactionStatus.Active;
+
+    /// <summary>Null once the scope is disposed.</summary>
+    public static TransactionStatus? StatusOf(Transaction transaction)
+    {
+        try
+        {
+            return transaction.TransactionInformation.Status;
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>For a connection that has joined the transaction already.</summary>
     public static ScopeTransaction Joined(DbConnection connection, Transaction transaction) => new(connection, transaction);
 

@@ -5,6 +5,11 @@ namespace RedisLocking.Sql;
 /// <summary>What differs between the built-in databases. In statements, <c>{table}</c> stands for the table.</summary>
 internal abstract class SqlDatabase
 {
+    /// <summary>Returns a row if the lease is the latest that has claimed its lock. It locks nothing.</summary>
+    public const string FindClaim = $"SELECT token FROM {{table}} WHERE {IsClaimed}";
+
+    protected const string IsClaimed = "resource = @resource AND token = @token AND lease_id = @lease_id", IsLater = "resource = @resource AND token > @token";
+
     /// <summary>The rows that one statement removes. SQL Server locks the whole table from 5,000 on.</summary>
     protected const string BatchSize = "1000";
 
@@ -24,6 +29,18 @@ internal abstract class SqlDatabase
 
     /// <inheritdoc cref="SqlFenceDialect.Doom"/>
     public abstract string? Doom { get; }
+
+    /// <summary>
+    /// Like <see cref="FindClaim"/>, and makes the next claim wait for the transaction. The lock is shared, because a holder can have several
+    /// transactions at once. SQLite needs none, because it has one writer.
+    /// </summary>
+    public virtual string ShareRow => FindClaim;
+
+    /// <summary>Returns a row if a later lease has claimed the lock. A query that locks nothing would fix MySQL's snapshot before the claim.</summary>
+    public string ShareLaterRow => ShareRow.Replace(IsClaimed, IsLater, StringComparison.Ordinal);
+
+    /// <summary>The same, but it waits for no transaction.</summary>
+    public virtual string FindLaterRow => $"SELECT token FROM {{table}} WHERE {IsLater}";
 
     public abstract AnswerStatements Answers { get; }
 
@@ -89,9 +106,22 @@ internal abstract class SqlDatabase
     /// <summary>The statements, made to fail outside of a transaction if the driver does not notice its end.</summary>
     public virtual string InTransaction(string statements) => statements;
 
+    /// <summary>Runs statements for each claim. Returns the claims for which they have returned no row.</summary>
+    public virtual async Task<List<FenceClaim>> FindMissingAsync(SqlSession session, string statements, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
+    {
+        List<FenceClaim> missing = [];
+        foreach (var claim in claims)
+        {
+            if (await session.FindAsync(table.Fill(statements), claim.Values(table), cancellationToken).ConfigureAwait(false) is null)
+                missing.Add(claim);
+        }
+
+        return missing;
+    }
+
     /// <summary>Guards the transaction. Returns the first claim that was refused.</summary>
-    public virtual Task<FenceClaim?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken) =>
-        transaction.GuardEachAsync(Guard, table, claims, cancellationToken);
+    public virtual async Task<FenceClaim?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken) =>
+        (await FindMissingAsync(transaction, Guard, table, claims, cancellationToken).ConfigureAwait(false)).FirstOrDefault();
 
     /// <summary>Rolls back, and leaves the connection in a state in which the owner of the transaction can write nothing.</summary>
     public abstract Task DoomAsync(LocalTransaction transaction);

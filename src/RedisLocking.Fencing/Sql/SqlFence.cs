@@ -152,7 +152,7 @@ public sealed class SqlFence
     public Task<long> RemoveOldRowsAsync(DbConnection connection, TimeSpan olderThan, CancellationToken cancellationToken = default) =>
         OldRows.RemoveAsync(Open(connection), _table, "guarded_at", FenceAge.Checked(olderThan), cancellationToken);
 
-    private static LocalTransaction Open(DbTransaction transaction, LockName name)
+    internal static LocalTransaction Open(DbTransaction transaction, LockName name)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         return LocalTransaction.Find(transaction)
@@ -165,13 +165,34 @@ public sealed class SqlFence
         return connection.State == ConnectionState.Open ? connection : throw new ArgumentException($"The connection for table '{Table}' is not open.", nameof(connection));
     }
 
-    private Task<IAsyncDisposable> GuardCoreAsync(FencedTransaction transaction, ILockLease lease, TimeSpan? idleLimit, CancellationToken cancellationToken) =>
+    internal Task<IAsyncDisposable> GuardCoreAsync(FencedTransaction transaction, ILockLease lease, TimeSpan? idleLimit, CancellationToken cancellationToken) =>
         transaction.RunOrDoomAsync(_table, idleLimit, async () =>
         {
             lease.ThrowIfLost();
-            if (await FindRefusedAsync(transaction, FenceClaim.Of(lease), cancellationToken).ConfigureAwait(false) is { } refused)
+            List<FenceClaim> toRaise = [];
+            foreach (var claim in FenceClaim.Of(lease))
+            {
+                if (!await PassesBesideAsync(transaction, claim, cancellationToken).ConfigureAwait(false))
+                    toRaise.Add(claim);
+            }
+
+            if (toRaise.Count > 0 && await FindRefusedAsync(transaction, [.. toRaise], cancellationToken).ConfigureAwait(false) is { } refused)
                 throw refused.Refusal(_table);
+            foreach (var raised in toRaise.Select(claim => DatabaseClaim.Of(claim.Lease!, transaction.Connection, _table)))
+                raised.Add(new RowHolder(transaction.Connection, () => transaction.IsOpen, IsExclusive: true, IsAutomatic: false));
         }, cancellationToken);
+
+    // GuardOwnTransactions may have locked the row in a transaction of the same request, which would wait for this one. It keeps other holders out.
+    private async Task<bool> PassesBesideAsync(FencedTransaction transaction, FenceClaim claim, CancellationToken cancellationToken)
+    {
+        var holders = DatabaseClaim.Of(claim.Lease!, transaction.Connection, _table).HoldersBeside(transaction.Connection).Where(holder => holder.IsAutomatic).ToList();
+        if (holders.Count == 0 || _table.Database is not { } database)
+            return false;
+
+        var isExclusive = holders.Exists(holder => holder.IsExclusive);
+        var row = await transaction.FindAsync(_table.Fill(isExclusive ? database.FindLaterRow : database.ShareRow), claim.Values(_table), cancellationToken).ConfigureAwait(false);
+        return isExclusive ? row is null : row is not null;
+    }
 
     internal Task<FenceClaim?> FindRefusedAsync(FencedTransaction transaction, FenceClaim[] claims, CancellationToken cancellationToken) =>
         _table.UseAsync(

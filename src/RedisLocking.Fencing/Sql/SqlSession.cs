@@ -9,18 +9,24 @@ namespace RedisLocking.Sql;
 [SuppressMessage("Security", "CA2100", Justification = "The statements are the dialect's and the table's name is checked; values are parameters.")]
 internal class SqlSession(DbConnection connection, DbTransaction? transaction = null)
 {
-    private string _appendix = "";
+    private string _prefix = "", _appendix = "";
 
     public DbConnection Connection => connection;
 
     /// <summary>Null without a transaction, and in a scope.</summary>
     public DbTransaction? Transaction => transaction;
 
+    /// <summary>In seconds. Null leaves it to the driver.</summary>
+    public int? CommandTimeout { get; set; }
+
     /// <summary>Whether the connection is broken or busy, or the server has refused.</summary>
     public static bool IsFailureOfConnection(Exception failure) => failure is InvalidOperationException || IsUnavailable(failure);
 
     /// <summary>Whether the server has not answered, or has refused. Drivers do not wrap all errors of the network.</summary>
     public static bool IsUnavailable(Exception failure) => failure is DbException or SocketException or IOException or TimeoutException;
+
+    /// <summary>Sends statements without a result before the next command, in the same round trip.</summary>
+    public void PrependToNext(string statements) => _prefix = $"{statements};\n";
 
     /// <summary>Sends a statement behind the next command, in the same round trip.</summary>
     public void AppendToNext(string statement) => _appendix = $"\n;{statement}";
@@ -62,8 +68,10 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
     {
         var command = connection.CreateCommand();
         command.Transaction = transaction;
-        command.CommandText = text + _appendix;
-        _appendix = "";
+        command.CommandText = _prefix + text + _appendix;
+        (_prefix, _appendix) = ("", "");
+        if (CommandTimeout is { } seconds)
+            command.CommandTimeout = seconds;
         foreach (var (name, value) in values)
         {
             var parameter = command.CreateParameter();

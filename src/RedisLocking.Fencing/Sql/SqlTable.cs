@@ -32,6 +32,10 @@ internal sealed class SqlTable
     public static SqlTable OfAnswers(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
         new(name, dialect, "name", "table of answers", remedy ?? CreateWith(nameof(SqlAnswerStore)));
 
+    /// <summary>Identifies the table among all databases, whether its name is quoted or has the usual schema. The connection must be open.</summary>
+    public string PlaceOn(DbConnection connection) =>
+        $"{connection.DataSource}\n{connection.Database}\n{(_name.Schema is "public" or "dbo" ? "" : _name.Schema)}\n{_name.Table}";
+
     /// <summary>Puts the name into a statement, also where it stands as a string.</summary>
     public string Fill(string statement) => statement
         .Replace($"'{SqlFenceDialect.TablePlaceholder}'", $"'{Name.Replace("'", "''", StringComparison.Ordinal)}'", StringComparison.Ordinal)

@@ -49,7 +49,10 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
             ("SqlFence, three locks, idle limit", await CountAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, three, TimeSpan.FromSeconds(30)))), sql),
             ("EF Core, GuardAsync", await CountAsync(() => BuyInTransactionAsync(_fenced, one)), entities),
             ("EF Core, [Fenced]", await CountAsync(() => BuyAsHandlerAsync(one)), entities),
-            ("EF Core, GuardOwnTransactions", await CountAsync(BuyAsMessageAsync), entities),
+            ("EF Core, GuardOwnTransactions", await CountAsync(() => SendAsync(new Buy(), _ => BuyInTransactionAsync(_guarded, lease: null))), entities),
+            await CompareAsync("the same, a query and a save without a transaction", new Buy(), BuyAsync),
+            await CompareAsync("the same under three locks", new BuyThree(), BuyAsync),
+            await CompareAsync("the same, ten FromSql reads", new Buy(), ReadTenTimesAsync),
         ];
     }
 
@@ -74,6 +77,12 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         await db.SaveChangesAsync();
     }
 
+    private static async Task ReadTenTimesAsync(ShopDb db)
+    {
+        for (var read = 0; read < 10; read++)
+            await db.Set<Product>().FromSql($"SELECT * FROM products").ToListAsync();
+    }
+
     private static Task BuyInTransactionAsync(IServiceProvider services, ILockLease? lease) => InScopeAsync(services, async (_, db) =>
     {
         await using var transaction = await db.Database.BeginTransactionAsync();
@@ -92,8 +101,11 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         return true;
     }));
 
-    private Task BuyAsMessageAsync() => InScopeAsync(_guarded, (scope, _) =>
-        scope.GetRequiredService<IMessageLocks>().RunAsync(new Buy(), scope, _ => BuyInTransactionAsync(_guarded, lease: null)));
+    private Task SendAsync(object message, Func<ShopDb, Task> handler) =>
+        InScopeAsync(_guarded, (scope, db) => scope.GetRequiredService<IMessageLocks>().RunAsync(message, scope, _ => handler(db)));
+
+    private async Task<(string Case, long Fenced, long Plain)> CompareAsync(string name, object message, Func<ShopDb, Task> handler) =>
+        (name, await CountAsync(() => SendAsync(message, handler)), await CountAsync(() => InScopeAsync(_plain, (_, db) => handler(db))));
 
     private async Task BuyWithSqlAsync(Func<DbTransaction, Task> guard)
     {
@@ -118,6 +130,9 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
 
     [Locked("product:2")]
     private sealed record Buy;
+
+    [Locked("product:3", "product:4", "product:5")]
+    private sealed record BuyThree;
 
     private sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options)
     {

@@ -39,7 +39,7 @@ public sealed class CommandRulesTests
     [Fact]
     public void A_command_without_a_lease_or_a_guard_is_left_alone() => Check(
         facts => facts is { IsGuarded: false, IsBesideHandler: false, HasLease: false, HasLocks: false, TransactionHasLocks: false },
-        steps => steps == FenceSteps.None);
+        steps => (steps & ~FenceSteps.ForgetPlace) == FenceSteps.None);
 
     [Fact]
     public void Every_command_of_a_guarded_transaction_notices_its_failure() =>
@@ -59,24 +59,24 @@ public sealed class CommandRulesTests
 
     [Fact]
     public void Nothing_is_claimed_for_a_setting_or_in_the_database_of_a_fenced_handler() =>
-        Check(facts => facts.IsCovered || facts.Effect is SqlEffect.Setting, steps => (steps & ~OfGuard) == FenceSteps.None);
+        Check(facts => facts.IsCovered || facts.Effect is SqlEffect.Setting, steps => (steps & ~OfGuard & ~FenceSteps.ForgetPlace) == FenceSteps.None);
 
     [Fact]
     public void Rows_are_read_and_written_only_after_a_claim()
     {
-        Check(facts => IsLocked(facts) && facts.Effect is SqlEffect.Write or SqlEffect.RawWrite, steps => steps.HasFlag(FenceSteps.Claim));
-        Check(facts => IsLocked(facts) && facts.Effect is SqlEffect.Read, steps => steps.HasFlag(FenceSteps.Claim) != steps.HasFlag(FenceSteps.LeaveToWriter));
+        Check(facts => IsLocked(facts) && MayWrite(facts), Claims);
+        Check(facts => IsLocked(facts) && facts.Effect is SqlEffect.Read, steps => Claims(steps) != steps.HasFlag(FenceSteps.LeaveToWriter));
         Check(facts => !facts.HasWriterBeside, steps => !steps.HasFlag(FenceSteps.LeaveToWriter));
     }
 
     [Fact]
     public void A_write_commits_only_in_a_transaction_that_checks_the_rows() => Check(
-        facts => IsLocked(facts) && facts.Effect is SqlEffect.Write or SqlEffect.RawWrite,
+        facts => IsLocked(facts) && MayWrite(facts),
         steps => steps.HasFlag(FenceSteps.Depend) != steps.HasFlag(FenceSteps.BeginTransaction));
 
     [Fact]
     public void The_rows_are_held_before_a_write_whose_commit_EF_may_not_see() => Check(
-        facts => IsLocked(facts) && facts is { Transaction: TransactionKind.HandedOut or TransactionKind.OfScope, Effect: >= SqlEffect.Write }
+        facts => IsLocked(facts) && facts.Effect is not SqlEffect.First && facts is { Transaction: TransactionKind.HandedOut or TransactionKind.OfScope, Effect: >= SqlEffect.Write }
             or { Transaction: TransactionKind.OfContext, Effect: > SqlEffect.Write },
         steps => steps.HasFlag(FenceSteps.Hold));
 
@@ -95,16 +95,33 @@ public sealed class CommandRulesTests
     [Fact]
     public void Only_a_write_gets_a_hidden_transaction_and_a_streamed_one_has_no_idle_limit()
     {
-        Check(facts => facts.Effect is not (SqlEffect.Write or SqlEffect.RawWrite), steps => (steps & OfHiddenTransaction) == FenceSteps.None);
+        Check(facts => !MayWrite(facts), steps => (steps & OfHiddenTransaction) == FenceSteps.None);
         Check(facts => facts.Source is CommandSource.LinqQuery or CommandSource.FromSqlQuery, steps => !steps.HasFlag(FenceSteps.LimitIdleTime));
     }
 
     [Fact]
     public void A_write_that_is_not_fenced_is_reported()
     {
-        Check(facts => IsLocked(facts) && facts.Effect is SqlEffect.Unguardable, steps => steps.HasFlag(FenceSteps.WarnOfUnguardedSql));
-        Check(facts => facts is { IsCovered: false, HasLease: true, HasLocks: false, Effect: SqlEffect.Write }, steps => steps.HasFlag(FenceSteps.WarnOfManyHolders));
+        Check(facts => IsLocked(facts) && facts.Effect is SqlEffect.Unguardable or SqlEffect.First, steps => steps.HasFlag(FenceSteps.WarnOfUnguardedSql));
+        Check(
+            facts => IsLocked(facts) && facts.Effect.Writes(),
+            steps => (steps & (FenceSteps.Depend | FenceSteps.BeginTransaction | FenceSteps.WarnOfUnguardedSql)) != FenceSteps.None);
+        Check(facts => facts is { IsCovered: false, HasLease: true, HasLocks: false } && facts.Effect.Writes(), steps => steps.HasFlag(FenceSteps.WarnOfManyHolders));
     }
+
+    [Fact]
+    public void No_statement_of_ours_precedes_what_must_be_first_in_its_transaction() => Check(
+        facts => facts is { Effect: SqlEffect.First or SqlEffect.Setting, Transaction: not TransactionKind.None },
+        steps => !Claims(steps) && !steps.HasFlag(FenceSteps.Reopen));
+
+    [Fact]
+    public void Raw_SQL_that_can_choose_a_tenant_makes_the_next_command_look_again() => Check(
+        facts => facts is { Source: CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery, Effect: not (SqlEffect.Read or SqlEffect.Write) },
+        steps => steps.HasFlag(FenceSteps.ForgetPlace));
+
+    private static bool Claims(FenceSteps steps) => (steps & (FenceSteps.Claim | FenceSteps.Hold)) != FenceSteps.None;
+
+    private static bool MayWrite(CommandFacts facts) => facts.Effect is SqlEffect.Write or SqlEffect.RawQuery or SqlEffect.RawWrite;
 
     private static bool IsQuery(CommandFacts facts) => facts.Source is CommandSource.LinqQuery or CommandSource.ValueGenerator;
 

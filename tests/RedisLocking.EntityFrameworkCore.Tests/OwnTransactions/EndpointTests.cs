@@ -39,7 +39,30 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
         await StockShouldBeAsync(99);
     }
 
-    private async Task<HttpStatusCode> PostAsync(Func<ShopDb, Task<IResult>> handler)
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Unsaved_changes_keep_the_lock_through_the_middleware_and_not_beyond_the_answer(bool saves)
+    {
+        ILockProvider locks = null!;
+        var isFreeAtEnd = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        var status = await PostAsync(
+            async db => (await db.Products.SingleAsync(row => row.Id == Id)).Stock-- > 0 ? Results.NoContent() : Results.Conflict(),
+            async (context, next) =>
+            {
+                locks = context.RequestServices.GetRequiredService<ILockProvider>();
+                await next(context);
+                context.Response.OnStarting(async () => isFreeAtEnd.SetResult(await IsFreeAsync(locks)));
+                (await IsFreeAsync(locks)).ShouldBeFalse();
+                await (saves ? context.RequestServices.GetRequiredService<ShopDb>().SaveChangesAsync() : Task.CompletedTask);
+            });
+
+        (status, await isFreeAtEnd.Task).ShouldBe((HttpStatusCode.NoContent, true));
+        await StockShouldBeAsync(saves ? 99 : 100);
+    }
+
+    private async Task<HttpStatusCode> PostAsync(Func<ShopDb, Task<IResult>> handler, Func<HttpContext, RequestDelegate, Task>? middleware = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
@@ -47,6 +70,7 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
         builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
         var app = Own(builder.Build());
         app.UseExceptionHandler();
+        app.Use(middleware ?? ((context, next) => next(context)));
         app.MapPost("/buy/{id}", [Locked("product:{id}")] (ShopDb db) => handler(db));
         await app.StartAsync();
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RedisLocking.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
@@ -10,6 +11,10 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
 
     protected RecordedLog Log { get; } = new(LogLevel.Warning);
 
+    protected ManualTime Time { get; set; } = new(DateTimeOffset.UtcNow);
+
+    protected TestLocks Locks => Scope.GetRequiredService<TestLocks>();
+
     protected ILockLease Held => _flow.Lease!;
 
     /// <summary>The lease of a holder that comes while this process is paused.</summary>
@@ -17,7 +22,8 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
 
     protected void Start(bool guards = true, TestDatabase? database = null, TimeSpan? idleLimit = null) => Scope = Own(Build(new ServiceCollection()
         .AddSingleton<ILoggerFactory>(Log)
-        .AddInMemoryLocking()
+        .AddSingleton<TimeProvider>(Time)
+        .AddTestLocking()
         .AddDbContextFactory<ShopDb>((database ?? Database).Configure)
         .AddFencing<ShopDb>(options => (options.GuardOwnTransactions, options.IdleLimit) = (guards, idleLimit))).CreateAsyncScope()).ServiceProvider;
 
@@ -26,9 +32,9 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
 
     protected ShopDb NewContext() => Own(Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext());
 
-    protected async Task<bool> IsFreeAsync()
+    protected async Task<bool> IsFreeAsync(ILockProvider? locks = null)
     {
-        await using var lease = await Scope.GetRequiredService<ILockProvider>().Mutex($"product:{Id}").TryAcquireAsync();
+        await using var lease = await (locks ?? Scope.GetRequiredService<ILockProvider>()).Mutex($"product:{Id}").TryAcquireAsync();
         return lease is not null;
     }
 
@@ -37,6 +43,12 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
 
     [Locked("product:{Id}", Mode = LockMode.Read)]
     protected sealed record Look(int Id);
+
+    [Locked("product:{Id}", Mode = LockMode.Write)]
+    protected sealed record Rewrite(int Id);
+
+    [Locked("mail:{Id}", Permits = 2, MinHoldMilliseconds = 600_000)]
+    protected sealed record Mail(int Id);
 
     [Locked("product:{Id}"), Fenced<ShopDb>]
     protected sealed record FencedSell(int Id);

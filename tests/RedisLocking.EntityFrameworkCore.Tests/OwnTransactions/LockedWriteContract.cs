@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
@@ -25,7 +26,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         });
 
         await StockShouldBeAsync(98);
-        Log.Count(typeof(Sell).FullName!).ShouldBe(0);
+        Log.Count(typeof(Sell).FullName!).ShouldBe(Log.CountEvent(109));
     }
 
     [Fact]
@@ -162,7 +163,8 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         await Db.Products.FindAsync(Id);
         await LockedAsync(() => BuyAsync(Db));
         await LockedAsync(() => BuyAsync(Db), new Look(Id));
-        await LockedAsync(() => Db.Database.ExecuteSqlAsync($"BEGIN; UPDATE products SET stock = stock - 1 WHERE id = {Id}; COMMIT"));
+        await LockedAsync(() => Db.Database.ExecuteSqlAsync(FormattableStringFactory.Create(
+            Database.Begin + "; UPDATE products SET stock = stock - 1 WHERE id = {0}; COMMIT", Id)));
 
         await StockShouldBeAsync(97);
         Log.Count("saves a Product that was loaded before its lock").ShouldBe(1);

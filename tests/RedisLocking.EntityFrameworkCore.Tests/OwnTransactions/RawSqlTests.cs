@@ -13,6 +13,8 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     [InlineData("SELECT 1; REPLACE INTO products SELECT * FROM products", true)]
     [InlineData("SELECT 'update' AS \"delete\"", false)]
     [InlineData("PRAGMA foreign_keys = ON", false)]
+    [InlineData("PRAGMA foreign_keys = OFF; DELETE FROM products WHERE id = 0", false)]
+    [InlineData("CREATE TEMP TABLE copy AS SELECT * FROM products", false)]
     [InlineData("VACUUM", false)]
     [InlineData("BEGIN; COMMIT", false)]
     public async Task Only_a_write_gets_a_transaction(string sql, bool getsOne)
@@ -46,6 +48,50 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
             await (tag is null ? query : query.TagWith(tag)).SingleAsync();
             return text;
         }
+    }
+
+    [Theory]
+    [InlineData("PRAGMA foreign_keys = OFF; DELETE FROM products WHERE id = 0")]
+    [InlineData("CREATE TEMP TABLE other_copy AS SELECT * FROM products")]
+    public async Task SQL_without_a_transaction_is_checked_beforehand_and_reported(string sql)
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await Db.Products.CountAsync();
+            await BuyElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlRawAsync(sql));
+        });
+
+        Log.CountEvent(105).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_rollback_to_a_savepoint_is_not_reported_and_a_raw_write_under_a_read_lock_is()
+    {
+        Start();
+
+        await using (await Db.Database.BeginTransactionAsync())
+            await LockedAsync(() => Db.Database.ExecuteSqlRawAsync("SAVEPOINT one; ROLLBACK TO SAVEPOINT one"));
+        await LockedAsync(() => BuyInSqlAsync(Db), new Look(Id));
+
+        (Log.CountEvent(105), Log.CountEvent(106)).ShouldBe((0, 1));
+    }
+
+    [Fact]
+    public async Task Without_the_fence_table_raw_SQL_is_reported_and_a_save_fails()
+    {
+        Start(database: await Databases.NewAsync(Provider.Sqlite));
+        await Db.Database.ExecuteSqlRawAsync("CREATE TABLE products (id INTEGER PRIMARY KEY, stock INTEGER)");
+
+        await LockedAsync(async () =>
+        {
+            await Db.Database.ExecuteSqlAsync($"INSERT INTO products VALUES ({Id}, 1)");
+            (await Should.ThrowAsync<Exception>(() => BuyAsync(Db))).ToString().ShouldContain("is not a fence table");
+        });
+
+        Log.CountEvent(112).ShouldBe(1);
     }
 
     [Fact]

@@ -26,6 +26,10 @@ public sealed class SqlServerJoinedContextTests(Databases databases) : JoinedCon
 
 [Trait("Category", "Databases")]
 [Tier.System]
+public sealed class SqlServerLeaseLifeTests(Databases databases) : LeaseLifeContract(databases, Provider.SqlServer);
+
+[Trait("Category", "Databases")]
+[Tier.System]
 public sealed class SqlServerOwnTransactionTests(Databases databases) : OwnTransactionContract(databases, Provider.SqlServer);
 
 [Trait("Category", "Databases")]

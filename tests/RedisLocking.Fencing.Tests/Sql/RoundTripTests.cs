@@ -14,7 +14,8 @@ public sealed class RoundTripTests(PostgresServerFixture postgres)
 
         var counts = await trips.CountAsync();
 
-        // A guard is one. [Fenced] also proves its transaction before the commit. An own transaction has a claim and a check.
-        counts.Select(count => count.Fenced - count.Plain).ShouldBe([1, 1, 1, 2, 2]);
+        // A guard is one. [Fenced] also proves its transaction before the commit. An own transaction has a claim and a check,
+        // for any number of locks. Each raw query has its check, because it may write.
+        counts.Select(count => count.Fenced - count.Plain).ShouldBe([1, 1, 1, 2, 2, 2, 2, 11]);
     }
 }

@@ -19,17 +19,19 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
     /// <summary>Returns the lease, or the conflict. Returns neither if the policy is to proceed without the store.</summary>
     /// <param name="names">The names of the message.</param>
     /// <param name="transaction">The transaction in which the message has its turn. The lease guards it.</param>
-    /// <param name="kept">Keeps the lease until the transaction around the message has ended.</param>
+    /// <param name="scope">The transactions of the application.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async ValueTask<LockSetAttempt> TryAcquireAsync(RequestNames names, OpenTransaction? transaction, KeptLeases? kept, CancellationToken cancellationToken)
+    public async ValueTask<LockSetAttempt> TryAcquireAsync(RequestNames names, OpenTransaction? transaction, ApplicationTransactions? scope, CancellationToken cancellationToken)
     {
+        var kept = transaction?.Kept ?? (Policy.CanGuard() ? scope?.Kept : null);
+        KeptLeases[] lenders = [.. transaction is null ? [] : new[] { transaction.Kept }, .. scope?.Lenders ?? []];
         var shared = FindHeld(names);
         LockSetAttempt attempt;
         try
         {
-            attempt = shared is null && kept is null
+            attempt = shared is null && lenders.Length == 0
                 ? await _locks.TryAcquireAsync(names.All, cancellationToken).ConfigureAwait(false)
-                : await AcquireOthersAsync([.. names.All.Distinct()], shared ?? [], kept, cancellationToken).ConfigureAwait(false);
+                : await AcquireOthersAsync([.. names.All.Distinct()], shared ?? [], lenders, kept, cancellationToken).ConfigureAwait(false);
         }
         catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed && !unavailable.IsOtherKind)
         {
@@ -73,15 +75,24 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         return held;
     }
 
-    private async ValueTask<LockSetAttempt> AcquireOthersAsync(LockName[] names, List<ILockLease> leases, KeptLeases? kept, CancellationToken cancellationToken)
+    private async ValueTask<LockSetAttempt> AcquireOthersAsync(
+        LockName[] names, List<ILockLease> leases, KeptLeases[] lenders, KeptLeases? kept, CancellationToken cancellationToken)
     {
         ILockLease? all = null;
         try
         {
-            leases.AddRange(Missing().Select(name => kept?.TryBorrow(name, Policy)).OfType<ILockLease>());
+            foreach (var lender in lenders)
+            {
+                foreach (var name in Missing())
+                {
+                    if (await lender.TryBorrowAsync(name, Policy).ConfigureAwait(false) is { } borrowed)
+                        leases.Add(borrowed);
+                }
+            }
+
             if (Missing() is { Length: > 0 } others)
             {
-                kept?.LendToFlow();
+                Array.ForEach(lenders, static lender => lender.LendToFlow());
                 var attempt = await _locks.TryAcquireAsync(others, cancellationToken).ConfigureAwait(false);
                 if (attempt.Lease is null)
                     return attempt;

@@ -87,7 +87,7 @@ internal sealed class RunningMessage : RunningRequest
         if (_message is null || _locks.Settings.NamesOf(_message) is not { All.Count: > 0 } names)
             return null;
 
-        var attempt = await _locks.Acquirer.TryAcquireAsync(names, around, around?.Kept ?? Transactions?.Kept, _caller).ConfigureAwait(false);
+        var attempt = await _locks.Acquirer.TryAcquireAsync(names, around, Transactions, _caller).ConfigureAwait(false);
         if (attempt.Lease is { } lease)
         {
             Hold(names, lease);

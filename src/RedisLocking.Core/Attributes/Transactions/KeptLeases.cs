@@ -5,8 +5,8 @@ using RedisLocking.Core.Locks.MultiLocks;
 namespace RedisLocking.Core.Attributes.Transactions;
 
 /// <summary>
-/// The leases that nested requests have taken in a transaction. They stay held until it has ended, because the next holder would not see
-/// the writes before. A later request for the same lock borrows the lease.
+/// The leases of requests whose writes are not committed yet. They stay held until then, because the next holder would not see the writes
+/// before. A later request for the same lock borrows the lease.
 /// </summary>
 /// <remarks>It is thread-safe, because the requests in a transaction of the application do not take turns.</remarks>
 internal sealed class KeptLeases
@@ -14,8 +14,32 @@ internal sealed class KeptLeases
     private readonly Lock _gate = new();
     private readonly List<Kept> _kept = [];
     private volatile bool _hasEnded;
+    private ITimer? _limit;
 
     public bool HasEnded => _hasEnded;
+
+    /// <summary>Whether the leases wait for a save, and not for a transaction.</summary>
+    public bool IsForSave => _limit is not null;
+
+    public bool IsLent
+    {
+        get
+        {
+            lock (_gate)
+                return _kept.Exists(static kept => !kept.IsFree);
+        }
+    }
+
+    /// <summary>Gets the leases at the end, unless it has ended too. A save can come after a transaction, and a transaction after a save.</summary>
+    public KeptLeases? Heir { get; set; }
+
+    public static KeptLeases ForSave(TimeProvider time, TimeSpan limit)
+    {
+        var kept = new KeptLeases();
+        using (ExecutionContext.SuppressFlow())
+            kept._limit = time.CreateTimer(static kept => _ = ((KeptLeases)kept!).ReleaseAsync(), kept, limit, Timeout.InfiniteTimeSpan);
+        return kept;
+    }
 
     /// <summary>Takes over the locks that a request has acquired itself. Returns the lease that the request releases in place of its own.</summary>
     public ILockLease TakeOver(ILockLease lease, LockPolicy policy) => lease switch
@@ -32,25 +56,32 @@ internal sealed class KeptLeases
         {
             if (_hasEnded)
                 return single;
-            _kept.Add(new Kept(single, policy.Permits));
+            _kept.Add(new Kept(single, LockAccess.Of(policy)));
             return _kept[^1].Lend();
         }
     }
 
-    /// <summary>Returns null if no lease of this lock is free and serves the policy.</summary>
-    /// <exception cref="LockHeldByFlowException">The lease would free the lock too soon.</exception>
-    public ILockLease? TryBorrow(LockName name, LockPolicy policy)
+    /// <summary>Returns null if the request must acquire the lock. A lease that it would wait for is released first.</summary>
+    /// <remarks>A lease with a MinHold is never lent, because each request must count against the rate.</remarks>
+    public async ValueTask<ILockLease?> TryBorrowAsync(LockName name, LockPolicy policy)
     {
         var wanted = LockAccess.Of(policy);
+        List<Kept> inTheWay;
         lock (_gate)
         {
-            if (_kept.Find(Serves) is not { } free)
-                return null;
-            SharedLease.ThrowIfLess(free.Lease, wanted, "A later request of its transaction");
-            return free.Lend();
+            var free = _kept.FindAll(kept => kept.IsFree && kept.Lease.Name == name && kept.Access.Permits == wanted.Permits);
+            if (free.Find(kept => !HasMinHold(kept.Access) && !HasMinHold(wanted) && LockAccess.Of(kept.Lease).Excludes(wanted)) is { } serving)
+                return serving.Lend();
+
+            inTheWay = free.FindAll(kept => (kept.Access.Mode == LockMode.Exclusive) == (wanted.Mode == LockMode.Exclusive));
+            _kept.RemoveAll(inTheWay.Contains);
         }
 
-        bool Serves(Kept kept) => kept.IsFree && kept.Lease.Name == name && kept.Permits == policy.Permits && LockAccess.Of(kept.Lease).Excludes(wanted);
+        foreach (var kept in inTheWay)
+            await kept.LeaveAsync().ConfigureAwait(false);
+        return null;
+
+        static bool HasMinHold(LockAccess access) => access.MinHold > TimeSpan.Zero;
     }
 
     /// <summary>Shows the leases to the rules against deadlocks, until the calling <c>async</c> method returns.</summary>
@@ -70,16 +101,27 @@ internal sealed class KeptLeases
             _kept.Clear();
         }
 
-        return Task.WhenAll(all.Select(static kept => kept.LeaveAsync().AsTask()));
+        _limit?.Dispose();
+        return Heir?.Inherit(all) is true ? Task.CompletedTask : Task.WhenAll(all.Select(static kept => kept.LeaveAsync().AsTask()));
     }
 
-    private sealed class Kept(ILockLease lease, int permits)
+    private bool Inherit(Kept[] leases)
+    {
+        lock (_gate)
+        {
+            if (!_hasEnded)
+                _kept.AddRange(leases);
+            return !_hasEnded;
+        }
+    }
+
+    private sealed class Kept(ILockLease lease, LockAccess access)
     {
         private int _users = 1; // The transaction, and at most one request.
 
         public ILockLease Lease => lease;
 
-        public int Permits => permits;
+        public LockAccess Access => access;
 
         public bool IsFree => Volatile.Read(ref _users) == 1;
 

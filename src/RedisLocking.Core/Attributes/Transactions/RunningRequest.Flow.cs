@@ -16,6 +16,8 @@ internal partial class RunningRequest
     /// <summary>The next such request around this one.</summary>
     public RunningRequest? Around => FindFrom(_around, IsProtected);
 
+    public bool HasEnded => _hasEnded;
+
     /// <summary>All requests of the current flow, the innermost first.</summary>
     public static IEnumerable<RunningRequest> OfFlow()
     {

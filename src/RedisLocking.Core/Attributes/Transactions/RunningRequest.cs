@@ -45,6 +45,9 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>The transaction of the <see cref="TransactionScope"/> in which the request has begun.</summary>
     public Transaction? AmbientAtStart { get; } = ApplicationTransactions.Ambient;
 
+    /// <summary>Whether the handler has thrown. Ask when the request ends.</summary>
+    public bool HasThrown { get; private set; } = true;
+
     // The single leases, for the accessor. Empty if there is only one.
     private IReadOnlyList<ILockLease> Parts { get; set; } = [];
 
@@ -55,6 +58,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         {
             using (Enter())
                 await handler().ConfigureAwait(false);
+            HasThrown = false;
         }
         finally
         {
@@ -105,8 +109,8 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>Calls the action when the handler has ended, before its lock is released.</summary>
     public void AtEnd(Action action) => ImmutableInterlocked.Update(ref _atEnd, static (actions, added) => actions.Add(added), action);
 
-    /// <summary>Asks that an open transaction gets the lease at the end.</summary>
-    public void KeepIn(KeptLeases kept) => _kept = _kept is { HasEnded: false } earlier ? earlier : kept;
+    /// <summary>Asks that the lease is kept at the end. An open transaction comes before a save.</summary>
+    public void KeepIn(KeptLeases kept) => _kept = _kept is { HasEnded: false, IsForSave: false } earlier ? earlier : kept;
 
     /// <summary>Warns at the end, unless the lock outlasts the request or the next holder waits for the commit.</summary>
     public void ReportOpen(string transaction)
@@ -147,6 +151,10 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
             action();
 
         if (lease is null || IsFenced || lease.IsShared())
+            return lease;
+
+        // Readers and permits are not fenced, so nobody expects them to be kept.
+        if (Transactions is not null && !Policy!.CanGuard())
             return lease;
         if (Transactions is not null && (_kept is { HasEnded: false } ? _kept : Transactions.Kept) is { } kept)
         {

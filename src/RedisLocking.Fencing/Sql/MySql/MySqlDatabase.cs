@@ -36,6 +36,8 @@ internal sealed class MySqlDatabase : SqlDatabase
         WHERE {{Passes}}
         """;
 
+    public override string ShareRow => $"{FindClaim} LOCK IN SHARE MODE";
+
     // No error makes a whole transaction fail, and after a rollback each statement would be committed.
     public override string Doom => "ROLLBACK; START TRANSACTION READ ONLY";
 

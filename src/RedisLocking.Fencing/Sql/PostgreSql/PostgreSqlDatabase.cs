@@ -10,9 +10,24 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     private const string UndefinedTable = "42P01", UndefinedColumn = "42703", NoSuchKey = "42P10", UndefinedSchema = "3F000";
 
+    private static readonly string[] Parameters = ["@resource", "@token", "@lease_id"];
+
     public override string Name => nameof(SqlFenceDialect.PostgreSql);
 
-    public override string Guard { get; } = GuardWith(suffix: "");
+    // ON CONFLICT DO UPDATE locks the row even if WHERE refuses it, and reads the row again after it has waited. Transactions of one lock
+    // therefore run one after the other from here on.
+    public override string Guard =>
+        """
+        INSERT INTO {table} AS fence (resource, token, lease_id)
+        VALUES (@resource, @token, @lease_id)
+        ON CONFLICT (resource) DO UPDATE
+        SET token = excluded.token, lease_id = excluded.lease_id, guarded_at = now()
+        WHERE fence.token < excluded.token
+           OR (fence.token = excluded.token AND fence.lease_id = excluded.lease_id)
+        RETURNING token
+        """;
+
+    public override string ShareRow => $"{FindClaim} FOR SHARE";
 
     // A failed transaction accepts no more statements, and its commit is a rollback. But ROLLBACK TO SAVEPOINT would make it usable again. The
     // transaction that fails is therefore a new one, without savepoints. The driver treats both as one, because it gets the state only after
@@ -33,14 +48,14 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     public override bool IsOtherTable(DbException failure) => failure.SqlState is UndefinedTable or UndefinedColumn or NoSuchKey or UndefinedSchema;
 
     /// <summary>Sends the statements of all locks in one round trip.</summary>
-    public override async Task<FenceClaim?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
+    public override async Task<List<FenceClaim>> FindMissingAsync(SqlSession session, string statements, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
     {
         var suffixes = claims.Select((_, index) => index.ToString(CultureInfo.InvariantCulture)).ToList();
-        var rows = await transaction.QueryAsync(
-            table.Fill(string.Join(";\n", suffixes.Select(GuardWith))),
+        var rows = await session.QueryAsync(
+            table.Fill(string.Join(";\n", suffixes.Select(suffix => Parameters.Aggregate(statements, (text, name) => text.Replace(name, name + suffix, StringComparison.Ordinal))))),
             claims.SelectMany((claim, index) => claim.Values(table, suffixes[index])),
             cancellationToken).ConfigureAwait(false);
-        return claims.Where((_, index) => rows[index] is null).FirstOrDefault();
+        return [.. claims.Where((_, index) => rows[index] is null)];
     }
 
     public override async Task DoomAsync(LocalTransaction transaction)
@@ -64,17 +79,4 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     public override string DeleteUnlocked(string key, string condition) =>
         $"DELETE FROM {{table}} WHERE {key} = ANY (ARRAY(SELECT {key} FROM {{table}} WHERE {condition} FOR UPDATE SKIP LOCKED))";
-
-    // ON CONFLICT DO UPDATE locks the row even if WHERE refuses it, and reads the row again after it has waited. Transactions of one lock
-    // therefore run one after the other from here on.
-    private static string GuardWith(string suffix) =>
-        $$"""
-        INSERT INTO {table} AS fence (resource, token, lease_id)
-        VALUES (@resource{{suffix}}, @token{{suffix}}, @lease_id{{suffix}})
-        ON CONFLICT (resource) DO UPDATE
-        SET token = excluded.token, lease_id = excluded.lease_id, guarded_at = now()
-        WHERE fence.token < excluded.token
-           OR (fence.token = excluded.token AND fence.lease_id = excluded.lease_id)
-        RETURNING token
-        """;
 }

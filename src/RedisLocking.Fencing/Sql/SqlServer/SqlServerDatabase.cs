@@ -38,6 +38,10 @@ internal sealed class SqlServerDatabase : SqlDatabase
         SELECT token FROM {table} WHERE resource = @resource AND token = @token AND lease_id = @lease_id
         """;
 
+    public override string ShareRow => $"SELECT token FROM {{table}} WITH (REPEATABLEREAD, ROWLOCK) WHERE {IsClaimed}";
+
+    public override string FindLaterRow => $"SELECT token FROM {{table}} WITH (READUNCOMMITTED) WHERE {IsLater}";
+
     public override string? Doom => null;
 
     public override AnswerStatements Answers { get; } = new(SqlServerAnswers.Begin, SqlServerAnswers.Keep);
@@ -83,8 +87,10 @@ internal sealed class SqlServerDatabase : SqlDatabase
     }
 
     // A command with parameters runs as a procedure, so these settings end with it. A pooled connection keeps the isolation level of its last user.
+    // The error of a missing table comes before the transaction, because XACT_ABORT does not roll back after it.
     public override string Alone(string statements) =>
-        $"SET XACT_ABORT ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN TRANSACTION;\n{statements};\nCOMMIT";
+        "IF OBJECT_ID(N'{table}') IS NULL DELETE FROM {table} WHERE 1 = 0;\n"
+        + $"SET XACT_ABORT ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN TRANSACTION;\n{statements};\nCOMMIT";
 
     // No failed transaction outlasts its batch, and SqlClient commits each command of a transaction that has ended. But while the connection has
     // another transaction, SqlClient refuses these commands. Closing the connection ends that one.

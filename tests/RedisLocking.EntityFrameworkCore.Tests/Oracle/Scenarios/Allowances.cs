@@ -5,7 +5,7 @@ internal static class Allowances
 {
     /// <summary>Whether a warning names the gap through which another holder has come between the read and the write of a request.</summary>
     /// <remarks>Warning 109, on a second commit under one lease, is advice and names no gap.</remarks>
-    public static bool NamesGap(int warning, VisitKind visit, Hold hold) => warning switch
+    public static bool NamesGap(int warning, VisitKind visit, Hold hold, Scenario scenario) => warning switch
     {
         // An entity from before the lock, and a read without a claim, do not stop an earlier holder. The write is still checked.
         104 or 110 => visit == VisitKind.EarlierHolder,
@@ -17,15 +17,21 @@ internal static class Allowances
         106 => !hold.Request.IsExclusive,
 
         // Opening the connection claims the lock, which covers Dapper's reads. Nothing checks its writes outside of a transaction.
-        111 => visit != VisitKind.EarlierHolder && hold.HasBareWrite,
+        111 when visit != VisitKind.EarlierHolder || hold.HasBareWrite => hold.HasBareWrite,
+
+        // That claim is left out in a scope, and does not follow SQL that changes the schema.
+        111 => scenario.AllSteps.Any(step => step.Act is Act.TransactionScope or Act.SetSearchPathOrUseByDapper or Act.SetSearchPathOrUse or Act.SetConfig),
         _ => false,
     };
 
     /// <summary>Whether a gap is a stated limit, of which the library does not warn.</summary>
-    public static bool NeedsNoWarning(Hold hold, Play play) =>
+    public static bool NeedsNoWarning(Hold hold, Play play, Scenario scenario) =>
 
         // It does not see commands on a connection that was open before the lock.
         hold.HasUsedOlderConnection
+
+        // Nor does it see what Dapper sends under a read lock or a permit, which never fence.
+        || (!hold.Request.IsExclusive && scenario.AllSteps.Any(step => step.Act == Act.DapperExecute))
 
         // A write under a read lock or a permit may be fenced by another lock.
         || (!hold.Request.IsExclusive && play.Holds.Exists(other => other.Request.IsExclusive));

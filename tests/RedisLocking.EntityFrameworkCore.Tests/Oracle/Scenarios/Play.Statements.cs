@@ -28,6 +28,10 @@ internal sealed partial class Play
     private static Task<object?> ExecuteAsync(Node step, StoreDb db, string sql) =>
         EitherAsync(step, () => db.Database.ExecuteSqlRaw(sql), () => db.Database.ExecuteSqlRawAsync(sql));
 
+    // The count of rows is left out, because the driver of SQLite adds that of the connection's last write for each statement that has none.
+    private static Task<object?> RunScriptAsync(Node step, StoreDb db, string sql) =>
+        DoAsync(step, () => db.Database.ExecuteSqlRaw(sql), token => db.Database.ExecuteSqlRawAsync(sql, token));
+
     private static async Task<Article> ReadAsync(Node step, Frame frame, IQueryable<Article> articles)
     {
         var row = frame.Row;
@@ -108,7 +112,7 @@ internal sealed partial class Play
             case Act.ExecuteSql:
                 return await ExecuteAsync(step, db, UpdateSql(row));
             case Act.ExecuteSqlWithOwnCommit:
-                return await ExecuteAsync(step, db, $"{main.Database.Begin}; {UpdateSql(row)}; COMMIT");
+                return await RunScriptAsync(step, db, $"{main.Database.Begin}; {UpdateSql(row)}; COMMIT");
             case Act.DapperQuery:
                 var both = Convert.ToInt32(await AsDapperAsync(step, frame, $"SELECT stock * 10 + place FROM articles WHERE id = {row}"));
                 NoteRead(frame, both % 10);
@@ -157,7 +161,7 @@ internal sealed partial class Play
                 CreateStore.Script.Value = CreateScript(db);
                 return await DoAsync(step, db.Database.Migrate, db.Database.MigrateAsync);
             case Act.RunCreateScript:
-                return await ExecuteAsync(step, db, CreateScript(db));
+                return await RunScriptAsync(step, db, CreateScript(db));
 
             // EnsureCreated of Npgsql does nothing if any schema of the database has a table.
             case Act.EnsureCreated when main.Database.Provider != Provider.PostgreSql:

@@ -132,7 +132,10 @@ internal sealed partial class Play(Scenario scenario, Server server, Place main,
             Act.ExecuteSqlWithOwnCommit or Act.Transaction or Act.TransactionRolledBack => mayWrite && !isInTransaction,
             Act.QueryOnReadOnlyConnection => !IsInScope && main.ReadOnlyConnectionString is not null,
             Act.SetConnectionString or Act.SetStringOfDbConnection => !session.HoldsConnection && !IsInScope,
-            Act.SetSearchPathOrUse or Act.SetSearchPathOrUseByDapper or Act.SetConfig => session.HoldsConnection || IsInScope,
+
+            // Npgsql does not reset a connection that was closed in a scope, so the setting would reach a later scenario.
+            Act.SetSearchPathOrUse or Act.SetSearchPathOrUseByDapper or Act.SetConfig =>
+                IsInScope ? main.Database.Provider != Provider.PostgreSql : session.HoldsConnection,
             Act.SetLocalSearchPath => isInTransaction,
             Act.TransactionScope => !HasTransaction && !HoldsConnection,
             Act.OpenConnection => !session.HoldsConnection,

@@ -104,10 +104,10 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     private async Task<(string Rule, string Evidence)?> FindSilentGapAsync(Scenario scenario, Play visited)
     {
         var visit = visited.Visitor!.Visit;
-        foreach (var (hold, evidence) in visited.Visitor.Interleaved(visited).Where(gap => !Allowances.NeedsNoWarning(gap.Hold, visited)))
+        foreach (var (hold, evidence) in visited.Visitor.Interleaved(visited).Where(gap => !Allowances.NeedsNoWarning(gap.Hold, visited, scenario)))
         {
             var warnings = await runner.WarningsAsync(scenario, visit);
-            if (warnings.Any(warning => Allowances.NamesGap(warning, visit.Kind, hold)))
+            if (warnings.Any(warning => Allowances.NamesGap(warning, visit.Kind, hold, scenario)))
             {
                 NamedGaps++;
                 continue;

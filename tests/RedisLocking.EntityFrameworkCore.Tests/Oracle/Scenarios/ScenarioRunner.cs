@@ -6,7 +6,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 /// <summary>Runs scenarios one after the other, each from the same rows and with free locks.</summary>
 internal sealed class ScenarioRunner : IAsyncDisposable
 {
-    private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    // Clocks that start at the same time share their tokens, so no other test may start at this one.
+    private static readonly DateTimeOffset Start = new(2032, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly Place[] _places;
     private readonly ManualTime _time = new(Start);

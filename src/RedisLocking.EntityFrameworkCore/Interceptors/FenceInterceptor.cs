@@ -1,0 +1,24 @@
+using Microsoft.EntityFrameworkCore;
+using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+namespace RedisLocking.EntityFrameworkCore.Interceptors;
+
+/// <summary>An interceptor of <c>GuardOwnTransactions</c>. Its synchronous hooks block, because the fence is asynchronous.</summary>
+internal abstract class FenceInterceptor
+{
+    protected static ContextFence? FenceOf(DbContext? context) => context is null ? null : ContextState.Of(context).Fence;
+
+    protected static T Wait<T>(Task? step, T result)
+    {
+        step?.GetAwaiter().GetResult();
+        return result;
+    }
+
+    protected static async ValueTask<T> ThenAsync<T>(Task? step, T result)
+    {
+        if (step is not null)
+            await step.ConfigureAwait(false);
+        return result;
+    }
+}

@@ -1,0 +1,123 @@
+using System.Data.Common;
+using System.Runtime.ExceptionServices;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using RedisLocking.EntityFrameworkCore.Commands;
+using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.OwnTransactions;
+
+namespace RedisLocking.EntityFrameworkCore.Interceptors;
+
+/// <summary>Tells the <see cref="ContextFence"/> of a context of its commands.</summary>
+internal sealed class OwnCommandInterceptor : FenceInterceptor, IDbCommandInterceptor
+{
+    public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
+        Wait(BeforeAsync(command, eventData, default), result);
+
+    public ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
+        DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result, CancellationToken cancellationToken = default) =>
+        ThenAsync(BeforeAsync(command, eventData, cancellationToken), result);
+
+    public InterceptionResult<int> NonQueryExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<int> result) =>
+        Wait(BeforeAsync(command, eventData, default), result);
+
+    public ValueTask<InterceptionResult<int>> NonQueryExecutingAsync(
+        DbCommand command, CommandEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
+        ThenAsync(BeforeAsync(command, eventData, cancellationToken), result);
+
+    public InterceptionResult<object> ScalarExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<object> result) =>
+        Wait(BeforeAsync(command, eventData, default), result);
+
+    public ValueTask<InterceptionResult<object>> ScalarExecutingAsync(
+        DbCommand command, CommandEventData eventData, InterceptionResult<object> result, CancellationToken cancellationToken = default) =>
+        ThenAsync(BeforeAsync(command, eventData, cancellationToken), result);
+
+    public DbDataReader ReaderExecuted(DbCommand command, CommandExecutedEventData eventData, DbDataReader result)
+    {
+        FenceOf(eventData.Context)?.NoteReader(command, result);
+        return result;
+    }
+
+    public ValueTask<DbDataReader> ReaderExecutedAsync(
+        DbCommand command, CommandExecutedEventData eventData, DbDataReader result, CancellationToken cancellationToken = default) =>
+        new(ReaderExecuted(command, eventData, result));
+
+    public int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) => Wait(AfterAsync(command, eventData.Context), result);
+
+    public ValueTask<int> NonQueryExecutedAsync(
+        DbCommand command, CommandExecutedEventData eventData, int result, CancellationToken cancellationToken = default) =>
+        ThenAsync(AfterAsync(command, eventData.Context), result);
+
+    public object? ScalarExecuted(DbCommand command, CommandExecutedEventData eventData, object? result) =>
+        Wait(AfterAsync(command, eventData.Context), result);
+
+    public ValueTask<object?> ScalarExecutedAsync(
+        DbCommand command, CommandExecutedEventData eventData, object? result, CancellationToken cancellationToken = default) =>
+        ThenAsync(AfterAsync(command, eventData.Context), result);
+
+    public InterceptionResult DataReaderClosing(DbCommand command, DataReaderClosingEventData eventData, InterceptionResult result) =>
+        Wait(AfterReaderAsync(command, eventData), result);
+
+    public ValueTask<InterceptionResult> DataReaderClosingAsync(DbCommand command, DataReaderClosingEventData eventData, InterceptionResult result) =>
+        ThenAsync(AfterReaderAsync(command, eventData), result);
+
+    public void CommandFailed(DbCommand command, CommandErrorEventData eventData) => CommandFailedAsync(command, eventData).GetAwaiter().GetResult();
+
+    public Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default) =>
+        AfterAsync(command, eventData.Context, hasFailed: true);
+
+    public void CommandCanceled(DbCommand command, CommandEndEventData eventData) => CommandCanceledAsync(command, eventData).GetAwaiter().GetResult();
+
+    public Task CommandCanceledAsync(DbCommand command, CommandEndEventData eventData, CancellationToken cancellationToken = default) =>
+        AfterAsync(command, eventData.Context, hasFailed: true);
+
+    private static async Task BeforeAsync(DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
+    {
+        if (eventData.Context is not { } context || ContextState.Of(context) is not { Fence: { } fence } state)
+            return;
+
+        var (facts, locks) = await fence.DescribeAsync(command, new(eventData.CommandSource, state.HasRawSql), state.IsHandedOut).ConfigureAwait(false);
+        var writer = facts.HasLocks && fence.NeedsTheWriter ? ScopeContexts.FindWriterBeside(context) : null;
+        var steps = CommandRules.Decide(facts with { HasWriterBeside = writer is not null });
+        if (steps.HasFlag(FenceSteps.LeaveToWriter))
+            writer!.NoteUse();
+        try
+        {
+            await fence.BeforeCommandAsync(command, facts.Effect, steps, locks, cancellationToken).ConfigureAwait(false);
+        }
+        catch (LockLostException refusal) when (eventData.CommandSource == CommandSource.SaveChanges)
+        {
+            // EF would put it into a DbUpdateException, which handlers take for a duplicate.
+            context.SaveChangesFailed += Unwrap;
+            throw;
+
+            void Unwrap(object? sender, SaveChangesFailedEventArgs failed)
+            {
+                context.SaveChangesFailed -= Unwrap;
+                if (failed.Exception.InnerException == refusal)
+                    ExceptionDispatchInfo.Throw(refusal);
+            }
+        }
+    }
+
+    private static Task AfterAsync(DbCommand command, DbContext? context, bool hasFailed = false) =>
+        FenceOf(context) is { } fence && fence.HasTransactionOf(command) ? fence.EndCommandAsync(hasFailed) : Task.CompletedTask;
+
+    // The reader must be closed before the commit. EF closes it again, which has no effect.
+    private static async Task AfterReaderAsync(DbCommand command, DataReaderClosingEventData eventData)
+    {
+        if (command.Transaction is null || FenceOf(eventData.Context) is not { } fence || !fence.HasTransactionOf(command))
+            return;
+
+        var hasFailed = true;
+        try
+        {
+            await eventData.DataReader.CloseAsync().ConfigureAwait(false);
+            hasFailed = false;
+        }
+        finally
+        {
+            await fence.EndCommandAsync(hasFailed).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Data.Common;
+using System.Runtime.CompilerServices;
+
+namespace RedisLocking.Sql;
+
+/// <summary>What one lease has claimed in one fence table, through any connection. It keeps the lease from waiting for itself.</summary>
+internal sealed class DatabaseClaim
+{
+    private static readonly ConditionalWeakTable<ILockLease, ConcurrentDictionary<string, DatabaseClaim>> OfLease = [];
+
+    private ImmutableList<RowHolder> _holders = [];
+
+    /// <summary>Whether the lease has raised the row. A rollback may have undone that.</summary>
+    public bool IsRaised { get; set; }
+
+    /// <summary>A later lease of the same scope, if no other holder has used the database in between. Its claim counts for this one.</summary>
+    public ILockLease? Successor { get; set; }
+
+    public static DatabaseClaim Of(ILockLease single, DbConnection connection, SqlTable table) =>
+        OfLease.GetOrCreateValue(single).GetOrAdd(table.PlaceOn(connection), static _ => new DatabaseClaim());
+
+    /// <summary>The claims of the lease in all databases.</summary>
+    public static IEnumerable<DatabaseClaim> AllOf(ILockLease single) => OfLease.TryGetValue(single, out var claims) ? claims.Select(static claim => claim.Value) : [];
+
+    public void Add(RowHolder holder) =>
+        ImmutableInterlocked.Update(ref _holders, static (holders, added) => holders.RemoveAll(other => added.Replaces(other) || !other.HoldsRow()).Add(added), holder);
+
+    /// <summary>The transactions of other connections that have locked the row.</summary>
+    public IEnumerable<RowHolder> HoldersBeside(DbConnection connection) => _holders.Where(holder => holder.Connection != connection && holder.HoldsRow());
+}
+
+/// <summary>A transaction that has locked the fence row of a lease.</summary>
+/// <param name="Connection">Its connection.</param>
+/// <param name="HoldsRow">Whether it still has the lock, as far as its driver knows.</param>
+/// <param name="IsExclusive">Whether it has raised the row, so that no other transaction can lock it.</param>
+/// <param name="IsAutomatic">Whether the application has not asked for the lock, and so cannot know that it would wait for it.</param>
+internal sealed record RowHolder(DbConnection Connection, Func<bool> HoldsRow, bool IsExclusive, bool IsAutomatic)
+{
+    public bool Replaces(RowHolder other) => (Connection, IsExclusive, IsAutomatic) == (other.Connection, other.IsExclusive, other.IsAutomatic);
+}

@@ -1,0 +1,172 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>What the statements of the fence must not change on PostgreSQL, and the places where a claim can be missing.</summary>
+[Tier.System]
+public sealed class PostgreSqlAloneTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
+{
+    [Fact]
+    public async Task A_write_keeps_the_isolation_level_of_the_server()
+    {
+        Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c default_transaction_isolation=serializable" });
+
+        await LockedAsync(async () =>
+            (await Db.Database.SqlQuery<string>($"SELECT current_setting('transaction_isolation') AS \"Value\"").SingleAsync()).ShouldBe("serializable"));
+    }
+
+    [Theory]
+    [InlineData("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; SELECT 1")]
+    [InlineData("LOCK TABLE products; SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")]
+    public async Task No_query_of_the_fence_comes_before_what_must_be_first(string sql)
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync();
+            await Db.Database.ExecuteSqlRawAsync(sql);
+            await BuyAsync(Db);
+            await transaction.CommitAsync();
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task A_procedure_can_commit_and_is_checked_beforehand()
+    {
+        await TestDatabase.ScalarAsync(
+            Db, "CREATE OR REPLACE PROCEDURE sell(int) LANGUAGE plpgsql AS 'BEGIN UPDATE products SET stock = stock - 1 WHERE id = $1; COMMIT; END'");
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await Db.Database.ExecuteSqlAsync($"CALL sell({Id})");
+            await BuyElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlAsync($"CALL sell({Id})"));
+        });
+
+        await StockShouldBeAsync(98);
+        Log.CountEvent(105).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task The_rows_of_a_streamed_update_are_committed_while_they_are_read()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            var sold = Db.Products.FromSql($"UPDATE products SET stock = stock - 1 WHERE id = {Id} RETURNING *").AsNoTracking();
+            await foreach (var product in sold.AsAsyncEnumerable())
+                await BuyInBulkAsync(NewContext());
+        });
+
+        await StockShouldBeAsync(98);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_wait_for_a_row_ends_with_the_timeout_of_the_context(bool isFenced)
+    {
+        Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Command Timeout=0" });
+        Db.Database.SetCommandTimeout(1);
+        var earlier = Own(Database.NewShop());
+        await earlier.Database.BeginTransactionAsync();
+        await earlier.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
+
+        var failure = await Record.ExceptionAsync(() => LockedAsync(() => BuyAsync(Db), isFenced ? new FencedSell(Id) : null).WithPatience());
+
+        failure.ShouldNotBeNull().ToString().ShouldContain(nameof(NpgsqlException));
+    }
+
+    [Fact]
+    public async Task A_second_context_is_refused_if_the_database_has_ended_the_transaction_that_had_the_claim()
+    {
+        Start();
+        await Db.Database.BeginTransactionAsync();
+
+        await LockedAsync(async () =>
+        {
+            await Db.Products.CountAsync();
+            await Database.BreakAsync(Db);
+            await BuyElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => BuyInBulkAsync(NewContext()));
+        });
+
+        await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task A_claim_that_the_driver_has_rolled_back_is_missed_at_the_commit()
+    {
+        Start();
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+        var raw = transaction.GetDbTransaction();
+        await raw.SaveAsync("before");
+        FakeLease later = null!;
+        await LockedAsync(() => Task.FromResult(later = Later));
+        await raw.RollbackAsync("before");
+        await LockedAsync(() => Db.Database.ExecuteSqlAsync($"SET LOCAL lock_timeout = 0"));
+
+        await BuyElsewhereAsync(later);
+
+        await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_tenant_that_an_interceptor_chooses_gets_the_claim(bool forTransaction)
+    {
+        var tenant = new TenantChoice($"tenant{Id}", forTransaction);
+        var inTenant = Database with { ConnectionString = $"{Database.ConnectionString};Search Path={tenant.Schema}" };
+        await TestDatabase.ScalarAsync(Own(inTenant.NewShop()), $"CREATE SCHEMA {tenant.Schema}; {Db.Database.GenerateCreateScript()}");
+        Start();
+        var options = new DbContextOptionsBuilder<ShopDb>(Scope.GetRequiredService<DbContextOptions<ShopDb>>());
+        var db = Own(new ShopDb(options.AddInterceptors(tenant).Options));
+
+        await LockedAsync(async () =>
+        {
+            await db.Products.CountAsync();
+            tenant.IsChosen = true;
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            (await db.Products.CountAsync()).ShouldBe(0);
+            await transaction.CommitAsync();
+
+            (await TestDatabase.ScalarAsync(Own(inTenant.NewShop()), "SELECT token FROM lock_fence")).ShouldBe(Held.FencingToken.Value);
+        });
+
+        Log.CountEvent(110).ShouldBe(0);
+    }
+
+    private sealed class TenantChoice(string schema, bool forTransaction) : IDbConnectionInterceptor, IDbTransactionInterceptor
+    {
+        public string Schema => schema;
+
+        public bool IsChosen { get; set; }
+
+        public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default) =>
+            forTransaction ? Task.CompletedTask : MoveAsync(connection, "SESSION");
+
+        public async ValueTask<DbTransaction> TransactionStartedAsync(
+            DbConnection connection, TransactionEndEventData eventData, DbTransaction result, CancellationToken cancellationToken = default)
+        {
+            await (forTransaction ? MoveAsync(connection, "LOCAL") : Task.CompletedTask);
+            return result;
+        }
+
+        private async Task MoveAsync(DbConnection connection, string extent)
+        {
+            await using var command = connection.CreateCommand();
+            command.CommandText = $"SET {extent} search_path TO {(IsChosen ? schema : "public")}";
+            await command.ExecuteNonQueryAsync();
+        }
+    }
+}
