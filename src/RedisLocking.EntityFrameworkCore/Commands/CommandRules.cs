@@ -38,7 +38,7 @@ internal static class CommandRules
 
     private static FenceSteps WithoutTransaction(CommandFacts command) => command.Effect switch
     {
-        SqlEffect.Maintenance => FenceSteps.None,
+        SqlEffect.Maintenance or SqlEffect.PartialRollback => FenceSteps.None,
         >= SqlEffect.Standalone => FenceSteps.ClaimAgain,
         SqlEffect.Read => command.HasWriterBeside ? FenceSteps.LeaveToWriter : FenceSteps.Claim,
         _ => FenceSteps.Claim | FenceSteps.BeginTransaction
@@ -48,7 +48,9 @@ internal static class CommandRules
 
     private static FenceSteps InTransaction(CommandFacts command) => FenceSteps.Depend | command switch
     {
-        { Effect: SqlEffect.First } => FenceSteps.None,
+        { Effect: SqlEffect.First, Transaction: TransactionKind.OfContext } => FenceSteps.None,
+        { Effect: SqlEffect.PartialRollback } =>
+            FenceSteps.ForgetHeld | When(command.Transaction is not TransactionKind.OfContext, FenceSteps.WarnOfUnguardedSql),
         { Effect: SqlEffect.Read } => command.Transaction is TransactionKind.OfScope ? FenceSteps.Hold : FenceSteps.Claim,
         { Effect: SqlEffect.Write, Transaction: TransactionKind.OfContext } => FenceSteps.Reopen | FenceSteps.Claim,
         _ => FenceSteps.Reopen | FenceSteps.Hold | When(command.Effect is SqlEffect.Unguardable, FenceSteps.ForgetHeld),

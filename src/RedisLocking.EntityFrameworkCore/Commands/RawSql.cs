@@ -54,7 +54,7 @@ internal static partial class RawSql
             ("CALL", _) when isPostgreSql => SqlEffect.Standalone,
             ("LOCK", _) when isPostgreSql => SqlEffect.First,
             ("PRAGMA", _) or ("SET", "TRANSACTION") when !isSqlServer => SqlEffect.First,
-            ("ROLLBACK", "TO") => SqlEffect.Setting,
+            ("ROLLBACK", "TO") => SqlEffect.PartialRollback,
             ("BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "XA" or "LOCK" or "UNLOCK", _) when !isSqlServer => SqlEffect.Unguardable,
             ("VACUUM" or "REINDEX" or "CLUSTER" or "OPTIMIZE" or "ANALYZE" or "DISCARD" or "ATTACH" or "DETACH" or "BACKUP" or "RESTORE" or "DBCC", _) =>
                 SqlEffect.Maintenance,

@@ -6,6 +6,9 @@ internal enum SqlEffect
     /// <summary>It touches no row, and may have to be the first statement of its transaction. Also stands for an effect that was not asked for.</summary>
     Setting,
 
+    /// <summary>It rolls back to a savepoint, which gives up the rows that were held since.</summary>
+    PartialRollback,
+
     Read,
 
     /// <summary>EF has generated it, so it writes and does nothing else.</summary>

@@ -108,8 +108,8 @@ internal sealed class ContextState
         }
 
         Fence?.NoteUse();
-        if (Fence is not null && _outer is not null)
-            (RunningRequest.Innermost?.Transactions as ScopeContexts)?.NoteTransaction(this);
+        if (Fence is not null && _outer is { } transaction && transaction.Inner == _connection.CurrentTransaction)
+            (RunningRequest.Innermost?.Transactions as ScopeContexts)?.NoteTransaction(this, transaction);
     }
 
     /// <summary>Releases the leases that were kept for unsaved changes, or leaves that to the transaction that has them now.</summary>
@@ -156,9 +156,12 @@ internal sealed class ContextState
         if (Interlocked.Exchange(ref _unsaved, null) is not var (kept, scope))
             return Task.CompletedTask;
 
-        kept.Heir = _outer is { IsOpen: true } ? _outer.Owner?.Kept : ApplicationTransactions.KeptByScope;
-        if (kept.Heir is not null)
-            scope.Note(kept.Heir);
+        if ((_outer is { IsOpen: true } ? _outer.Owner?.Kept : ApplicationTransactions.KeptByScope) is { } transaction)
+        {
+            (transaction.Heir, kept.Heir) = (kept.Heir ?? transaction.Heir, transaction);
+            scope.Note(transaction);
+        }
+
         return kept.ReleaseAsync();
     }
 
@@ -183,7 +186,7 @@ internal sealed class ContextState
     private void KeepIfNeeded(RunningRequest request, ContextFence fence, OuterTransaction? open)
     {
         var scope = request.Transactions as ScopeContexts;
-        var hasUnsaved = fence.NoteEnd(request, isOfScope: scope?.Owns(Context) is true, hasTransaction: open is not null);
+        var hasUnsaved = fence.NoteEnd(request, isOfScope: scope?.Owns(Context, request) is true, hasTransaction: open is not null);
         scope?.NoteEnd(request);
         var transaction = open?.Owner?.Kept;
         if (transaction is not null)

@@ -14,7 +14,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 {
     private readonly ConcurrentQueue<Type> _created = [];
     private readonly Dictionary<LockName, List<HeldLock>> _ended = [];
-    private ImmutableList<ContextState> _used = [];
+    private ImmutableList<(ContextState State, OuterTransaction Transaction)> _used = [];
 
     public override bool IsAnyOpen => Existing().Any(state => state.Latest is { IsOpen: true });
 
@@ -28,18 +28,30 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     /// <summary>Another context of the request or its scope that has an open transaction in the same database.</summary>
     public static ContextState? FindWriterBeside(DbContext reader) =>
         RunningRequest.Innermost?.Transactions is ScopeContexts contexts
-            ? contexts.Existing().Concat(contexts._used).FirstOrDefault(other => other.Latest is { IsOpen: true }
-                && !ReferenceEquals(other.Context, reader) && other.Connection.ConnectionString == reader.Database.GetConnectionString())
+            ? contexts.Existing().Concat(contexts._used.Where(used => used.Transaction.IsOpen).Select(used => used.State)).FirstOrDefault(other =>
+                other.Latest is { IsOpen: true } && !ReferenceEquals(other.Context, reader) && other.Connection.ConnectionString == reader.Database.GetConnectionString())
             : null;
 
-    /// <summary>Whether the scope has created this context. Call it after a request that has used it, when its tenant is chosen.</summary>
-    public bool Owns(DbContext context) => types.Any(type => type.IsScoped && type.Type.IsInstanceOfType(context) && ReferenceEquals(Find(scope, type.Type), context));
-
-    /// <summary>Notes a context with a transaction that a request has used. It may come from a factory.</summary>
-    public void NoteTransaction(ContextState state)
+    /// <summary>Whether the scope has created this context. Call it after a request that has used it.</summary>
+    /// <remarks>After an endpoint, the scope can be asked for any context, because its tenant is chosen by then.</remarks>
+    public bool Owns(DbContext context, RunningRequest ended)
     {
-        if (!_used.Contains(state))
-            ImmutableInterlocked.Update(ref _used, static (used, added) => used.RemoveAll(other => other.Latest is not { IsOpen: true }).Add(added), state);
+        try
+        {
+            return types.Any(type => (CanAsk(type) || (type.IsScoped && ended.MessageType is null))
+                && type.Type.IsInstanceOfType(context) && ReferenceEquals(scope.GetService(type.Type), context));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return false; // The scope cannot create such a context, so this one has another origin.
+        }
+    }
+
+    /// <summary>Notes the transaction of a context that a request has used. It may come from a factory.</summary>
+    public void NoteTransaction(ContextState state, OuterTransaction transaction)
+    {
+        if (!_used.Contains((state, transaction)))
+            ImmutableInterlocked.Update(ref _used, static (used, added) => used.RemoveAll(other => !other.Transaction.IsOpen).Add(added), (state, transaction));
     }
 
     /// <summary>Notes the leases that end before their changes are committed. The scope may take their locks again, for example in a retry.</summary>
@@ -75,8 +87,10 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
         }
     }
 
+    private bool CanAsk(GuardedContextType type) => type.IsSameWheneverCreated || _created.Contains(type.Type);
+
     private IEnumerable<ContextState> Existing() => types
-        .Where(type => type.IsSameWheneverCreated || _created.Contains(type.Type))
+        .Where(CanAsk)
         .Select(type => ContextState.Find(Find(scope, type.Type) as DbContext)).OfType<ContextState>()
         .Where(state => state.Fence is not null);
 }

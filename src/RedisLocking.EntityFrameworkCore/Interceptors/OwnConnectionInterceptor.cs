@@ -6,13 +6,14 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.OwnTransactions;
+using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
 /// <summary>Tells the <see cref="ContextFence"/> of a context when its connection opens, and who opens it.</summary>
 internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnectionInterceptor
 {
-    // Of all supported drivers.
+    // That of SqlClient.
     private const int UsualTimeoutSeconds = 30;
 
     // Dapper opens the connection without EF. The context owns this connection, so the handler needs no removal.
@@ -85,6 +86,15 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
     public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default) =>
         StateOf(eventData.Context, connection) is { } state ? AfterOpenAsync(state, cancellationToken) : Task.CompletedTask;
 
+    // For a connection that the application has created, whose event has no handler.
+    public void ConnectionClosed(DbConnection connection, ConnectionEndEventData eventData) => AfterClose(eventData.Context);
+
+    public Task ConnectionClosedAsync(DbConnection connection, ConnectionEndEventData eventData)
+    {
+        AfterClose(eventData.Context);
+        return Task.CompletedTask;
+    }
+
     public void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData) => FenceOf(eventData.Context)?.Opens.IsThroughEF = false;
 
     public Task ConnectionFailedAsync(DbConnection connection, ConnectionErrorEventData eventData, CancellationToken cancellationToken = default)
@@ -126,7 +136,8 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
     private static void AfterOpenByApplication(ContextState state)
     {
         var seconds = state.Connection.CommandTimeout ?? UsualTimeoutSeconds;
-        var opened = RunningRequest.Innermost is null ? AfterOpenAsync(state, CancellationToken.None) : Task.Run(() => AfterOpenAsync(state, CancellationToken.None));
+        var mayHang = RunningRequest.Innermost is not null && SqlDatabase.Of(state.Connection.DbConnection) == SqlDatabase.SqlServer;
+        var opened = !mayHang ? AfterOpenAsync(state, CancellationToken.None) : Task.Run(() => AfterOpenAsync(state, CancellationToken.None));
         opened.WaitAsync(seconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(2 * seconds), TimeProvider.System).GetAwaiter().GetResult();
     }
 

@@ -18,7 +18,7 @@ internal sealed partial class ContextFence
     {
         var (locks, hasLease) = (HeldLock.OfFlow(), RunningRequest.Find(static request => request.Lease is not null) is not null);
         var transaction = Current();
-        _tracked.NoteCommand(isLocked: locks.Count > 0, facts.Source);
+        _tracked.NoteCommand(locks, facts.Source);
         (Opens.IsExpected, Opens.IsOfApplication) = (false, Opens.IsOfApplication && facts.Source != CommandSource.Migrations);
         if (facts.Source == CommandSource.SaveChanges)
             locks.AddRange(_tracked.OfUnsaved());
@@ -63,7 +63,7 @@ internal sealed partial class ContextFence
             WarnOfUnclaimedReads(locks);
         }
 
-        if (effect is not (SqlEffect.Setting or SqlEffect.Write))
+        if (effect is not (< SqlEffect.Read or SqlEffect.Write))
             locks.ForEach(held => held.HasRead = true);
         if (steps.HasFlag(FenceSteps.ForgetHeld))
             transaction!.ForgetHeld();

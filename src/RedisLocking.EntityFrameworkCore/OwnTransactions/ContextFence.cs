@@ -70,10 +70,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     {
         // The driver may not have joined a scope yet.
         if (ApplicationTransactions.Ambient is null && Unclaimed() is [_, ..] locks)
-        {
-            await (Opens.IsThroughEF ? ClaimEarlyAsync(cancellationToken) : _claims.ClaimAsync(locks, transaction: null, SqlEffect.Read, cancellationToken))
-                .ConfigureAwait(false);
-        }
+            await (Opens.IsThroughEF ? ClaimEarlyAsync(cancellationToken) : _claims.ClaimInEventAsync(locks)).ConfigureAwait(false);
 
         NoteHandedOut(HeldLock.OfFlow());
     }
@@ -181,7 +178,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     public void Reset()
     {
         _transaction?.End();
-        (_transaction, _ofCommand, opens.IsExpected, opens.IsOfApplication) = (null, null, false, false);
+        (_transaction, _ofCommand, opens.IsExpected) = (null, null, false);
         _claims.Forget();
         _tracked.Clear();
     }

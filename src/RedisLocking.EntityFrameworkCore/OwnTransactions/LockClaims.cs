@@ -39,6 +39,10 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
     public Task ClaimAsync(IEnumerable<HeldLock> locks, GuardedTransaction? transaction, SqlEffect effect, CancellationToken cancellationToken) =>
         CheckAsync(locks, new Check(transaction, effect, Holds: false, IsCommitNext: false), cancellationToken);
 
+    /// <summary>The same, for a synchronous event of the driver. It needs no further thread, of which a burst of requests could leave none.</summary>
+    public Task ClaimInEventAsync(List<HeldLock> locks) =>
+        CheckAsync(locks, new Check(null, SqlEffect.Read, Holds: false, IsCommitNext: false, Blocks: true), CancellationToken.None);
+
     /// <summary>Lets the transaction commit if no later holder has claimed a lock, and makes the next holder wait for it.</summary>
     /// <param name="locks">The locks.</param>
     /// <param name="transaction">The transaction.</param>
@@ -70,7 +74,7 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
             return true;
 
         var session = open ?? new SqlSession(connection.DbConnection, check.Ended);
-        session.CommandTimeout = connection.CommandTimeout;
+        (session.CommandTimeout, session.Blocks) = (connection.CommandTimeout, check.Blocks);
         HashSet<HeldLock> done = [];
         try
         {
@@ -192,6 +196,7 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
     {
         if (!held.IsOutlived)
             throw Rows.Refusal(held);
+        held.Request.WarnOnce(FencingLog.SavedAfterRequest, connection.Context.GetType().Name);
     }
 
     // Returns whether the obstacle is a missing table. Null if there is none. A hidden transaction may fail, because it is given up then.
@@ -234,5 +239,6 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
     }
 
     // Ended is a transaction that only the driver still takes for open.
-    private readonly record struct Check(GuardedTransaction? Transaction, SqlEffect Effect, bool Holds, bool IsCommitNext, DbTransaction? Ended = null);
+    private readonly record struct Check(
+        GuardedTransaction? Transaction, SqlEffect Effect, bool Holds, bool IsCommitNext, DbTransaction? Ended = null, bool Blocks = false);
 }

@@ -13,7 +13,7 @@ internal sealed class TrackedUnderLocks(DbContext context)
     private readonly List<(HeldLock Lock, HashSet<object> Entities)> _unsaved = [];
     private HashSet<object> _loadedBefore = [];
     private bool _hasReadWithoutLock;
-    private volatile RunningRequest? _outlived;
+    private Outlived? _outlived;
 
     /// <summary>The ended locks under which changes were made that are still unsaved. The save that writes them is fenced too.</summary>
     public IEnumerable<HeldLock> OfUnsaved()
@@ -34,12 +34,14 @@ internal sealed class TrackedUnderLocks(DbContext context)
     }
 
     /// <summary>Call it before each command.</summary>
-    public void NoteCommand(bool isLocked, CommandSource source)
+    public void NoteCommand(List<HeldLock> locks, CommandSource source)
     {
-        if (!isLocked && source == CommandSource.SaveChanges)
-            _outlived?.WarnOnce(FencingLog.SavedAfterRequest, context.GetType().Name);
-        if (isLocked || source == CommandSource.SaveChanges)
+        // The saves of a later request are its own, but not those of the code around the one that has ended.
+        var isLocked = locks.Count > 0;
+        if (_outlived is { } outlived && !locks.TrueForAll(outlived.Around.Contains))
             _outlived = null;
+        if (source == CommandSource.SaveChanges)
+            Interlocked.Exchange(ref _outlived, null)?.Request.WarnOnce(FencingLog.SavedAfterRequest, context.GetType().Name);
 
         if (!isLocked)
             (_loadedBefore, _hasReadWithoutLock) = ([], _hasReadWithoutLock || source is CommandSource.LinqQuery or CommandSource.FromSqlQuery);
@@ -51,7 +53,7 @@ internal sealed class TrackedUnderLocks(DbContext context)
     public void NoteLastLockEnded() => _hasReadWithoutLock = true;
 
     /// <summary>Call it in place of <see cref="NoteEnd"/> for a context that another thread may use.</summary>
-    public void NoteOutlived(RunningRequest request) => _outlived = request;
+    public void NoteOutlived(RunningRequest request) => _outlived = new Outlived(request, HeldLock.OfFlow());
 
     /// <summary>Call it before a save writes under a lock.</summary>
     public void WarnOfOldEntities(RunningRequest request)
@@ -88,4 +90,6 @@ internal sealed class TrackedUnderLocks(DbContext context)
         using var pause = new DetectionPause(context.ChangeTracker);
         return [.. context.ChangeTracker.Entries()];
     }
+
+    private sealed record Outlived(RunningRequest Request, List<HeldLock> Around);
 }

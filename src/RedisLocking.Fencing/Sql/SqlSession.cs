@@ -19,6 +19,9 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
     /// <summary>In seconds. Null leaves it to the driver.</summary>
     public int? CommandTimeout { get; set; }
 
+    /// <summary>Whether queries use the synchronous methods of the driver.</summary>
+    public bool Blocks { get; set; }
+
     /// <summary>Whether the connection is broken or busy, or the server has refused.</summary>
     public static bool IsFailureOfConnection(Exception failure) => failure is InvalidOperationException || IsUnavailable(failure);
 
@@ -32,21 +35,24 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
     public void AppendToNext(string statement) => _appendix = $"\n;{statement}";
 
     /// <summary>Returns the first row of each result, or null for a result without rows. Reads to the end, so that no error is missed.</summary>
+    [SuppressMessage("Performance", "CA1849", Justification = "The caller has asked for it.")]
     public async Task<List<object[]?>> QueryAsync(string text, IEnumerable<SqlValue> values, CancellationToken cancellationToken)
     {
         var command = CreateCommand(text, values);
         await using (command.ConfigureAwait(false))
         {
-            var reader = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
+            var reader = Blocks ? command.ExecuteReader() : await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
             await using (reader.ConfigureAwait(false))
             {
                 List<object[]?> rows = [];
                 do
                 {
-                    if (reader.FieldCount > 0)
-                        rows.Add(await reader.ReadAsync(cancellationToken).ConfigureAwait(false) ? [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetValue)] : null);
+                    if (reader.FieldCount == 0)
+                        continue;
+                    var hasRow = Blocks ? reader.Read() : await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+                    rows.Add(hasRow ? [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetValue)] : null);
                 }
-                while (await reader.NextResultAsync(cancellationToken).ConfigureAwait(false));
+                while (Blocks ? reader.NextResult() : await reader.NextResultAsync(cancellationToken).ConfigureAwait(false));
                 return rows;
             }
         }

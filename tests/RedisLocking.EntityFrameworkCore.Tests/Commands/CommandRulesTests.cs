@@ -76,8 +76,8 @@ public sealed class CommandRulesTests
 
     [Fact]
     public void The_rows_are_held_before_a_write_whose_commit_EF_may_not_see() => Check(
-        facts => IsLocked(facts) && facts.Effect is not SqlEffect.First && facts is { Transaction: TransactionKind.HandedOut or TransactionKind.OfScope, Effect: >= SqlEffect.Write }
-            or { Transaction: TransactionKind.OfContext, Effect: > SqlEffect.Write },
+        facts => IsLocked(facts) && facts is { Transaction: TransactionKind.HandedOut or TransactionKind.OfScope, Effect: >= SqlEffect.Write }
+            or { Transaction: TransactionKind.OfContext, Effect: > SqlEffect.Write and not SqlEffect.First },
         steps => steps.HasFlag(FenceSteps.Hold));
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class CommandRulesTests
 
     [Fact]
     public void No_statement_of_ours_precedes_what_must_be_first_in_its_transaction() => Check(
-        facts => facts is { Effect: SqlEffect.First or SqlEffect.Setting, Transaction: not TransactionKind.None },
+        facts => facts is { Effect: SqlEffect.Setting } or { Effect: SqlEffect.First, Transaction: TransactionKind.OfContext },
         steps => !Claims(steps) && !steps.HasFlag(FenceSteps.Reopen));
 
     [Fact]

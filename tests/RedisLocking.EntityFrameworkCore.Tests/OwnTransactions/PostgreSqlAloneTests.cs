@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Transactions;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
@@ -35,6 +36,20 @@ public sealed class PostgreSqlAloneTests(Databases databases) : LockedShopTest(d
         });
 
         await StockShouldBeAsync(99);
+    }
+
+    [Fact]
+    public async Task In_a_scope_such_SQL_is_still_checked()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await Db.Products.CountAsync();
+            await BuyElsewhereAsync(Later);
+            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+            await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlRawAsync("LOCK TABLE products; UPDATE products SET stock = 0"));
+        });
     }
 
     [Fact]

@@ -109,8 +109,14 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>Calls the action when the handler has ended, before its lock is released.</summary>
     public void AtEnd(Action action) => ImmutableInterlocked.Update(ref _atEnd, static (actions, added) => actions.Add(added), action);
 
-    /// <summary>Asks that the lease is kept at the end. An open transaction comes before a save.</summary>
-    public void KeepIn(KeptLeases kept) => _kept = _kept is { HasEnded: false, IsForSave: false } earlier ? earlier : kept;
+    /// <summary>Asks that the lease is kept at the end. If it also waits for the save of another context, that gets it next.</summary>
+    public void KeepIn(KeptLeases kept)
+    {
+        var (first, next) = _kept is { HasEnded: false, IsForSave: false } earlier ? (earlier, kept) : (kept, _kept);
+        if (next is { HasEnded: false, IsForSave: true } && next != first)
+            first.Heir = next;
+        _kept = first;
+    }
 
     /// <summary>Warns at the end, unless the lock outlasts the request or the next holder waits for the commit.</summary>
     public void ReportOpen(string transaction)

@@ -1,0 +1,71 @@
+using Microsoft.Extensions.Logging;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>Which contexts the end of a request may ask for, and which of them keep its lock.</summary>
+[Tier.Unit]
+public sealed class ScopeContextTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
+{
+    [Fact]
+    public async Task A_message_creates_no_context_whose_tenant_may_not_be_chosen_yet()
+    {
+        var created = 0;
+        StartWith(services => services.AddPooledDbContextFactory<ShopDb>(Database.Configure).AddScoped(scope =>
+        {
+            created++;
+            return scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext();
+        }));
+
+        await LockedAsync(() => NewContext().Products.CountAsync());
+
+        created.ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_lock_waits_for_the_saves_of_two_contexts(bool savesShopFirst)
+    {
+        StartWith(services => services.AddDbContext<ShopDb>(Database.Configure).AddDbContext<OtherDb>(Database.Configure)
+            .AddFencing<OtherDb>(options => options.GuardOwnTransactions = true));
+        DbContext[] contexts = [Db, Scope.GetRequiredService<OtherDb>()];
+        await LockedAsync(async () =>
+        {
+            foreach (var db in contexts)
+                db.Add(new Product { Id = -NewId(), Stock = await db.Set<Product>().CountAsync() });
+        });
+
+        await contexts[savesShopFirst ? 0 : 1].SaveChangesAsync();
+        (await IsFreeAsync()).ShouldBeFalse();
+        await contexts[savesShopFirst ? 1 : 0].SaveChangesAsync();
+
+        (await IsFreeAsync()).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task The_save_of_a_factory_context_by_the_request_around_is_reported()
+    {
+        Start();
+        var db = NewContext();
+
+        await LockedAsync(
+            async () =>
+            {
+                await LockedAsync(async () => (await db.Products.SingleAsync(product => product.Id == Id)).Stock--);
+                await db.SaveChangesAsync();
+            },
+            new Sell(-Id));
+
+        Log.CountEvent(113).ShouldBe(1);
+    }
+
+    private void StartWith(Func<IServiceCollection, IServiceCollection> addContexts) => Scope = Own(Build(addContexts(new ServiceCollection())
+        .AddSingleton<ILoggerFactory>(Log)
+        .AddInMemoryLocking()
+        .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true)).CreateAsyncScope()).ServiceProvider;
+
+    private sealed class OtherDb(DbContextOptions<OtherDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddLockingTables().Entity<Product>().ToTable("products");
+    }
+}
