@@ -37,7 +37,8 @@ public static class IdempotencyApplicationBuilderExtensions
             // The start must not wait for the application's own Redis client. The first idempotent request does that.
             RequestDelegate? created = null;
             ProviderCreation.IfReady(services, () => created = Create());
-            return created ?? (context => context.GetEndpoint() is { } endpoint && idempotent.Find(endpoint) is not null ? (created ??= Create())(context) : next(context));
+            return created ?? (context => context.GetEndpoint() is { } endpoint && idempotent.Find(endpoint) is not null
+                ? (created ??= Create())(context) : next(context));
 
             RequestDelegate Create() => ActivatorUtilities.CreateInstance<IdempotencyMiddleware>(services, next).InvokeAsync;
         });

@@ -29,7 +29,8 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     public static ContextState? FindWriterBeside(DbContext reader) =>
         RunningRequest.Innermost?.Transactions is ScopeContexts contexts
             ? contexts.Existing().Concat(contexts._used.Where(used => used.Transaction.IsOpen).Select(used => used.State)).FirstOrDefault(other =>
-                other.Latest is { IsOpen: true } && !ReferenceEquals(other.Context, reader) && other.Connection.ConnectionString == reader.Database.GetConnectionString())
+                other.Latest is { IsOpen: true } && !ReferenceEquals(other.Context, reader)
+                    && other.Connection.ConnectionString == reader.Database.GetConnectionString())
             : null;
 
     /// <summary>Whether the scope has created this context. Call it after a request that has used it.</summary>

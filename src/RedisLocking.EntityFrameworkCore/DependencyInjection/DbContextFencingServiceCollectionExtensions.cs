@@ -44,7 +44,8 @@ public static class DbContextFencingServiceCollectionExtensions
         }
 
         // A lock provider registers its store only if there is none, and the last registration wins.
-        if (options.StoreAnswers && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsStoreOfProvider))
+        if (options.StoreAnswers
+            && services.Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService).All(ProviderServices.IsStoreOfProvider))
             services.AddSingleton<IAnswerStore, ContextAnswerStore<TContext>>();
         return options.RemoveOldRows ? services.AddFencingCleanup(RemoveOldRowsAsync<TContext>) : services;
     }

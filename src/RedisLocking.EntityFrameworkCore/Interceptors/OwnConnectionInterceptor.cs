@@ -81,7 +81,8 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         return result;
     }
 
-    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) => ConnectionOpenedAsync(connection, eventData).GetAwaiter().GetResult();
+    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) =>
+        ConnectionOpenedAsync(connection, eventData).GetAwaiter().GetResult();
 
     public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default) =>
         StateOf(eventData.Context, connection) is { } state ? AfterOpenAsync(state, cancellationToken) : Task.CompletedTask;

@@ -121,7 +121,8 @@ internal sealed partial class ContextFence
 
     // A pause between two commits can leave the first without the second.
     private void WarnOfSecondCommit(List<HeldLock> locks, GuardedTransaction? transaction) =>
-        locks.Find(held => held.WrittenIn is { HasCommitted: true } earlier && earlier != transaction)?.Request.WarnOnce(FencingLog.SecondCommit, Context.GetType().Name);
+        locks.Find(held => held.WrittenIn is { HasCommitted: true } earlier && earlier != transaction)
+            ?.Request.WarnOnce(FencingLog.SecondCommit, Context.GetType().Name);
 
     private Task ClaimAgainAsync(List<HeldLock> locks, SqlEffect effect, CancellationToken cancellationToken)
     {
@@ -129,10 +130,12 @@ internal sealed partial class ContextFence
         return _claims.ClaimAsync(locks, transaction: null, effect, cancellationToken);
     }
 
-    private async Task<GuardedTransaction?> BeginForCommandAsync(DbCommand command, SqlEffect effect, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
+    private async Task<GuardedTransaction?> BeginForCommandAsync(
+        DbCommand command, SqlEffect effect, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         // The first claim commits by itself, because the command may fail. The transaction checks all others.
-        await _claims.ClaimAsync(locks.FindAll(held => !_claims.Rows.ClaimOf(held).IsRaised), transaction: null, effect, cancellationToken).ConfigureAwait(false);
+        await _claims.ClaimAsync(locks.FindAll(held => !_claims.Rows.ClaimOf(held).IsRaised), transaction: null, effect, cancellationToken)
+            .ConfigureAwait(false);
         if ((_ofCommand = await CommandTransaction.BeginAsync(command, cancellationToken).ConfigureAwait(false)) is not { } hidden)
         {
             Warn(FenceSteps.WarnOfUnguardedSql);
@@ -145,7 +148,8 @@ internal sealed partial class ContextFence
         var isHeld = false;
         try
         {
-            isHeld = await _claims.HoldAsync(locks, hidden.Guarded, effect, carriesCommit || steps.HasFlag(FenceSteps.LimitIdleTime), cancellationToken).ConfigureAwait(false);
+            isHeld = await _claims.HoldAsync(locks, hidden.Guarded, effect, carriesCommit || steps.HasFlag(FenceSteps.LimitIdleTime), cancellationToken)
+                .ConfigureAwait(false);
         }
         finally
         {

@@ -38,7 +38,9 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// <summary>The lease whose claim counts for this one.</summary>
     public HeldLock Latest(HeldLock held) => held.HasSuccessor && ClaimOf(held).Successor is { } successor ? Latest(HeldLock.Of(successor)) : held;
 
-    /// <summary>Whether another transaction of the lease has raised the row. It keeps the next holder out, and this connection would wait for it forever.</summary>
+    /// <summary>
+    /// Whether another transaction of the lease has raised the row. It keeps the next holder out, and this connection would wait for it forever.
+    /// </summary>
     public bool IsHeldBeside(HeldLock held) => ClaimOf(held).HoldersBeside(Connection).Any(holder => holder.IsExclusive);
 
     public SqlEffect EffectOf(string sql) => RawSql.EffectOf(sql, Database);
@@ -92,7 +94,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     /// <summary>Finds what would make the whole transaction fail at a statement on the fence table.</summary>
     public async Task<(bool IsReadOnly, bool LacksTable)> FindObstaclesAsync(SqlSession session, CancellationToken cancellationToken) =>
-        Provider.FindObstacles is { } query && await session.FindAsync(Table.Fill(query), [], cancellationToken).ConfigureAwait(false) is [bool isReadOnly, bool lacksTable]
+        Provider.FindObstacles is { } query
+            && await session.FindAsync(Table.Fill(query), [], cancellationToken).ConfigureAwait(false) is [bool isReadOnly, bool lacksTable]
             ? (isReadOnly, lacksTable)
             : default;
 
@@ -114,7 +117,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
             return [];
 
         FenceClaim[] claims = [.. locks.Select(held => held.Claim)];
-        var missing = await Table.UseAsync(session, () => Database.FindMissingAsync(session, statements, Table, claims, cancellationToken), cancellationToken).ConfigureAwait(false);
+        var missing = await Table.UseAsync(session, () => Database.FindMissingAsync(session, statements, Table, claims, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
         return locks.FindAll(held => missing.Contains(held.Claim));
     }
 }

@@ -42,7 +42,8 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Takes the idle limit off the connection.</summary>
     public IAsyncDisposable? IdleLimit { get; set; }
 
-    public bool IsOpen => Local is null ? ScopeTransaction.StatusOf((Transaction)identity) == TransactionStatus.Active : !_hasEnded && LocalTransaction.Find(Local) is not null;
+    public bool IsOpen =>
+        Local is null ? ScopeTransaction.StatusOf((Transaction)identity) == TransactionStatus.Active : !_hasEnded && LocalTransaction.Find(Local) is not null;
 
     public static GuardedTransaction Of(object identity)
     {

@@ -51,7 +51,8 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
     /// <param name="cancellationToken">Cancels the wait for a claim.</param>
     /// <returns>False if the database can only be read, or has no fence table.</returns>
     /// <exception cref="LockLostException">The transaction can commit nothing.</exception>
-    public Task<bool> HoldAsync(IEnumerable<HeldLock> locks, GuardedTransaction transaction, SqlEffect effect, bool isCommitNext, CancellationToken cancellationToken) =>
+    public Task<bool> HoldAsync(
+        IEnumerable<HeldLock> locks, GuardedTransaction transaction, SqlEffect effect, bool isCommitNext, CancellationToken cancellationToken) =>
         CheckAsync(locks, new Check(transaction, effect, Holds: true, isCommitNext), cancellationToken);
 
     // An application can move a context to the database of another tenant, through EF or through the driver.
@@ -98,7 +99,8 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
         }
         catch (ArgumentException failure) when (open is not null && Rows.HasEndedUnnoticed(failure))
         {
-            return await CheckAsync(locks, new Check(null, check.Effect, Holds: false, IsCommitNext: false, open.Transaction), cancellationToken).ConfigureAwait(false);
+            return await CheckAsync(locks, new Check(null, check.Effect, Holds: false, IsCommitNext: false, open.Transaction), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (LockLostException refusal) when (open is not null)
         {

@@ -84,7 +84,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         watch.HasHandler = false;
         try
         {
-            await (begun?.CommitAsync(CancellationToken.None) ?? _joined?.ReleaseSavepointAsync(Savepoint, CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
+            await (begun?.CommitAsync(CancellationToken.None) ?? _joined?.ReleaseSavepointAsync(Savepoint, CancellationToken.None) ?? Task.CompletedTask)
+                .ConfigureAwait(false);
         }
         catch (DbException failure) when (failure is { IsTransient: false, SqlState: not FailedTransaction } && watch.Connection.State != ConnectionState.Open)
         {

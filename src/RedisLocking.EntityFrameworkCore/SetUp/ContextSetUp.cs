@@ -12,7 +12,8 @@ internal static class ContextSetUp
     /// <exception cref="FencingSetUpException">The context has another manager.</exception>
     public static ContextState Require(DbContext context, bool needsFence = false) => context.GetService<IDbContextTransactionManager>() switch
     {
-        IRelationalConnection or FencingTransactionManager when needsFence && ContextState.Of(context).Fence is null => throw IgnoresOptions(context, alternative: ""),
+        IRelationalConnection or FencingTransactionManager when needsFence && ContextState.Of(context).Fence is null =>
+            throw IgnoresOptions(context, alternative: ""),
         FencingTransactionManager => ContextState.Of(context),
         IRelationalConnection => throw IgnoresOptions(context, ", or call UseFencing() where you build its options"),
         var other => throw new FencingSetUpException(

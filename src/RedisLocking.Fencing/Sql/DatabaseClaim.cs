@@ -22,10 +22,11 @@ internal sealed class DatabaseClaim
         OfLease.GetOrCreateValue(single).GetOrAdd(table.PlaceOn(connection), static _ => new DatabaseClaim());
 
     /// <summary>The claims of the lease in all databases.</summary>
-    public static IEnumerable<DatabaseClaim> AllOf(ILockLease single) => OfLease.TryGetValue(single, out var claims) ? claims.Select(static claim => claim.Value) : [];
+    public static IEnumerable<DatabaseClaim> AllOf(ILockLease single) =>
+        OfLease.TryGetValue(single, out var claims) ? claims.Select(static claim => claim.Value) : [];
 
-    public void Add(RowHolder holder) =>
-        ImmutableInterlocked.Update(ref _holders, static (holders, added) => holders.RemoveAll(other => added.Replaces(other) || !other.HoldsRow()).Add(added), holder);
+    public void Add(RowHolder holder) => ImmutableInterlocked.Update(
+        ref _holders, static (holders, added) => holders.RemoveAll(other => added.Replaces(other) || !other.HoldsRow()).Add(added), holder);
 
     /// <summary>The transactions of other connections that have locked the row.</summary>
     public IEnumerable<RowHolder> HoldersBeside(DbConnection connection) => _holders.Where(holder => holder.Connection != connection && holder.HoldsRow());

@@ -107,7 +107,8 @@ internal abstract class SqlDatabase
     public virtual string InTransaction(string statements) => statements;
 
     /// <summary>Runs statements for each claim. Returns the claims for which they have returned no row.</summary>
-    public virtual async Task<List<FenceClaim>> FindMissingAsync(SqlSession session, string statements, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
+    public virtual async Task<List<FenceClaim>> FindMissingAsync(
+        SqlSession session, string statements, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
     {
         List<FenceClaim> missing = [];
         foreach (var claim in claims)
@@ -120,7 +121,8 @@ internal abstract class SqlDatabase
     }
 
     /// <summary>Guards the transaction. Returns the first claim that was refused.</summary>
-    public virtual async Task<FenceClaim?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken) =>
+    public virtual async Task<FenceClaim?> GuardAsync(
+        FencedTransaction transaction, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken) =>
         (await FindMissingAsync(transaction, Guard, table, claims, cancellationToken).ConfigureAwait(false)).FirstOrDefault();
 
     /// <summary>Rolls back, and leaves the connection in a state in which the owner of the transaction can write nothing.</summary>

@@ -13,7 +13,8 @@ internal static class SenderScope<TRequest>
     public static IServiceProvider? Current => RunningRequest.Find(static request => request.MessageType == typeof(TRequest))?.Scope;
 
     /// <summary>Whether the request begins a transaction, or may belong to one.</summary>
-    public static bool IsNeeded(IServiceProvider scope) => IsFenced || RunningRequest.TransactionOfFlow is not null || ApplicationTransactions.Of(scope) is not null;
+    public static bool IsNeeded(IServiceProvider scope) =>
+        IsFenced || RunningRequest.TransactionOfFlow is not null || ApplicationTransactions.Of(scope) is not null;
 
     /// <summary>The request that the rest of the pipeline runs in.</summary>
     public static RunningRequest In(IServiceProvider scope) => new(typeof(TRequest).Name) { MessageType = typeof(TRequest), Scope = scope };

@@ -1,6 +1,8 @@
 namespace RedisLocking.Repository.Tests.Layers;
 
-/// <summary>State that follows an async flow needs a rule for tasks that outlive their request. New state belongs to the request, which has that rule.</summary>
+/// <summary>
+/// State that follows an async flow needs a rule for tasks that outlive their request. New state belongs to the request, which has that rule.
+/// </summary>
 [Tier.Unit]
 public sealed class FlowStateTests
 {

@@ -21,7 +21,8 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
     /// <param name="transaction">The transaction in which the message has its turn. The lease guards it.</param>
     /// <param name="scope">The transactions of the application.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async ValueTask<LockSetAttempt> TryAcquireAsync(RequestNames names, OpenTransaction? transaction, ApplicationTransactions? scope, CancellationToken cancellationToken)
+    public async ValueTask<LockSetAttempt> TryAcquireAsync(
+        RequestNames names, OpenTransaction? transaction, ApplicationTransactions? scope, CancellationToken cancellationToken)
     {
         var kept = transaction?.Kept ?? (Policy.CanGuard() ? scope?.Kept : null);
         KeptLeases[] lenders = [.. transaction is null ? [] : new[] { transaction.Kept }, .. scope?.Lenders ?? []];

@@ -10,7 +10,8 @@ namespace RedisLocking.Core.Attributes.Providers;
 /// <summary>The services that come with every registration of an <see cref="ILockProvider"/> without a key.</summary>
 internal static class ProviderServices
 {
-    private static readonly Func<IServiceProvider, IAnswerStore> StoreOfProvider = static provider => provider.GetRequiredService<Func<IServiceProvider, IAnswerStore>>()(provider);
+    private static readonly Func<IServiceProvider, IAnswerStore> StoreOfProvider =
+        static provider => provider.GetRequiredService<Func<IServiceProvider, IAnswerStore>>()(provider);
 
     /// <summary>Whether a registration of <see cref="IAnswerStore"/> is that of a lock provider, and not the application's.</summary>
     public static bool IsStoreOfProvider(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, StoreOfProvider);

@@ -46,7 +46,9 @@ internal abstract class ApplicationTransactions(TimeProvider time)
 
     public static ApplicationTransactions? Of(IServiceProvider? scope) => (ApplicationTransactions?)Find(scope, typeof(ApplicationTransactions));
 
-    /// <summary>Call it in the flow of a request that has got a lease, before its handler. It throws if the lease may not work in an open transaction.</summary>
+    /// <summary>
+    /// Call it in the flow of a request that has got a lease, before its handler. It throws if the lease may not work in an open transaction.
+    /// </summary>
     public abstract void NoteStart(RunningRequest request);
 
     /// <summary>Notes where a request has left its lease, so that later requests for its lock borrow it.</summary>

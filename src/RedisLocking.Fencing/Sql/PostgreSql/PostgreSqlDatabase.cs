@@ -48,14 +48,17 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     public override bool IsOtherTable(DbException failure) => failure.SqlState is UndefinedTable or UndefinedColumn or NoSuchKey or UndefinedSchema;
 
     /// <summary>Sends the statements of all locks in one round trip.</summary>
-    public override async Task<List<FenceClaim>> FindMissingAsync(SqlSession session, string statements, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
+    public override async Task<List<FenceClaim>> FindMissingAsync(
+        SqlSession session, string statements, SqlTable table, FenceClaim[] claims, CancellationToken cancellationToken)
     {
         var suffixes = claims.Select((_, index) => index.ToString(CultureInfo.InvariantCulture)).ToList();
         var rows = await session.QueryAsync(
-            table.Fill(string.Join(";\n", suffixes.Select(suffix => Parameters.Aggregate(statements, (text, name) => text.Replace(name, name + suffix, StringComparison.Ordinal))))),
+            table.Fill(string.Join(";\n", suffixes.Select(WithSuffix))),
             claims.SelectMany((claim, index) => claim.Values(table, suffixes[index])),
             cancellationToken).ConfigureAwait(false);
         return [.. claims.Where((_, index) => rows[index] is null)];
+
+        string WithSuffix(string suffix) => Parameters.Aggregate(statements, (text, name) => text.Replace(name, name + suffix, StringComparison.Ordinal));
     }
 
     public override async Task DoomAsync(LocalTransaction transaction)
