@@ -199,7 +199,8 @@ internal sealed class ContextState
         if (!hasUnsaved || request.HasThrown)
             return;
 
-        var (kept, _) = _unsaved = _unsaved is { Kept.HasEnded: false } ? _unsaved : new(scope!.KeepForSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl), scope);
+        if (_unsaved?.Kept is not { HasEnded: false } kept)
+            _unsaved = new Unsaved(kept = scope!.KeepForSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl), scope);
         if ((transaction ?? scope!.Kept) is { } earlier)
             earlier.Heir = kept;
         else

@@ -55,8 +55,8 @@ internal static partial class FencingLog
     public static partial void ReadUnclaimed(ILogger logger, string request, string context);
 
     [LoggerMessage(111, LogLevel.Warning,
-        "{Request} has the connection of {Context} open for its own SQL, as Dapper does. Such a write is not fenced, and neither is a read in "
-        + "a TransactionScope, after SQL that changes the schema, or on a connection that was open before the lock. If it sends one of these, "
+        "{Request} has opened the connection of {Context} itself, as Dapper does. A write that bypasses EF Core is not fenced, nor is a read in "
+        + "a TransactionScope, after SQL that changes the schema, or on a connection that was open before the lock. Only if it sends one of these, "
         + "call Database.BeginTransaction() first, and pass GetDbTransaction() to the command")]
     public static partial void ConnectionOpened(ILogger logger, string request, string context);
 

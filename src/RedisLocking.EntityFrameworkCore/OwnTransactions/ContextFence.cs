@@ -139,8 +139,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
 
         // The application may ask again while it reads, when no statement can be sent.
         transaction.Effect = SqlEffect.RawWrite;
-        var locks = transaction.Locks.Where(held => !transaction.Holds(held));
-        await _claims.HoldAsync(locks, transaction, SqlEffect.RawQuery, isCommitNext: false, CancellationToken.None).ConfigureAwait(false);
+        await _claims.HoldInCallAsync(transaction.Locks.Where(held => !transaction.Holds(held)), transaction).ConfigureAwait(false);
         NoteHandedOut(transaction.Locks);
     }
 

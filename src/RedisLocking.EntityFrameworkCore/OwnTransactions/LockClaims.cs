@@ -55,6 +55,10 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
         IEnumerable<HeldLock> locks, GuardedTransaction transaction, SqlEffect effect, bool isCommitNext, CancellationToken cancellationToken) =>
         CheckAsync(locks, new Check(transaction, effect, Holds: true, isCommitNext), cancellationToken);
 
+    /// <summary>The same, for <c>GetDbTransaction</c>, which is synchronous too.</summary>
+    public Task HoldInCallAsync(IEnumerable<HeldLock> locks, GuardedTransaction transaction) =>
+        CheckAsync(locks, new Check(transaction, SqlEffect.RawQuery, Holds: true, IsCommitNext: false, Blocks: true), CancellationToken.None);
+
     // An application can move a context to the database of another tenant, through EF or through the driver.
     private void ForgetIfMoved()
     {
