@@ -48,8 +48,12 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public LockLostException Refusal(HeldLock held) => held.Claim.Refusal(Table);
 
     /// <summary>Whether a later lease has claimed the lock. It waits for no transaction.</summary>
-    public async Task<bool> IsOvertakenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
-        (await FindMissingAsync(session, Database.FindLaterRow, [held], cancellationToken).ConfigureAwait(false)).Count == 0;
+    /// <exception cref="LockLostException">The server has ended the transaction that had the row.</exception>
+    public async Task<bool> IsOvertakenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken)
+    {
+        await ClaimOf(held).CheckHoldersBesideAsync(session, Database, held.Claim.Name, cancellationToken).ConfigureAwait(false);
+        return (await FindMissingAsync(session, Database.FindLaterRow, [held], cancellationToken).ConfigureAwait(false)).Count == 0;
+    }
 
     /// <summary>Returns the locks whose rows lack the claim.</summary>
     /// <param name="session">The transaction, or the connection.</param>
@@ -93,10 +97,10 @@ internal sealed class FenceRows(IRelationalConnection connection)
     }
 
     /// <summary>Finds what would make the whole transaction fail at a statement on the fence table.</summary>
-    public async Task<(bool IsReadOnly, bool LacksTable)> FindObstaclesAsync(SqlSession session, CancellationToken cancellationToken) =>
+    public async Task<(bool IsReadOnly, bool LacksTable, object? Session)> FindObstaclesAsync(SqlSession session, CancellationToken cancellationToken) =>
         Provider.FindObstacles is { } query
-            && await session.FindAsync(Table.Fill(query), [], cancellationToken).ConfigureAwait(false) is [bool isReadOnly, bool lacksTable]
-            ? (isReadOnly, lacksTable)
+            && await session.FindAsync(Table.Fill(query), [], cancellationToken).ConfigureAwait(false) is [bool isReadOnly, bool lacksTable, var id]
+            ? (isReadOnly, lacksTable, id)
             : default;
 
     public Task DoomAsync(FencedTransaction session) => session.DoomAsync(Table.Dialect);

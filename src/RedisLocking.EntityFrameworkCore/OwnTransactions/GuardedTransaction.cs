@@ -33,6 +33,9 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Whether the database has said that the transaction can use the fence table.</summary>
     public bool IsUsable { get; set; }
 
+    /// <summary>The server's id for its session, if the database has said it.</summary>
+    public object? Session { get; set; }
+
     /// <summary>What its commit does: <see cref="SqlEffect.Write"/> once EF has written, and <see cref="SqlEffect.RawWrite"/> if others may have.</summary>
     public SqlEffect Effect { get; set => field = field == SqlEffect.Write ? field : value; } = SqlEffect.Read;
 
@@ -72,6 +75,10 @@ internal sealed class GuardedTransaction(object identity)
         lock (_held)
             return _held.Contains(held) && _held.Any(later => later.Claim.Name == held.Claim.Name && later.Claim.Token > held.Claim.Token);
     }
+
+    /// <summary>What the other transactions of the lease see of this one.</summary>
+    public RowHolder AsHolderOf(HeldLock held, DbConnection connection, bool isExclusive) =>
+        new(connection, () => IsOpen && Holds(held), isExclusive, IsAutomatic: true, Session);
 
     public void NoteHeld(HeldLock held)
     {

@@ -189,7 +189,7 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
 
         holder.NoteHeld(held);
         if (!check.IsCommitNext)
-            Rows.ClaimOf(held).Add(new RowHolder(connection.DbConnection, () => holder.IsOpen && holder.Holds(held), isRaised, IsAutomatic: true));
+            Rows.ClaimOf(held).Add(holder.AsHolderOf(held, connection.DbConnection, isRaised));
     }
 
     // The claim was rolled back, or it is in another table than the one that is written. An earlier holder may have committed after the reads.
@@ -215,8 +215,8 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
         if (check.Transaction.IsUsable || (check.IsCommitNext && !_hasMetObstacle))
             return null;
 
-        var (isReadOnly, lacksTable) = await Rows.FindObstaclesAsync(open, cancellationToken).ConfigureAwait(false);
-        check.Transaction.IsUsable = !isReadOnly && !lacksTable;
+        var (isReadOnly, lacksTable, id) = await Rows.FindObstaclesAsync(open, cancellationToken).ConfigureAwait(false);
+        (check.Transaction.IsUsable, check.Transaction.Session) = (!isReadOnly && !lacksTable, id);
         return isReadOnly || (lacksTable && check.Effect != SqlEffect.Write) ? !isReadOnly : null;
     }
 

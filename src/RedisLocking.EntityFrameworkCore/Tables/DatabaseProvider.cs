@@ -13,7 +13,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         PrimaryKeySuffix = "_pkey",
     })
     {
-        FindObstacles = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL",
+        FindObstacles = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL, pg_backend_pid()",
         BeginWithDefaults = "COMMIT; BEGIN",
         CommitsInCommand = true,
     };
@@ -55,7 +55,10 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// <summary>Whether the idle limit stays on the connection after the transaction.</summary>
     public bool HasSessionIdleLimit { get; init; }
 
-    /// <summary>Returns whether a transaction is read-only, and whether the table is missing. Null if a transaction goes on after such an error.</summary>
+    /// <summary>
+    /// Returns whether a transaction is read-only, whether the table is missing, and the id of the session. Null if a transaction goes on after
+    /// such an error.
+    /// </summary>
     public string? FindObstacles { get; init; }
 
     /// <summary>Begins a new transaction again with the isolation level of the server, which its driver has overruled.</summary>

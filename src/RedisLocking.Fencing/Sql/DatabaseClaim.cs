@@ -30,6 +30,24 @@ internal sealed class DatabaseClaim
 
     /// <summary>The transactions of other connections that have locked the row.</summary>
     public IEnumerable<RowHolder> HoldersBeside(DbConnection connection) => _holders.Where(holder => holder.Connection != connection && holder.HoldsRow());
+
+    /// <summary>
+    /// Refuses a write that relies on the row of another transaction, if the server has ended that one unnoticed. A later holder may then have
+    /// claimed the row in a transaction that is still open, which no query shows.
+    /// </summary>
+    /// <exception cref="LockLostException">That transaction has ended.</exception>
+    public async Task CheckHoldersBesideAsync(SqlSession session, SqlDatabase database, LockName name, CancellationToken cancellationToken)
+    {
+        foreach (var holder in HoldersBeside(session.Connection))
+        {
+            if (holder is { IsExclusive: true, Session: { } id } && database.FindEndedSession is { } query
+                && await session.FindAsync(query, [new("@session", id)], cancellationToken).ConfigureAwait(false) is not null)
+            {
+                throw new LockLostException(
+                    name, $"A write under lock '{name}' was refused: the database has ended the connection whose transaction had the claim of the lease.");
+            }
+        }
+    }
 }
 
 /// <summary>A transaction that has locked the fence row of a lease.</summary>
@@ -37,7 +55,8 @@ internal sealed class DatabaseClaim
 /// <param name="HoldsRow">Whether it still has the lock, as far as its driver knows.</param>
 /// <param name="IsExclusive">Whether it has raised the row, so that no other transaction can lock it.</param>
 /// <param name="IsAutomatic">Whether the application has not asked for the lock, and so cannot know that it would wait for it.</param>
-internal sealed record RowHolder(DbConnection Connection, Func<bool> HoldsRow, bool IsExclusive, bool IsAutomatic)
+/// <param name="Session">The server's id for its session, if that is known.</param>
+internal sealed record RowHolder(DbConnection Connection, Func<bool> HoldsRow, bool IsExclusive, bool IsAutomatic, object? Session = null)
 {
     public bool Replaces(RowHolder other) => (Connection, IsExclusive, IsAutomatic) == (other.Connection, other.IsExclusive, other.IsAutomatic);
 }

@@ -42,6 +42,9 @@ internal abstract class SqlDatabase
     /// <summary>The same, but it waits for no transaction.</summary>
     public virtual string FindLaterRow => $"SELECT token FROM {{table}} WHERE {IsLater}";
 
+    /// <summary>Returns a row if the server no longer has the session <c>@session</c>. Null if the sessions of this database are not tracked.</summary>
+    public virtual string? FindEndedSession => null;
+
     public abstract AnswerStatements Answers { get; }
 
     /// <summary>Reads the record <c>@name</c>, unless it has ended.</summary>

@@ -118,6 +118,30 @@ public sealed class PostgreSqlAloneTests(Databases databases) : LockedShopTest(d
         await StockShouldBeAsync(99);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task That_refusal_needs_no_committed_claim_of_the_later_holder(bool usesSqlFence)
+    {
+        Start();
+        await Db.Database.BeginTransactionAsync();
+        var (fence, rival, second) = (new SqlFence(dialect: SqlFenceDialect.PostgreSql), Own(Database.NewShop()), Own(Database.NewShop()));
+
+        await LockedAsync(async () =>
+        {
+            await Db.Products.CountAsync();
+            await Database.BreakAsync(Db);
+            await fence.GuardAsync((await rival.Database.BeginTransactionAsync()).GetDbTransaction(), Later);
+            var other = (await second.Database.BeginTransactionAsync()).GetDbTransaction();
+
+            var refusal = await Should.ThrowAsync<LockLostException>(
+                async () => await (usesSqlFence ? fence.GuardAsync(other, Held) : BuyInBulkAsync(NewContext())));
+            refusal.Message.ShouldContain("the database has ended the connection");
+        });
+
+        await StockShouldBeAsync(100);
+    }
+
     [Fact]
     public async Task A_claim_that_the_driver_has_rolled_back_is_missed_at_the_commit()
     {

@@ -35,16 +35,13 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     private static Task<bool> RunAsync(ILockProvider locks, WhenLost whenLost, Func<Task> work)
     {
         var policies = new LockPolicies { Default = new LockPolicy { ReleaseInBackground = true, WhenLost = whenLost } };
-        return MessageTypeLocks.Find(typeof(Pay), locks, policies, logger: null)!.RunAsync(
-            new Pay(42),
-            scope: null,
+        return MessageTypeLocks.Find(typeof(Pay), locks, policies, logger: null)!.Begin(new Pay(42), scope: null, CancellationToken.None).HandleAsync(
             async _ =>
             {
                 await work();
                 return true;
             },
-            onConflict: null,
-            CancellationToken.None);
+            onConflict: null);
     }
 
     [Locked("order:{Id}")]

@@ -29,6 +29,13 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     public override string ShareRow => $"{FindClaim} FOR SHARE";
 
+    // A compatible database may list no sessions at all. Without the second statement, a transaction would get the same list each time.
+    public override string FindEndedSession =>
+        """
+        SELECT pid FROM pg_stat_activity WHERE pid = pg_backend_pid() AND NOT EXISTS (SELECT FROM pg_stat_activity WHERE pid = @session);
+        SELECT pg_stat_clear_snapshot() IS NULL
+        """;
+
     // A failed transaction accepts no more statements, and its commit is a rollback. But ROLLBACK TO SAVEPOINT would make it usable again. The
     // transaction that fails is therefore a new one, without savepoints. The driver treats both as one, because it gets the state only after
     // the last statement.
