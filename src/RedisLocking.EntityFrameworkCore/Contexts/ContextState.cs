@@ -116,6 +116,7 @@ internal sealed class ContextState
     /// <remarks>A request that has borrowed such a lease may leave new changes, so its end decides.</remarks>
     public Task AfterSaveAsync()
     {
+        Fence?.NoteSaved();
         _isSaved = _unsaved is { Kept.IsLent: true };
         return _isSaved ? Task.CompletedTask : ReleaseSavedAsync();
     }

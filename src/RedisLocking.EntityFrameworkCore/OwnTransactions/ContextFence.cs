@@ -131,6 +131,8 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         return false;
     }
 
+    public void NoteSaved() => _tracked.ForgetSaved();
+
     /// <summary>Call it when the application takes the driver's transaction. It may read, write and commit with it, which EF does not see.</summary>
     public async Task BeforeHandOutAsync()
     {

@@ -43,17 +43,28 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// </summary>
     public bool IsHeldBeside(HeldLock held) => ClaimOf(held).HoldersBeside(Connection).Any(holder => holder.IsExclusive);
 
+    /// <summary>Returns the locks for which the server confirms <see cref="IsHeldBeside"/>.</summary>
+    /// <exception cref="LockLostException">The server has ended the other transaction.</exception>
+    public async Task<List<HeldLock>> FindHeldBesideAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
+    {
+        List<HeldLock> found = [];
+        foreach (var held in locks.Where(IsHeldBeside))
+        {
+            var holders = await ClaimOf(held).ConfirmHoldersBesideAsync(session, Table, held.Claim.Name, cancellationToken).ConfigureAwait(false);
+            if (holders.Exists(holder => holder.IsExclusive))
+                found.Add(held);
+        }
+
+        return found;
+    }
+
     public SqlEffect EffectOf(string sql) => RawSql.EffectOf(sql, Database);
 
     public LockLostException Refusal(HeldLock held) => held.Claim.Refusal(Table);
 
     /// <summary>Whether a later lease has claimed the lock. It waits for no transaction.</summary>
-    /// <exception cref="LockLostException">The server has ended the transaction that had the row.</exception>
-    public async Task<bool> IsOvertakenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken)
-    {
-        await ClaimOf(held).CheckHoldersBesideAsync(session, Database, held.Claim.Name, cancellationToken).ConfigureAwait(false);
-        return (await FindMissingAsync(session, Database.FindLaterRow, [held], cancellationToken).ConfigureAwait(false)).Count == 0;
-    }
+    public async Task<bool> IsOvertakenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
+        (await FindMissingAsync(session, Database.FindLaterRow, [held], cancellationToken).ConfigureAwait(false)).Count == 0;
 
     /// <summary>Returns the locks whose rows lack the claim.</summary>
     /// <param name="session">The transaction, or the connection.</param>

@@ -127,8 +127,8 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
 
     private async Task CheckRowsAsync(List<HeldLock> locks, SqlSession session, Check check, CancellationToken cancellationToken)
     {
-        // The database may have ended the other transaction, which its driver does not know yet.
-        foreach (var held in locks.FindAll(Rows.IsHeldBeside))
+        // Not every database can be asked whether the other transaction is still open.
+        foreach (var held in await Rows.FindHeldBesideAsync(session, locks, cancellationToken).ConfigureAwait(false))
         {
             locks.Remove(held);
             if ((check.Holds || check.Effect.Writes()) && await Rows.IsOvertakenAsync(session, held, cancellationToken).ConfigureAwait(false))

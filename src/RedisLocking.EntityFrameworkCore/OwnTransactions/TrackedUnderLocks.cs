@@ -18,13 +18,19 @@ internal sealed class TrackedUnderLocks(DbContext context)
     /// <summary>The ended locks under which changes were made that are still unsaved. The save that writes them is fenced too.</summary>
     public IEnumerable<HeldLock> OfUnsaved()
     {
+        ForgetSaved();
+        return [.. _unsaved.Select(left => left.Lock)];
+    }
+
+    /// <summary>Call it after a save too, because the next change of the same entity is not one of those locks.</summary>
+    public void ForgetSaved()
+    {
         if (_unsaved.Count == 0)
-            return [];
+            return;
 
         // An entry would keep its state after ChangeTracker.Clear.
         var unsaved = TrackedEntities.Objects(EntriesAsTheyAre().Where(TrackedEntities.IsUnsaved));
         _unsaved.RemoveAll(left => !left.Entities.Overlaps(unsaved));
-        return [.. _unsaved.Select(left => left.Lock)];
     }
 
     public void Clear()

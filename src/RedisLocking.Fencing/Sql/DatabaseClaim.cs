@@ -32,21 +32,26 @@ internal sealed class DatabaseClaim
     public IEnumerable<RowHolder> HoldersBeside(DbConnection connection) => _holders.Where(holder => holder.Connection != connection && holder.HoldsRow());
 
     /// <summary>
-    /// Refuses a write that relies on the row of another transaction, if the server has ended that one unnoticed. A later holder may then have
-    /// claimed the row in a transaction that is still open, which no query shows.
+    /// The same, as far as the server confirms it. A transaction may have failed, or have raised a row in another schema than that of this session.
     /// </summary>
-    /// <exception cref="LockLostException">That transaction has ended.</exception>
-    public async Task CheckHoldersBesideAsync(SqlSession session, SqlDatabase database, LockName name, CancellationToken cancellationToken)
+    /// <exception cref="LockLostException">
+    /// The server has ended such a transaction unnoticed. A later holder may then have a claim that is not committed, which no query shows.
+    /// </exception>
+    public async Task<List<RowHolder>> ConfirmHoldersBesideAsync(SqlSession session, SqlTable table, LockName name, CancellationToken cancellationToken)
     {
+        List<RowHolder> confirmed = [];
         foreach (var holder in HoldersBeside(session.Connection))
         {
-            if (holder is { IsExclusive: true, Session: { } id } && database.FindEndedSession is { } query
-                && await session.FindAsync(query, [new("@session", id)], cancellationToken).ConfigureAwait(false) is not null)
-            {
-                throw new LockLostException(
-                    name, $"A write under lock '{name}' was refused: the database has ended the connection whose transaction had the claim of the lease.");
-            }
+            var state = holder is { IsExclusive: true, Session: { } id } && table.Database?.DescribeSession is { } query
+                ? await session.FindAsync(table.Fill(query), [new("@session", id)], cancellationToken).ConfigureAwait(false)
+                : null;
+            if (state is [false, _])
+                throw new LockLostException(name, $"Work under lock '{name}' was refused: the database has ended the connection that had its claim.");
+            if (state is not [_, false])
+                confirmed.Add(holder);
         }
+
+        return confirmed;
     }
 }
 

@@ -42,8 +42,8 @@ internal abstract class SqlDatabase
     /// <summary>The same, but it waits for no transaction.</summary>
     public virtual string FindLaterRow => $"SELECT token FROM {{table}} WHERE {IsLater}";
 
-    /// <summary>Returns a row if the server no longer has the session <c>@session</c>. Null if the sessions of this database are not tracked.</summary>
-    public virtual string? FindEndedSession => null;
+    /// <summary>Returns whether the session <c>@session</c> exists, and whether its transaction has written this table. Null if it cannot be asked.</summary>
+    public virtual string? DescribeSession => null;
 
     public abstract AnswerStatements Answers { get; }
 

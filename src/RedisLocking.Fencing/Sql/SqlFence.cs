@@ -185,12 +185,12 @@ public sealed class SqlFence
     // GuardOwnTransactions may have locked the row in a transaction of the same request, which would wait for this one. It keeps other holders out.
     private async Task<bool> PassesBesideAsync(FencedTransaction transaction, FenceClaim claim, CancellationToken cancellationToken)
     {
-        var claimed = DatabaseClaim.Of(claim.Lease!, transaction.Connection, _table);
-        var holders = claimed.HoldersBeside(transaction.Connection).Where(holder => holder.IsAutomatic).ToList();
+        var holders = await DatabaseClaim.Of(claim.Lease!, transaction.Connection, _table)
+            .ConfirmHoldersBesideAsync(transaction, _table, claim.Name, cancellationToken).ConfigureAwait(false);
+        holders.RemoveAll(holder => !holder.IsAutomatic);
         if (holders.Count == 0 || _table.Database is not { } database)
             return false;
 
-        await claimed.CheckHoldersBesideAsync(transaction, database, claim.Name, cancellationToken).ConfigureAwait(false);
         var isExclusive = holders.Exists(holder => holder.IsExclusive);
         var row = await transaction.FindAsync(_table.Fill(isExclusive ? database.FindLaterRow : database.ShareRow), claim.Values(_table), cancellationToken)
             .ConfigureAwait(false);

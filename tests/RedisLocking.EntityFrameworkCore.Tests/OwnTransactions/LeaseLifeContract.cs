@@ -39,6 +39,22 @@ public abstract class LeaseLifeContract(Databases databases, Provider provider) 
         await StockShouldBeAsync(100);
     }
 
+    [Fact]
+    public async Task The_next_change_of_a_saved_entity_does_not_depend_on_the_ended_lock()
+    {
+        Start();
+        FakeLease later = null!;
+        await LockedAsync(() =>
+        {
+            later = Later;
+            return ChangeAsync();
+        });
+        await Db.SaveChangesAsync();
+        await BuyElsewhereAsync(later);
+
+        await Should.NotThrowAsync(() => BuyAsync(Db));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

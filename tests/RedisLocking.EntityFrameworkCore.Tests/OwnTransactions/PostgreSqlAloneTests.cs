@@ -143,6 +143,24 @@ public sealed class PostgreSqlAloneTests(Databases databases) : LockedShopTest(d
     }
 
     [Fact]
+    public async Task A_second_context_does_not_rely_on_a_row_that_the_first_has_locked_in_another_schema()
+    {
+        Start();
+        await TestDatabase.ScalarAsync(Db, $"CREATE SCHEMA beside{Id}; CREATE TABLE beside{Id}.lock_fence (LIKE lock_fence INCLUDING ALL)");
+        await Db.Database.BeginTransactionAsync();
+        await TestDatabase.ScalarAsync(Db, $"SET LOCAL search_path TO beside{Id}, public");
+
+        await LockedAsync(async () =>
+        {
+            await Db.Products.CountAsync();
+            await NewContext().Products.CountAsync();
+            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(new FakeLease(Held.Name, Held.FencingToken.Value - 1)));
+        });
+
+        await StockShouldBeAsync(100);
+    }
+
+    [Fact]
     public async Task A_claim_that_the_driver_has_rolled_back_is_missed_at_the_commit()
     {
         Start();

@@ -30,9 +30,11 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     public override string ShareRow => $"{FindClaim} FOR SHARE";
 
     // A compatible database may list no sessions at all. Without the second statement, a transaction would get the same list each time.
-    public override string FindEndedSession =>
+    public override string DescribeSession =>
         """
-        SELECT pid FROM pg_stat_activity WHERE pid = pg_backend_pid() AND NOT EXISTS (SELECT FROM pg_stat_activity WHERE pid = @session);
+        SELECT EXISTS (SELECT FROM pg_stat_activity WHERE pid = @session),
+               EXISTS (SELECT FROM pg_locks WHERE pid = @session AND relation = to_regclass('{table}') AND mode = 'RowExclusiveLock')
+        FROM pg_stat_activity WHERE pid = pg_backend_pid();
         SELECT pg_stat_clear_snapshot() IS NULL
         """;
 
