@@ -13,7 +13,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         PrimaryKeySuffix = "_pkey",
     })
     {
-        FindObstacles = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL, pg_backend_pid()",
+        FindObstacles = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL, pg_backend_pid()::bigint",
         BeginWithDefaults = "COMMIT; BEGIN",
         CommitsInCommand = true,
     };
