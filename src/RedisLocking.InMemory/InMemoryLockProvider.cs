@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RedisLocking.Administration;
 using RedisLocking.Contention;
+using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.Core.Locks.Development;
@@ -135,5 +136,13 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
         ArgumentNullException.ThrowIfNull(name);
         ObjectDisposedException.ThrowIf(_table.IsClosed, this);
         return new InMemoryLock(name, request, _defaults.Override(options), _table) { SharesHeld = options is { ShareHeld: true } };
+    }
+
+    // Tests that share a database each begin with a new fake clock at the same time. Its fence would refuse their repeated tokens.
+    internal InMemoryLockProvider ServingIn(IServiceProvider services)
+    {
+        if (services.GetService(typeof(FencedDatabase)) is not null)
+            _table.ContinueTokens();
+        return this;
     }
 }

@@ -174,4 +174,11 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
         var ttl = options.Ttl ?? LeaseOptions.DefaultTtl;
         return options with { Ttl = maxHold < ttl ? maxHold : ttl, MaxHold = null, ShareHeld = false };
     }
+
+    internal static TestLocks For(IServiceProvider services)
+    {
+        var locks = new TestLocks((TimeProvider?)services.GetService(typeof(TimeProvider)));
+        locks.Inside.ServingIn(services);
+        return locks;
+    }
 }

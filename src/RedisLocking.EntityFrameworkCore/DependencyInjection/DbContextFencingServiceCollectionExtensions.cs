@@ -34,6 +34,7 @@ public static class DbContextFencingServiceCollectionExtensions
         var options = new DbContextFencingOptions();
         configure?.Invoke(options);
         services.AddSingleton(new FencingRegistration<TContext>(options));
+        services.TryAddSingleton(new FencedDatabase());
         services.ConfigureDbContext<TContext>(context => FencingOptionsExtension.AddTo(context, options.IdleLimit, options.GuardOwnTransactions));
         if (options.GuardOwnTransactions)
         {

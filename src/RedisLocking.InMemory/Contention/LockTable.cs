@@ -28,6 +28,8 @@ internal sealed partial class LockTable : ILeaseTable
 
     public TimeProvider Time => _leases.Time;
 
+    public void ContinueTokens() => _leases.ContinueTokens();
+
     public bool IsClosed => _isClosed;
 
     /// <summary>Takes the lock if it has room and no queue.</summary>

@@ -59,5 +59,8 @@ public static class InMemoryLockingServiceCollectionExtensions
     }
 
     private static InMemoryLockProvider Create(IServiceProvider services, string name) =>
-        new(services.GetRequiredService<IOptionsMonitor<InMemoryLockOptions>>().Get(name), services.GetService<TimeProvider>(), services.GetService<ILoggerFactory>());
+        new InMemoryLockProvider(
+            services.GetRequiredService<IOptionsMonitor<InMemoryLockOptions>>().Get(name),
+            services.GetService<TimeProvider>(),
+            services.GetService<ILoggerFactory>()).ServingIn(services);
 }

@@ -11,11 +11,16 @@ internal sealed class LeaseSource(TimeProvider time)
     private static readonly ConcurrentDictionary<DateTimeOffset, StrongBox<long>> ByStartOfClock = new();
 
     private readonly LeaseIds _ids = new(time);
-
-    // Tests that share a database each begin with a new fake clock at the same time. The fence would refuse their repeated tokens.
-    private readonly StrongBox<long> _lastToken = time == TimeProvider.System ? new() : ByStartOfClock.GetOrAdd(time.GetUtcNow(), static _ => new());
+    private StrongBox<long> _lastToken = new();
 
     public TimeProvider Time => time;
+
+    /// <summary>Continues the tokens of other sources whose fake clock has started at the same time. Call it before the first grant.</summary>
+    public void ContinueTokens()
+    {
+        if (time != TimeProvider.System)
+            _lastToken = ByStartOfClock.GetOrAdd(time.GetUtcNow(), _lastToken);
+    }
 
     /// <summary>
     /// Reads the clock. Call it before entering the table's gate, because the clock may be the application's code, which

@@ -35,7 +35,7 @@ public static class TestLockingServiceCollectionExtensions
         return locks is not null
             ? services.AddSingleton(locks).AddSingleton<ILockProvider>(locks).AddSingleton(locks.Administration)
             : services
-                .AddSingleton(provider => new TestLocks(provider.GetService<TimeProvider>()))
+                .AddSingleton(provider => TestLocks.For(provider))
                 .AddSingleton<ILockProvider>(provider => provider.GetRequiredService<TestLocks>())
                 .AddSingleton(provider => provider.GetRequiredService<TestLocks>().Administration);
     }
@@ -53,7 +53,7 @@ public static class TestLockingServiceCollectionExtensions
         return locks is not null
             ? services.AddKeyedSingleton(key, locks).AddKeyedSingleton<ILockProvider>(key, locks).AddKeyedSingleton(key, locks.Administration)
             : services
-                .AddKeyedSingleton(key, (provider, _) => new TestLocks(provider.GetService<TimeProvider>()))
+                .AddKeyedSingleton(key, (provider, _) => TestLocks.For(provider))
                 .AddKeyedSingleton<ILockProvider>(key, (provider, _) => provider.GetRequiredKeyedService<TestLocks>(key))
                 .AddKeyedSingleton(key, (provider, _) => provider.GetRequiredKeyedService<TestLocks>(key).Administration);
     }

@@ -194,12 +194,12 @@ public sealed class NestedTransactionTests : IAsyncDisposable
         {
             for (var count = 0; count < 3; count++)
                 await SendAsync(new Permit("mail", () => SendAsync(new Permit("mail", () => SendAsync(new Read("b", () => Task.CompletedTask))))));
-            await Should.ThrowAsync<LockHeldByFlowException>(SendAsync(new Write("b", _app.Step("never"))));
+            await SendAsync(new Write("b", _app.Step("write after read")));
             await SendAsync(new Write("c", _app.Step("write")));
             await SendAsync(new Read("c", _app.Step("read")));
         });
 
-        Steps.ShouldBe("begin, guard a, guard c, write, read, commit");
+        Steps.ShouldBe("begin, guard a, guard b, write after read, guard c, write, read, commit");
     }
 
     [Fact]

@@ -54,7 +54,8 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
 
         using var response = await api.RegisterAsync("after");
         response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        (await redis.Server.CliAsync("KEYS", $"{_keySpace}:locks:*")).Texts.ShouldBe([$"{_keySpace}:locks:token"]);
+        var keys = (await redis.Server.CliAsync("KEYS", $"{_keySpace}:locks:*")).Texts;
+        keys.Where(key => key?.EndsWith("}:answer", StringComparison.Ordinal) is not true).ShouldBe([$"{_keySpace}:locks:token"]);
     }
 
     protected override RegistrationApi Start() => Start(_users ??= NewSchema());

@@ -22,7 +22,9 @@ internal sealed class HeldLocks(RedisServer redis, string keySpace, TimeSpan ttl
         {
             var page = await connection.SendAsync("SCAN", cursor, "MATCH", $"{keySpace}:locks:{{*", "COUNT", "1000");
             cursor = page.Items[0].Text!;
-            foreach (var key in page.Items[1].Texts)
+
+            // An application whose answers are in its database leaves a mark, which is stored like an answer.
+            foreach (var key in page.Items[1].Texts.Where(key => key?.EndsWith("}:answer", StringComparison.Ordinal) is not true))
             {
                 // A key without an end, or with a later one, would be a lock that outlives its TTL.
                 var left = (await connection.SendAsync("PTTL", key!)).Number;
