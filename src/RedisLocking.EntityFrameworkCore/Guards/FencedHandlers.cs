@@ -29,11 +29,13 @@ internal static class FencedHandlers
         else if (context is not null && Beside(context)?.Context.GetType().Name is { } fenced)
         {
             throw new InvalidOperationException(
-                $"A second {context.GetType().Name} cannot write or begin a transaction inside a handler that is fenced with {fenced}, because the fence would not cover it. "
+                $"A second {context.GetType().Name} cannot write or begin a transaction inside a handler that is fenced with {fenced}, "
+                + "because the fence would not cover it. "
                 + $"Use the {fenced} of the request's scope, or join its transaction with SetDbConnection and UseTransaction.");
         }
     }
 
     private static TransactionWatch? Find(Func<TransactionWatch, bool> matches) =>
-        RunningRequest.Find(request => request.DatabaseState is TransactionWatch { HasHandler: true } watch && matches(watch))?.DatabaseState as TransactionWatch;
+        RunningRequest.Find(request => request.DatabaseState is TransactionWatch { HasHandler: true } watch && matches(watch))
+            ?.DatabaseState as TransactionWatch;
 }

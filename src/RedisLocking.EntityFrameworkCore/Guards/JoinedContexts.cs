@@ -46,7 +46,8 @@ internal sealed class JoinedContexts(TransactionWatch watch)
             else if (await FindStaleAsync(joined, unsaved, cancellationToken).ConfigureAwait(false) is [_, ..] stale)
             {
                 throw new InvalidOperationException(
-                    $"The {joined.Context.GetType().Name} that has joined the fenced transaction tracks entities whose rows have changed: {string.Join(", ", stale)}. "
+                    $"The {joined.Context.GetType().Name} that has joined the fenced transaction tracks entities whose rows have changed: "
+                    + $"{string.Join(", ", stale)}. "
                     + "It cannot reload them, because it has unsaved changes. Join before you change anything, and save before a nested locked request.");
             }
         }

@@ -39,7 +39,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public HeldLock Latest(HeldLock held) => held.HasSuccessor && ClaimOf(held).Successor is { } successor ? Latest(HeldLock.Of(successor)) : held;
 
     /// <summary>
-    /// Whether another transaction of the lease has raised the row. It keeps the next holder out, and this connection would wait for it forever.
+    /// Whether another transaction of the lease has raised the row. That transaction blocks the next holder. A check of the row on
+    /// this connection would wait for it too, and so deadlock the request.
     /// </summary>
     public bool IsHeldBeside(HeldLock held) => ClaimOf(held).HoldersBeside(Connection).Any(holder => holder.IsExclusive);
 

@@ -142,7 +142,7 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
             return;
         }
 
-        // A claim that is there needs no lock, so a holder that is paused in its transaction blocks nobody.
+        // Look for the claim without locking its row. Otherwise a holder that is paused in its transaction would block the next one.
         var missing = locks;
         if (!check.Holds)
             missing = await FindUnclaimedAsync(missing, session, check, cancellationToken).ConfigureAwait(false);

@@ -26,7 +26,9 @@ internal static class TransactionRunner
             throw new InvalidOperationException($"Two fenced handlers use one {context.GetType().Name} at the same time. Give each its own scope, and register the context as scoped.");
 
         var before = TrackedEntities.Objects(context.ChangeTracker.Entries());
-        var begun = state.Transaction is null && Transaction.Current is null ? await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false) : null;
+        var begun = state.Transaction is null && Transaction.Current is null
+            ? await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false)
+            : null;
         var watch = state.StartWatch();
         var transaction = new HandlerTransaction(watch, begun, state.Outer);
         (watch.HasHandler, watch.Saves.HasUndoneWrites, watch.IdleLimit) = (true, false, idleLimit ?? watch.IdleLimit);

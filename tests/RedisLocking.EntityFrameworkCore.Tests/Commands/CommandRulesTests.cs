@@ -47,14 +47,18 @@ public sealed class CommandRulesTests
 
     [Fact]
     public void What_may_write_in_a_guarded_transaction_is_checked() =>
-        Check(facts => facts is { IsGuarded: true, IsBesideHandler: false } && (facts.HasRawSql || !IsQuery(facts)), steps => steps.HasFlag(FenceSteps.CheckWrite));
+        Check(
+            facts => facts is { IsGuarded: true, IsBesideHandler: false } && (facts.HasRawSql || !IsQuery(facts)),
+            steps => steps.HasFlag(FenceSteps.CheckWrite));
 
     [Fact]
     public void A_second_context_beside_a_fenced_handler_may_only_query()
     {
         Check(facts => facts.IsBesideHandler && !IsQuery(facts), steps => steps.HasFlag(FenceSteps.RefuseBeside));
         Check(facts => !facts.IsBesideHandler || IsQuery(facts), steps => !steps.HasFlag(FenceSteps.RefuseBeside));
-        Check(facts => facts is { IsBesideHandler: true, IsGuarded: false, HasRawSql: true } && IsQuery(facts), steps => steps.HasFlag(FenceSteps.WarnOfSqlBeside));
+        Check(
+            facts => facts is { IsBesideHandler: true, IsGuarded: false, HasRawSql: true } && IsQuery(facts),
+            steps => steps.HasFlag(FenceSteps.WarnOfSqlBeside));
     }
 
     [Fact]
@@ -106,7 +110,9 @@ public sealed class CommandRulesTests
         Check(
             facts => IsLocked(facts) && facts.Effect.Writes(),
             steps => (steps & (FenceSteps.Depend | FenceSteps.BeginTransaction | FenceSteps.WarnOfUnguardedSql)) != FenceSteps.None);
-        Check(facts => facts is { IsCovered: false, HasLease: true, HasLocks: false } && facts.Effect.Writes(), steps => steps.HasFlag(FenceSteps.WarnOfManyHolders));
+        Check(
+            facts => facts is { IsCovered: false, HasLease: true, HasLocks: false } && facts.Effect.Writes(),
+            steps => steps.HasFlag(FenceSteps.WarnOfManyHolders));
     }
 
     [Fact]

@@ -156,5 +156,7 @@ internal sealed class RunningMessage : RunningRequest
     }
 
     private LockLostException Loss(OperationCanceledException? stopped) => new(
-        Lease!.Name, $"The lease of lock '{Lease.Name}' was lost while its request was handled{(stopped is null ? "" : ", and the handler stopped")}.", stopped);
+        Lease!.Name,
+        $"The lease of lock '{Lease.Name}' was lost while its request was handled{(stopped is null ? "" : ", and the handler stopped")}.",
+        stopped);
 }

@@ -159,7 +159,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         if (lease is null || IsFenced || lease.IsShared())
             return lease;
 
-        // Readers and permits are not fenced, so nobody expects them to be kept.
+        // A read lock or a permit fences no write, so a transaction of the application does not keep it.
         if (Transactions is not null && !Policy!.CanGuard())
             return lease;
         if (Transactions is not null && (_kept is { HasEnded: false } ? _kept : Transactions.Kept) is { } kept)
