@@ -21,6 +21,14 @@ public sealed class LockPolicies
         }
     } = new();
 
+    /// <summary>
+    /// Whether the application validates its requests, and <c>[Locked]</c> does not. A missing value then means
+    /// <see cref="WhenValueIsMissing.Proceed"/>, unless the policy or the attribute says otherwise. A body that cannot be read goes on to the
+    /// binder, and no value is refused for its characters or its length.
+    /// </summary>
+    /// <value>Default: false. <c>AddRedisLocks</c> sets it.</value>
+    public bool AcceptAnyValue { get; set; }
+
     /// <summary>The names of all named policies.</summary>
     public IReadOnlyCollection<string> Names => _named.Keys;
 
@@ -63,6 +71,8 @@ public sealed class LockPolicies
             policy = Override(nameof(LockedAttribute.MinHoldMilliseconds), "between 0 and 86,400,000 (24 h)", minHold, () => policy with { MinHold = minHold });
         if (attribute.OwnWhenValueIsMissing is { } whenMissing)
             policy = policy with { WhenValueIsMissing = whenMissing };
+        if (AcceptAnyValue && policy.OwnWhenValueIsMissing is null)
+            policy = policy with { WhenValueIsMissing = WhenValueIsMissing.Proceed };
         return attribute.OwnMode is null && attribute.OwnPermits is null ? policy : WithKind(policy, attribute);
     }
 

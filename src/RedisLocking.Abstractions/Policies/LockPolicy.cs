@@ -105,12 +105,15 @@ public sealed record LockPolicy
     }
 
     /// <summary>What happens if the request has no value for a placeholder.</summary>
-    /// <value>Default: <see cref="WhenValueIsMissing.Reject"/>. Ignored for a message that computes the name of its lock.</value>
+    /// <value>
+    /// Default: <see cref="WhenValueIsMissing.Reject"/>, but <see cref="WhenValueIsMissing.Proceed"/> under <c>AddRedisLocks</c>. Ignored for a
+    /// message that computes the name of its lock.
+    /// </value>
     /// <exception cref="ArgumentOutOfRangeException">The value is not a member of the enumeration.</exception>
     public WhenValueIsMissing WhenValueIsMissing
     {
-        get;
-        init => field = Known(value, nameof(WhenValueIsMissing));
+        get => OwnWhenValueIsMissing ?? WhenValueIsMissing.Reject;
+        init => OwnWhenValueIsMissing = Known(value, nameof(WhenValueIsMissing));
     }
 
     /// <summary>What happens if the lease is lost while the request runs.</summary>
@@ -124,6 +127,8 @@ public sealed record LockPolicy
 
     /// <summary><see cref="Ttl"/>, <see cref="MaxHold"/>, <see cref="MinHold"/> and <see cref="ReleaseInBackground"/> as options of a lease.</summary>
     public LeaseOptions Lease { get; private init; } = new();
+
+    internal WhenValueIsMissing? OwnWhenValueIsMissing { get; private init; }
 
     private void ThrowIfBothKinds()
     {

@@ -5,7 +5,7 @@ namespace RedisLocking;
 /// endpoint, <c>[Locked("register:{Email|lower}")]</c> on a MediatR request.
 /// </summary>
 /// <remarks>
-/// Endpoints need <c>AddEndpointLocking()</c>, MediatR requests need <c>AddMediatRLocking()</c>, and other messages must run through
+/// <c>builder.AddRedisLocks()</c> makes it work on endpoints and MediatR requests. Other messages must run through
 /// <see cref="IMessageLocks"/>. On an ordinary method the attribute takes no lock. A template with wrong syntax stops the start of the host.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Method)]

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using RedisLocking.Names;
+using RedisLocking.Templates;
 
 namespace RedisLocking;
 
@@ -11,6 +12,9 @@ public sealed partial class LockTemplate
 {
     // A byte order mark in the wrong byte order. string.Normalize refuses it.
     private const char NoCharacter = '\uFFFE';
+
+    // At most 600 bytes, which leaves room for the hash.
+    private const int KeptCharacters = 200;
 
     private static readonly SearchValues<char> Braces = SearchValues.Create("{}");
 
@@ -23,36 +27,40 @@ public sealed partial class LockTemplate
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName Format(params ReadOnlySpan<string?> values)
     {
-        if (values.Length != _placeholders.Length)
-            throw new ArgumentException($"The lock template '{Text}' has {_placeholders.Length} placeholders; {values.Length} values were given.", nameof(values));
-        return _placeholders.Length == 0 ? new LockName(_start) : FormatCore(values);
-    }
-
-    private LockName FormatCore(ReadOnlySpan<string?> values)
-    {
-        // The buffer starts on the stack, so only the name itself is allocated.
-        var name = new DefaultInterpolatedStringHandler(0, 0, CultureInfo.InvariantCulture, stackalloc char[256]);
-        name.AppendLiteral(_start);
-        for (var index = 0; index < _placeholders.Length; index++)
-        {
-            name.AppendLiteral(NameValue.Escape(Usable(_placeholders[index], values[index])));
-            name.AppendLiteral(_after[index]);
-        }
-
-        var text = name.ToStringAndClear();
-        return Encoding.UTF8.GetByteCount(text) <= LockName.MaxBytes
+        var text = Fill(values, Usable);
+        return Fits(text)
             ? new LockName(text)
             : throw new LockTemplateValueException(Longest(values), $"makes the name of the lock longer than {LockName.MaxBytes} bytes");
     }
 
-    private static string Usable(LockPlaceholder placeholder, string? value)
+    /// <summary>
+    /// Gives the same name as <see cref="Format"/>, and also has a name for the values that it refuses. Braces and control characters are
+    /// written as by <see cref="LockName.Format"/>, and invalid Unicode becomes U+FFFD. A name that is too long becomes its first 200
+    /// characters, <c>%%</c>, and the SHA-256 of all of it.
+    /// </summary>
+    /// <param name="values">One value for each of <see cref="Placeholders"/>, in the same order.</param>
+    /// <exception cref="LockTemplateValueException">A value is missing or only white space.</exception>
+    /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
+    public LockName FormatAnyValue(params ReadOnlySpan<string?> values)
     {
-        if (string.IsNullOrWhiteSpace(value))
-            throw new LockTemplateValueException(placeholder, "is missing or empty");
-        if (Utf16.IndexOfLoneSurrogate(value) >= 0 || value.Contains(NoCharacter))
-            throw new LockTemplateValueException(placeholder, "is not valid Unicode");
+        var text = Fill(values, static (placeholder, value) => placeholder.Apply(IsUnicode(value) ? value : Repaired(value)));
+        if (Fits(text))
+            return new LockName(text);
 
-        var usable = placeholder.Apply(value);
+        // An escaped value never has two percent signs in a row, so no shorter value gets this name.
+        var kept = char.IsHighSurrogate(text[KeptCharacters - 1]) ? KeptCharacters - 1 : KeptCharacters;
+        return new LockName($"{text.AsSpan(0, kept)}%%{ValueModifiers.Hash(text)}");
+    }
+
+    private static bool Fits(string name) => Encoding.UTF8.GetByteCount(name) <= LockName.MaxBytes;
+
+    private static bool IsUnicode(string value) => Utf16.IndexOfLoneSurrogate(value) < 0 && !value.Contains(NoCharacter);
+
+    private static string Repaired(string value) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value)).Replace(NoCharacter, '\uFFFD');
+
+    private static string Usable(LockPlaceholder placeholder, string value)
+    {
+        var usable = IsUnicode(value) ? placeholder.Apply(value) : throw new LockTemplateValueException(placeholder, "is not valid Unicode");
         foreach (var character in usable)
         {
             if (char.IsControl(character))
@@ -60,6 +68,27 @@ public sealed partial class LockTemplate
         }
 
         return usable.AsSpan().ContainsAny(Braces) ? throw new LockTemplateValueException(placeholder, "holds a brace") : usable;
+    }
+
+    private string Fill(ReadOnlySpan<string?> values, Func<LockPlaceholder, string, string> modify)
+    {
+        if (values.Length != _placeholders.Length)
+            throw new ArgumentException($"The lock template '{Text}' has {_placeholders.Length} placeholders; {values.Length} values were given.", nameof(values));
+        if (_placeholders.Length == 0)
+            return _start;
+
+        // The buffer starts on the stack, so only the name itself is allocated.
+        var name = new DefaultInterpolatedStringHandler(0, 0, CultureInfo.InvariantCulture, stackalloc char[256]);
+        name.AppendLiteral(_start);
+        for (var index = 0; index < _placeholders.Length; index++)
+        {
+            if (values[index] is not { } value || string.IsNullOrWhiteSpace(value))
+                throw new LockTemplateValueException(_placeholders[index], "is missing or empty");
+            name.AppendLiteral(NameValue.Escape(modify(_placeholders[index], value)));
+            name.AppendLiteral(_after[index]);
+        }
+
+        return name.ToStringAndClear();
     }
 
     private LockPlaceholder Longest(ReadOnlySpan<string?> values)

@@ -33,5 +33,5 @@ internal static class ValueModifiers
 
     private static string Composed(string value) => value.Normalize(NormalizationForm.FormC);
 
-    private static string Hash(string value) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)));
+    public static string Hash(string value) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)));
 }

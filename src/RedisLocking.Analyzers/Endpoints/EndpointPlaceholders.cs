@@ -9,7 +9,7 @@ namespace RedisLocking.Analyzers.Endpoints;
 /// <param name="isAction">Whether the endpoint is a controller action, whose route may have an unknown prefix.</param>
 internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<string> Parameters)? route, HandlerInputs? inputs, bool isAction)
 {
-    private const string Sources = "route, query, header, claim, form and body; without a source, the route is searched, then the query";
+    private const string Sources = "route, query, header, cookie, claim, value, form and body; without a source, the route is searched, then the query";
 
     // Route values that [controller] and [action], or the conventions, provide.
     private static readonly string[] ImplicitRouteValues = ["controller", "action", "area", "page", "handler"];
@@ -18,11 +18,13 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
     {
         null => FindInRouteOrQuery(placeholder),
         "route" => FindInRoute(placeholder),
-        "query" or "header" or "claim" or "form" => null,
+        "query" or "header" or "cookie" or "claim" or "value" or "form" => null,
         "body" => FindInBody(placeholder),
         { } unknown => new PlaceholderMistake(
             $"has the unknown source '{unknown}'; the sources are {Sources}",
-            Spelling.Closest(unknown, ["route", "query", "header", "claim", "form", "body"]) is { } known ? PlaceholderMistake.Rewrite(placeholder, known, placeholder.Path) : null),
+            Spelling.Closest(unknown, ["route", "query", "header", "cookie", "claim", "value", "form", "body"]) is { } known
+                ? PlaceholderMistake.Rewrite(placeholder, known, placeholder.Path)
+                : null),
     };
 
     private PlaceholderMistake? FindInRoute(LockPlaceholder placeholder)

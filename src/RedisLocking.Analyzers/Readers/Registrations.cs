@@ -8,6 +8,7 @@ internal sealed class Registrations(AnalyzedProject project)
 {
     private const string Endpoints = "LockingServiceCollectionExtensions";
     private const string Idempotency = "IdempotencyServiceCollectionExtensions";
+    private const string Recommended = "RedisLocksHostBuilderExtensions";
     private const string MediatR = "MediatRLockingExtensions";
 
     /// <summary>Returns the advice with the line to add. Returns null if the call exists, or if it may be in another project.</summary>
@@ -18,7 +19,11 @@ internal sealed class Registrations(AnalyzedProject project)
         if (!project.IsExecutable)
             return null;
 
-        var advice = place == Place.Request ? ForRequests() : ForEndpoints(attribute);
+        var (advice, package) = place == Place.Request ? (ForRequests(), "RedisLocking.MediatR") : (ForEndpoints(attribute), "RedisLocking.AspNetCore");
+        if (advice is not null && Calls(Recommended, "AddRedisLocks"))
+            advice = project.References(package) ? null : $"add the package {package}";
+        else if (advice is not null && project.References("RedisLocking") && !project.Names.Has("AddRedisLocking", "AddInMemoryLocking"))
+            advice = $"call builder.AddRedisLocks(){(project.References(package) ? "" : $", and add the package {package}")}";
         return advice is null || project.Libraries.Count > 0 || project.HasTests ? null : advice;
     }
 

@@ -10,6 +10,8 @@ internal static class RequestPath
 {
     public static PlaceholderMistake? FindMistake(INamedTypeSymbol request, LockPlaceholder placeholder)
     {
+        if (placeholder.Source is "claim" or "cookie" or "value")
+            return null; // The HTTP request that sends the message has these.
         if (placeholder.Source is { } source)
         {
             return new PlaceholderMistake(

@@ -23,10 +23,27 @@ public sealed class LockingOptions
     public Func<LockRejectedContext, CancellationToken, ValueTask>? OnRejected { get; set; }
 
     /// <summary>The largest body, in bytes, that a <c>{body:…}</c> placeholder is read from. A larger body is answered with 413.</summary>
+    /// <remarks>With <see cref="LockPolicies.AcceptAnyValue"/>, it goes on to the binder, and the value that the handler gets names the lock.</remarks>
     /// <value>1 byte to 1 GB. Default: 65,536. Ignored by endpoints without such a placeholder. Forms have the limits of their own options.</value>
     public int MaxBodyBytes { get; set; } = 64 * 1024;
 
     internal IEnumerable<(string Name, LockPolicy Policy)> Policies => _policies;
+
+    internal Dictionary<string, Func<HttpContext, string?>> Values { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>
+    /// Adds a function that gives the placeholder <c>{value:name}</c> its value, in the templates of endpoints and of the messages that they send.
+    /// </summary>
+    /// <param name="name">The name in the placeholder. It is case-sensitive.</param>
+    /// <param name="read">Returns the value, or null if the request has none. It runs before the handler, and must not read the body.</param>
+    /// <returns>These options, so that calls can be chained.</returns>
+    /// <exception cref="ArgumentException"><paramref name="name"/> is empty, or a value with this name already exists.</exception>
+    public LockingOptions AddValue(string name, Func<HttpContext, string?> read)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        ArgumentNullException.ThrowIfNull(read);
+        return Values.TryAdd(name, read) ? this : throw new ArgumentException($"A value '{name}' already exists.", nameof(name));
+    }
 
     /// <summary>Adds a named policy for <see cref="LockedAttribute.Policy"/>. It is added to <see cref="LockPolicies"/>, so MediatR requests can use it too.</summary>
     /// <param name="name">The name. It must not be empty, and it is case-sensitive.</param>

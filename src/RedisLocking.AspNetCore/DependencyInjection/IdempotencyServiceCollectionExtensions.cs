@@ -1,4 +1,6 @@
 using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking;
 using RedisLocking.AspNetCore.Idempotency;
@@ -14,8 +16,19 @@ public static class IdempotencyServiceCollectionExtensions
     /// </summary>
     /// <param name="services">The services to add to.</param>
     /// <param name="configure">Sets options. They are checked when the host starts. Can be called several times.</param>
-    [EditorBrowsable(EditorBrowsableState.Never)] // FastEndpoints has a method of this name too.
-    public static IServiceCollection AddIdempotency(this IServiceCollection services, Action<IdempotencyOptions>? configure = null)
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [OverloadResolutionPriority(-1)]
+    [SuppressMessage("ApiDesign", "RS0027", Justification = "The other overload does the same.")]
+    public static IServiceCollection AddIdempotency(this IServiceCollection services, Action<IdempotencyOptions>? configure = null) =>
+        Add(services, configure);
+
+    // FastEndpoints has a method of this name too. The compiler chooses this overload within our class, and then prefers a method without params.
+    /// <inheritdoc cref="AddIdempotency(IServiceCollection, Action{IdempotencyOptions}?)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static IServiceCollection AddIdempotency(this IServiceCollection services, params Action<IdempotencyOptions>?[]? configure) =>
+        Add(services, configure is null ? null : Delegate.Combine(configure) as Action<IdempotencyOptions>);
+
+    private static IServiceCollection Add(IServiceCollection services, Action<IdempotencyOptions>? configure)
     {
         ArgumentNullException.ThrowIfNull(services);
         var options = services.AddLocking().AddOptions<IdempotencyOptions>().ValidateOnStart();

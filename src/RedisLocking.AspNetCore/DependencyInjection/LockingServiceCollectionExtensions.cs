@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -21,7 +22,7 @@ public static class LockingServiceCollectionExtensions
 {
     /// <summary>
     /// Makes <c>[Locked]</c> and <c>[Idempotent]</c> work on endpoints, without a call to add middleware. Also call <c>AddRedisLocking</c> or
-    /// <c>AddInMemoryLocking</c>, before or after. The method may be called several times.
+    /// <c>AddInMemoryLocking</c>, before or after. The method may be called several times. <c>builder.AddRedisLocks()</c> includes it.
     /// </summary>
     /// <param name="services">The services.</param>
     /// <param name="locking">Sets the options of locks, which are checked when the host starts.</param>
@@ -30,6 +31,7 @@ public static class LockingServiceCollectionExtensions
     /// The lock is held around the endpoint and its filters. If a middleware must run under it too, such as one that commits a transaction,
     /// call <c>app.UseIdempotency()</c> and <c>app.UseLocking()</c> before that middleware.
     /// </remarks>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddEndpointLocking(this IServiceCollection services, Action<LockingOptions>? locking = null, Action<IdempotencyOptions>? idempotency = null) =>
         services.AddLocking(locking).AddIdempotency(idempotency).Replace(ServiceDescriptor.Singleton(static provider => new MissingMiddleware(provider, supplies: true)));
 
@@ -64,7 +66,7 @@ public static class LockingServiceCollectionExtensions
         services.AddSingleton<FencedRequests>();
         services.AddHttpContextAccessor().AddSingleton<HttpCaller, CurrentHttpCaller>();
         ScopeIdentity.Add(services);
-        services.AddExceptionHandler<LockExceptionHandler>();
+        services.AddExceptionHandler<LockExceptionHandler>().AddSingleton<IDeveloperPageExceptionFilter, LockExceptionHandler>();
         EndpointGuards.Add(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockedApiDescriptions>());
         return services;

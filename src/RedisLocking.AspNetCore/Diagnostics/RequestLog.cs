@@ -114,4 +114,12 @@ internal static partial class RequestLog
 
     [LoggerMessage(32, LogLevel.Debug, "Redis could not be asked whether an earlier start kept its idempotent answers elsewhere")]
     public static partial void AnswersNotCompared(this ILogger logger, Exception failure);
+
+    [LoggerMessage(33, LogLevel.Warning, "A request is answered with 503, because it has lost its lock or could not ask for it")]
+    public static partial void EndedUnavailable(this ILogger logger, Exception failure);
+
+    [LoggerMessage(34, LogLevel.Warning,
+        "No request to {Route} has had an Idempotency-Key yet, and one has succeeded without it, so a repeat would run again. Let clients send the "
+        + "header, or name another place with Key. To refuse such requests, set RequireKey = true in [Idempotent]")]
+    public static partial void SucceededWithoutHeader(this ILogger logger, string route);
 }

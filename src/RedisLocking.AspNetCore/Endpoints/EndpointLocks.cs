@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Values;
+using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.AspNetCore.Endpoints;
 
@@ -37,7 +38,8 @@ internal sealed class EndpointLocks
                 throw new FormatException("[Locked] has no name: write [Locked(\"order:{id}\")].");
 
             var (policy, policyName) = Policy(endpoint, locked);
-            var names = new NameReader(locked.Templates, new EndpointBindings(endpoint, _services), policy.WhenValueIsMissing);
+            var rules = new ValueRules(policy.WhenValueIsMissing, _policies.Value.AcceptAnyValue);
+            var names = new NameReader(locked.Templates, new EndpointBindings(endpoint, _services), rules);
             var methods = LockedMethods.Of(endpoint, locked, names);
             if (locked.ShowConflictInForm)
                 RefusedForms.ThrowIfImpossible(endpoint, methods);
@@ -55,7 +57,9 @@ internal sealed class EndpointLocks
     private (LockPolicy Policy, string Name) Policy(Endpoint endpoint, LockedAttribute locked)
     {
         var inline = endpoint.Metadata.GetOrderedMetadata<InlinePolicy>().LastOrDefault(inline => inline.Locked == locked);
-        return inline is not null ? (inline.Policy, "own") : (_policies.Value.For(locked), locked.Policy ?? "default");
+        return inline is not null
+            ? (new LockPolicies { Default = inline.Policy, AcceptAnyValue = _policies.Value.AcceptAnyValue }.For(locked), "own")
+            : (_policies.Value.For(locked), locked.Policy ?? "default");
     }
 
     public static string Route(Endpoint endpoint) => (endpoint as RouteEndpoint)?.RoutePattern.RawText ?? endpoint.DisplayName ?? "";

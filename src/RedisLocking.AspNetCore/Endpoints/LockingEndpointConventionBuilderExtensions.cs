@@ -9,7 +9,7 @@ public static class LockingEndpointConventionBuilderExtensions
 {
     /// <summary>
     /// Runs the endpoint only while it holds the locks, like <c>[Locked("order:{id}")]</c>. By default, a request gets 409 if a lock is taken.
-    /// Needs <c>AddEndpointLocking()</c>. Only the last lock setting of an endpoint applies, so name all its locks in one call.
+    /// Needs <c>AddRedisLocks()</c>. Only the last lock setting of an endpoint applies, so name all its locks in one call.
     /// </summary>
     /// <param name="builder">The endpoint or group.</param>
     /// <param name="templates">One or more names, in the syntax of <see cref="LockTemplate"/>. If there are several, all are taken or none.</param>
@@ -17,7 +17,7 @@ public static class LockingEndpointConventionBuilderExtensions
         where TBuilder : IEndpointConventionBuilder =>
         builder.RequireLock(new LockedAttribute(templates));
 
-    /// <summary>Runs the endpoint only while it holds the lock, with a policy of its own, such as a wait. Needs <c>AddEndpointLocking()</c>.</summary>
+    /// <summary>Runs the endpoint only while it holds the lock, with a policy of its own, such as a wait. Needs <c>AddRedisLocks()</c>.</summary>
     /// <param name="builder">The endpoint or group.</param>
     /// <param name="template">The name, in the syntax of <see cref="LockTemplate"/>.</param>
     /// <param name="policy">How the lock is taken.</param>
@@ -33,7 +33,7 @@ public static class LockingEndpointConventionBuilderExtensions
 
     /// <summary>
     /// Runs the endpoint only while it holds the locks of the attribute, with its settings, such as a named policy, a wait or a TTL. Needs
-    /// <c>AddEndpointLocking()</c>.
+    /// <c>AddRedisLocks()</c>.
     /// </summary>
     public static TBuilder RequireLock<TBuilder>(this TBuilder builder, LockedAttribute locked)
         where TBuilder : IEndpointConventionBuilder

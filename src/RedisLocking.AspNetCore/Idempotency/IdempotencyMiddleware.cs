@@ -38,9 +38,11 @@ internal sealed class IdempotencyMiddleware(
 
         GuardedEndpoint.ThrowIfFenceIsOff(endpoint);
         var mayHaveKey = idempotent.Key is not null || context.Request.Headers.ContainsKey(KeyHeader.Name);
-        return IdempotentEndpoint.Includes(context.Request.Method) && (mayHaveKey || idempotent.Policy.RequireKey) && !IdempotentEndpoint.IsErrorPage(context)
-            ? InvokeIdempotentAsync(context, idempotent)
-            : RunWithoutKeyAsync(context);
+        if (mayHaveKey)
+            idempotent.HeaderNeverSent?.TryTake();
+        return !IdempotentEndpoint.Includes(context.Request.Method) || IdempotentEndpoint.IsErrorPage(context) ? RunWithoutKeyAsync(context)
+            : mayHaveKey || idempotent.Policy.RequireKey ? InvokeIdempotentAsync(context, idempotent)
+            : RunWithoutValueAsync(context, idempotent);
     }
 
     private Task RunWithoutKeyAsync(HttpContext context)
@@ -75,8 +77,12 @@ internal sealed class IdempotencyMiddleware(
     private async Task RunWithoutValueAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
         await RunWithoutKeyAsync(context).ConfigureAwait(false);
-        var key = endpoint.Key!;
-        if (context.Response.StatusCode < StatusCodes.Status400BadRequest && key.CouldBeIn(context.Request) && key.NeverFound.TryTake())
+        if (context.Response.StatusCode >= StatusCodes.Status400BadRequest)
+            return;
+
+        if (endpoint.HeaderNeverSent?.TryTake() is true)
+            logger.SucceededWithoutHeader(endpoint.Tags.Route);
+        if (endpoint.Key is { } key && key.CouldBeIn(context.Request) && key.NeverFound.TryTake())
             logger.SucceededWithoutKey(endpoint.Tags.Route, string.Join(", ", key.Reader.Values.Select(static value => value.Placeholder)));
     }
 

@@ -2,8 +2,9 @@ namespace RedisLocking;
 
 /// <summary>
 /// Runs a request once for each <c>Idempotency-Key</c>. A client that got no answer sends the request again with the same key, and gets the
-/// first answer. By default, a request without a key gets 400, and answers are kept for 24 h. The handler runs again if no answer was kept, as
-/// after an exception, a 5xx or a crash, unless <see cref="IdempotencyPolicy.AtMostOnce"/> is set. Needs <c>services.AddEndpointLocking()</c>.
+/// first answer. By default, answers are kept for 24 h. The handler runs again if no answer was kept, as after an exception, a 5xx or a
+/// crash, unless <see cref="IdempotencyPolicy.AtMostOnce"/> is set. With <c>builder.AddRedisLocks()</c>, a request without a key runs as it
+/// would without the attribute. With <c>AddEndpointLocking()</c>, it gets 400.
 /// </summary>
 /// <remarks>
 /// The attribute applies to requests that change something: every method except GET, HEAD, OPTIONS, TRACE, CONNECT and

@@ -15,6 +15,9 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
     /// <summary>Null if the key is the header <c>Idempotency-Key</c>.</summary>
     public KeyTemplate? Key { get; init; }
 
+    /// <summary>For a header that is optional only by default, and that no request has had. Null for other endpoints.</summary>
+    public FirstReport? HeaderNeverSent { get; init; }
+
     /// <summary>For a form with a key that is above the limit.</summary>
     public FirstReport LargeForm { get; } = new();
 

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Options;
 using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Endpoints;
 using RedisLocking.AspNetCore.Values;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
@@ -104,6 +105,7 @@ internal sealed class IdempotentEndpoints
             return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.Route(endpoint), name), identity)
             {
                 Key = policy.Key is { } key ? new KeyTemplate(key, new EndpointBindings(endpoint, _services), policy.RequireKey) : null,
+                HeaderNeverSent = idempotent.ExplicitRequireKey is null && RecommendedSetUp.IsIn(_services) ? new() : null,
             };
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)

@@ -13,7 +13,7 @@ internal sealed class KeyTemplate
     /// <exception cref="FormatException">The template is wrong.</exception>
     public KeyTemplate(string template, EndpointBindings bindings, bool isRequired)
     {
-        Reader = new NameReader([template], bindings, isRequired ? WhenValueIsMissing.Reject : WhenValueIsMissing.Proceed);
+        Reader = new NameReader([template], bindings, new ValueRules(isRequired ? WhenValueIsMissing.Reject : WhenValueIsMissing.Proceed));
         _isRequired = isRequired;
         if (!Reader.Values.Any())
             throw new FormatException($"Its Key '{template}' has no placeholder, so all requests would have one key. Write it as {{header:x-requestid}}.");

@@ -1,33 +1,49 @@
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Diagnostics;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using RedisLocking.AspNetCore.Diagnostics;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
-/// <summary>Answers the exceptions of locks from the whole application in the same way as the middleware.</summary>
-internal sealed class LockExceptionHandler(LockRejections rejections) : IExceptionHandler
+/// <summary>
+/// Answers the exceptions of locks from the whole application in the same way as the middleware: in <c>UseExceptionHandler</c>, on the
+/// developer's page, and around an application that has neither.
+/// </summary>
+/// <remarks>It never catches further in, because a middleware that commits must see that the request has failed.</remarks>
+internal sealed class LockExceptionHandler(LockRejections rejections, ILogger<LockExceptionHandler> logger)
+    : IExceptionHandler, IDeveloperPageExceptionFilter, IStartupFilter
 {
-    private static readonly TimeSpan UsualHint = new LockPolicy().RetryAfter;
-
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
-        switch (exception)
+        if (rejections.Find(exception, httpContext) is not { } rejection)
+            return false;
+
+        if (rejection.Reason is LockRejectionReason.Unavailable)
+            logger.EndedUnavailable(exception);
+        await rejections.AnswerAsync(httpContext, rejection).ConfigureAwait(false);
+        return true;
+    }
+
+    public async Task HandleExceptionAsync(ErrorContext errorContext, Func<ErrorContext, Task> next)
+    {
+        if (!await TryHandleAsync(errorContext.HttpContext, errorContext.Exception, CancellationToken.None).ConfigureAwait(false))
+            await next(errorContext).ConfigureAwait(false);
+    }
+
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(CatchAsync));
+
+    private async Task CatchAsync(HttpContext context, RequestDelegate next)
+    {
+        try
         {
-            case LockConflictException conflict:
-                await rejections.ConflictAsync(httpContext, conflict.RetryAfter ?? UsualHint).ConfigureAwait(false);
-                return true;
-
-            // A handler that finds its lease lost has stopped before the important write, so the client may try again.
-            case LockUnavailableException or LockLostException:
-                await rejections.UnavailableAsync(httpContext, UsualHint).ConfigureAwait(false);
-                return true;
-
-            // From a MediatR request that an endpoint sent. The message names the placeholder and never contains the value.
-            case LockTemplateValueException unusable:
-                await rejections.InvalidAsync(httpContext, UnusableRequest.Of(unusable)!).ConfigureAwait(false);
-                return true;
-
-            default:
-                return false;
+            await next(context).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (!context.Response.HasStarted && rejections.Find(failure, context) is not null)
+        {
+            context.Response.Clear();
+            await TryHandleAsync(context, failure, CancellationToken.None).ConfigureAwait(false);
         }
     }
 }

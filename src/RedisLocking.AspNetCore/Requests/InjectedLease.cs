@@ -31,7 +31,9 @@ internal class InjectedLease(Func<ILockLease?> current) : ILockLease, IDisposabl
     {
         var lease = services.GetRequiredService<ILockLeaseAccessor>().Lease;
         var request = LockedRequest.Of(services.GetService<IHttpContextAccessor>()?.HttpContext);
-        if (lease is null && request is not { NeedsBinder: true })
+
+        // The handler of a request without a value may be the one that validates it.
+        if (lease is null && request is not ({ NeedsBinder: true } or { Lock.Names.Rules.RefusesNothing: true }))
             throw NoLease();
 
         Func<ILockLease?> current = request is not null && request.LeaseOfHandler == lease ? () => request.LeaseOfHandler : () => lease;

@@ -102,7 +102,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
             return Stop(_locker.Invalid(Lock, unusable));
         }
 
-        var guessed = Names ?? new RequestNames(Lock.Policy.WhenValueIsMissing);
+        var guessed = Names ?? new RequestNames(Lock.Names.Rules);
         LockName[] missing = [.. names.Current.Except(guessed.All)];
         names.Succeed(guessed);
         if (missing.Length == 0)

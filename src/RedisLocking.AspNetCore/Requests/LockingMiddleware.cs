@@ -67,7 +67,7 @@ internal sealed class LockingMiddleware(
             : null;
         if (refusal is not null)
             await refusal.ExecuteAsync(context, page => RunWithoutLockAsync(page, endpointLock)).ConfigureAwait(false);
-        else if (request.Lease is not null || request.MayGetLease)
+        else if (request.Lease is not null || request.MayGetLease || (endpointLock.Names.Rules.RefusesNothing && request.Names is { All: [] }))
             await request.RunAsync(request.NeedsBinder ? bound => RunBinderAsync(bound, request) : next).ConfigureAwait(false);
         else
             await RunWithoutLockAsync(context, endpointLock).ConfigureAwait(false);

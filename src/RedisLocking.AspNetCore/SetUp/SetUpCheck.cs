@@ -14,7 +14,10 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>Checks the finished application. It runs when all endpoints are mapped, before the server listens.</summary>
-/// <remarks>Programs that earlier releases let start must still start. So a mistake that those did not look for is an error in the log.</remarks>
+/// <remarks>
+/// Programs that earlier releases let start must still start. So without <c>AddRedisLocks</c>, a mistake that those did not look for is an
+/// error in the log.
+/// </remarks>
 internal sealed class SetUpCheck(
     IServiceProvider services, MissingMiddleware missing, EndpointFinisher finisher, RouteChoices choices, ILogger<SetUpCheck> logger) : IStartupFilter
 {
@@ -48,7 +51,10 @@ internal sealed class SetUpCheck(
         }
 
         InteractivePages.Check(services, finished);
-        foreach (var mistake in RouteChoices.FindSharedMethods(completed).Concat(mapped.Select(FastEndpointClasses.FindOverruled).OfType<string>()))
+        var overruled = mapped.Select(FastEndpointClasses.FindOverruled).OfType<string>();
+        if (RecommendedSetUp.IsIn(services))
+            ThrowIfAny(overruled);
+        foreach (var mistake in RouteChoices.FindSharedMethods(completed).Concat(overruled))
             logger.Unprotected(mistake);
         services.GetService<ValueCheck>()?.Run(finished);
     }
@@ -66,7 +72,7 @@ internal sealed class SetUpCheck(
             ThrowIfWrong([endpoint], checksSettings: true);
             return true;
         }
-        catch (InvalidOperationException mistake)
+        catch (InvalidOperationException mistake) when (!RecommendedSetUp.IsIn(services))
         {
             logger.Unprotected(mistake.Message);
             return false;

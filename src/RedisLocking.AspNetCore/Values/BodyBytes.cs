@@ -15,12 +15,18 @@ internal static class BodyBytes
 
         var body = request.Body;
         var start = body.CanSeek ? body.Position : 0;
-        var bytes = await ReadAsync(body, maxBytes, request.ContentLength, cancellationToken).ConfigureAwait(false);
-        if (body.CanSeek)
-            body.Position = start;
-        else
-            request.Body = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false);
-        return bytes;
+        try
+        {
+            var bytes = await ReadAsync(body, maxBytes, request.ContentLength, cancellationToken).ConfigureAwait(false);
+            if (!body.CanSeek)
+                request.Body = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false);
+            return bytes;
+        }
+        finally
+        {
+            if (body.CanSeek)
+                body.Position = start;
+        }
     }
 
     private static async ValueTask<ArraySegment<byte>> ReadAsync(Stream body, int maxBytes, long? length, CancellationToken cancellationToken)

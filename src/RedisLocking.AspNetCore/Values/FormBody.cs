@@ -60,13 +60,16 @@ internal static class FormBody
 
         // The form is read from a stream that cannot seek. Otherwise its files would share the position of the body, and a handler could not read two of them at once.
         var once = PipeReader.Create(body, new StreamPipeReaderOptions(leaveOpen: true)).AsStream(leaveOpen: false);
-        await using (once.ConfigureAwait(false))
+        try
         {
             request.Body = once;
             await request.ReadFormAsync(cancellationToken).ConfigureAwait(false);
         }
-
-        body.Position = start;
-        request.Body = body;
+        finally
+        {
+            await once.DisposeAsync().ConfigureAwait(false);
+            body.Position = start;
+            request.Body = body;
+        }
     }
 }

@@ -9,19 +9,18 @@ namespace RedisLocking.AspNetCore.Values;
 internal sealed class NameReader
 {
     private readonly (LockTemplate Template, RequestValue[] Values)[] _templates;
-    private readonly WhenValueIsMissing _whenMissing;
     private readonly bool _mayComeFromForm;
     private readonly bool _isBodyChecked;
 
     /// <exception cref="FormatException">A template is wrong, or has a placeholder that the endpoint's requests cannot fill.</exception>
-    public NameReader(IEnumerable<string> templates, EndpointBindings bindings, WhenValueIsMissing whenMissing)
+    public NameReader(IEnumerable<string> templates, EndpointBindings bindings, ValueRules rules)
     {
         _templates =
         [
             .. from template in templates.Select(LockTemplate.Parse)
                select (template, template.Placeholders.Select(placeholder => RequestValue.Of(template, placeholder, bindings)).ToArray()),
         ];
-        _whenMissing = whenMissing;
+        Rules = rules;
         _mayComeFromForm = Values.Any(static value => value.MayComeFromForm);
         _isBodyChecked = Values.All(static value => value.IsChecked || value.Placeholder.Source is not ("form" or "body"));
         ReadsForm = Values.Any(static value => value.Placeholder.Source is "form");
@@ -30,6 +29,8 @@ internal sealed class NameReader
     }
 
     public IEnumerable<RequestValue> Values => _templates.SelectMany(static template => template.Values);
+
+    public ValueRules Rules { get; }
 
     public bool ReadsForm { get; }
 
@@ -42,7 +43,7 @@ internal sealed class NameReader
     /// <exception cref="UnusableRequestException">The body is invalid.</exception>
     /// <exception cref="LockTemplateValueException">A value is invalid.</exception>
     public ValueTask<RequestValues> ReadAsync(HttpContext context, int maxBodyBytes) =>
-        (ReadsForm || ReadsJson) && (_whenMissing is WhenValueIsMissing.Reject || MayHaveBody(context)) ? ReadWithBodyAsync(context, maxBodyBytes)
+        (ReadsForm || ReadsJson) && (Rules.WhenMissing is WhenValueIsMissing.Reject || MayHaveBody(context)) ? ReadWithBodyAsync(context, maxBodyBytes)
         : _mayComeFromForm && FormBody.IsForm(context.Request) ? ReadBesideFormAsync(context)
         : new ValueTask<RequestValues>(Read(context, body: default));
 
@@ -71,7 +72,7 @@ internal sealed class NameReader
         if (values.Unreadable is { } failure && Missing(values).Any())
             ExceptionDispatchInfo.Throw(failure);
 
-        var names = new RequestNames(_whenMissing);
+        var names = new RequestNames(Rules);
         for (var index = 0; index < _templates.Length; index++)
             names.Add(_templates[index].Template, values.OfTemplates[index]);
         return names;
@@ -97,7 +98,7 @@ internal sealed class NameReader
         || (context.Request.ContentLength != 0 && context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody is not false);
 
     private bool NeedsBinder(RequestValues values) =>
-        (_whenMissing is WhenValueIsMissing.Reject || values.Unreadable is not null)
+        (Rules.WhenMissing is WhenValueIsMissing.Reject || values.Unreadable is not null)
         && Array.Exists(values.OfTemplates, static read => Array.Exists(read, static value => string.IsNullOrWhiteSpace(value.Text)))
         && Missing(values).All(static value => value.IsChecked);
 
@@ -108,6 +109,10 @@ internal sealed class NameReader
 
     private async ValueTask<RequestValues> ReadWithBodyAsync(HttpContext context, int maxBodyBytes)
     {
+        // A body of unknown length may pass the limit while it is read. The binder then needs the part that was read.
+        if (Rules.RefusesNothing && ReadsJson && context.Request.ContentLength is null)
+            context.Request.EnableBuffering(bufferThreshold: maxBodyBytes + 1);
+
         var body = default(RequestBody);
         try
         {
@@ -116,7 +121,7 @@ internal sealed class NameReader
             if (ReadsJson)
                 body = body with { Json = await JsonBody.ReadAsync(context.Request, maxBodyBytes, context.RequestAborted).ConfigureAwait(false) };
         }
-        catch (UnusableRequestException other) when (_isBodyChecked && other.StatusCode is StatusCodes.Status415UnsupportedMediaType)
+        catch (UnusableRequestException other) when (_isBodyChecked && (Rules.RefusesNothing || other.StatusCode is StatusCodes.Status415UnsupportedMediaType))
         {
             return Read(context, body, unreadable: other);
         }
@@ -147,7 +152,8 @@ internal sealed class NameReader
             }
         }
 
-        return new RequestValues(all, unreadable);
+        // If the binder finds no value either, the value is missing, and the application answers that.
+        return new RequestValues(all, Rules.RefusesNothing ? null : unreadable);
     }
 }
 

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using System.Security.Claims;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using RedisLocking.Core.Attributes.Messages;
@@ -13,7 +12,8 @@ namespace RedisLocking.AspNetCore.Values;
 /// <param name="ofHandler">How the handler gets the value.</param>
 internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue ofHandler)
 {
-    private const string Sources = "route, query, header, claim, form and body; without a source, the route is searched first, then the query";
+    private const string Sources =
+        "route, query, header, cookie, claim, value, form and body; without a source, the route is searched first, then the query";
 
     public LockPlaceholder Placeholder => placeholder;
 
@@ -42,7 +42,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
             null => In("query"),
             "route" when !isInRoute => throw Mistake($"but the route '{route?.RawText}' has no parameter of that name"),
             "route" or "query" or "header" or "form" => In(placeholder.Source),
-            "claim" => new FromClaim(placeholder),
+            _ when HttpCaller.Fills(placeholder) => new FromCaller(placeholder, CallerValue.ReaderOf(placeholder, bindings.Locking)),
             "body" when path.Split('.').Contains("") => throw Mistake("whose path has an empty step. Write it as {body:user.email}"),
             "body" => new FromBody(placeholder, bindings.FindInBody(path), new JsonValue(placeholder, bindings.Json)),
             _ => throw Mistake($"whose source '{placeholder.Source}' is unknown; the sources are {Sources}"),
@@ -113,21 +113,10 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
         }
     }
 
-    private sealed class FromClaim(LockPlaceholder placeholder) : RequestValue(placeholder, HandlerValue.Unknown with { Binding = Binding.AsSent })
+    private sealed class FromCaller(LockPlaceholder placeholder, Func<HttpContext, string?> read)
+        : RequestValue(placeholder, HandlerValue.Unknown with { Binding = Binding.AsSent })
     {
-        // JWT handlers rename 'sub' by default.
-        private readonly string? _renamed = placeholder.Path == "sub" ? ClaimTypes.NameIdentifier : null;
-
-        public override PlaceholderValue Read(HttpContext context, RequestBody body)
-        {
-            var values = Claims(context.User, Placeholder.Path);
-            var text = Single(values.Count == 0 && _renamed is not null ? Claims(context.User, _renamed) : values);
-            return new PlaceholderValue(text, text);
-        }
-
-        // A token may have one value under both names.
-        private static StringValues Claims(ClaimsPrincipal user, string type) =>
-            new([.. user.FindAll(type).Select(claim => claim.Value).Distinct(StringComparer.Ordinal)]);
+        public override PlaceholderValue Read(HttpContext context, RequestBody body) => PlaceholderValue.Of(read(context));
     }
 
     private sealed class FromBody(LockPlaceholder placeholder, HandlerValue bound, JsonValue value) : RequestValue(placeholder, bound)

@@ -37,7 +37,7 @@ internal sealed class ContextAnswerStore<TContext>(IServiceScopeFactory scopes, 
     private async ValueTask<AnswerRecord?> FindFormerAsync(LockName name, CancellationToken cancellationToken) =>
         Former is { } former && await former.FindAsync(name, cancellationToken).ConfigureAwait(false) is { Answer: not null } answered ? answered : null;
 
-    private async ValueTask<T> AskAsync<T>(LockName name, Func<SqlAnswerStore, ValueTask<T>> ask, CancellationToken cancellationToken)
+    private async ValueTask<T> AskAsync<T>(LockName name, Func<IAnswerStore, ValueTask<T>> ask, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(name);
 
@@ -47,6 +47,12 @@ internal sealed class ContextAnswerStore<TContext>(IServiceScopeFactory scopes, 
         await using (scope.ConfigureAwait(false))
         {
             var context = FencingRegistration<TContext>.ContextIn(scope.ServiceProvider);
+            if (!LockingTables.AreIn(context) && scope.ServiceProvider.GetRequiredService<FencingRegistration<TContext>>().IsOff(scope.ServiceProvider)
+                && Former is { } ofTest)
+            {
+                return await ask(ofTest).ConfigureAwait(false);
+            }
+
             var tables = LockingTables.Of(context);
             await OpenAsync(context, name, cancellationToken).ConfigureAwait(false);
             try

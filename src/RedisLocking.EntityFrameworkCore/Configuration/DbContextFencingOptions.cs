@@ -2,12 +2,13 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking;
 
-/// <summary>The options of <c>AddFencing</c>, for one type of context.</summary>
+/// <summary>The options of <c>AddFence</c> and <c>AddFencing</c>, for one type of context.</summary>
 public sealed class DbContextFencingOptions
 {
     /// <summary>
     /// Whether every <c>[Locked]</c> endpoint and message is fenced in the application's own transactions, with no further attribute. A write of
-    /// the context under such a lock is committed only if no later holder has used the database. Default: false.
+    /// the context under such a lock is committed only if no later holder has used the database. Default: true with <c>AddFence</c>,
+    /// and false with <c>AddFencing</c>.
     /// </summary>
     /// <remarks>A refused write throws <see cref="LockLostException"/>. The lock stays held until the work of its request is committed.</remarks>
     public bool GuardOwnTransactions { get; set; }
@@ -22,12 +23,18 @@ public sealed class DbContextFencingOptions
 
     /// <summary>
     /// Whether the context's database becomes the <see cref="IAnswerStore"/>, unless the application registers its own. A fenced endpoint
-    /// that is <c>[Idempotent]</c> needs this. Default: true.
+    /// that is <c>[Idempotent]</c> needs this. Default: false with <c>AddFence</c>, and true with <c>AddFencing</c>.
     /// </summary>
     public bool StoreAnswers { get; set; } = true;
 
-    /// <summary>Whether a hosted service deletes expired answers and old fence rows, as <see cref="FencingCleanupOptions"/> says. Default: false.</summary>
+    /// <summary>
+    /// Whether a hosted service deletes expired answers and old fence rows, as <see cref="FencingCleanupOptions"/> says. Default: true with
+    /// <c>AddFence</c>, and false with <c>AddFencing</c>.
+    /// </summary>
     public bool RemoveOldRows { get; set; }
+
+    /// <summary>Whether the options come from <c>AddFence</c>, which also adds the tables to the model.</summary>
+    internal bool IsRecommended { get; init; }
 
     /// <summary>The idle limit of a transaction under a lease. Null for none.</summary>
     internal static TimeSpan? LimitFor(ILockLease lease, TimeSpan? option)

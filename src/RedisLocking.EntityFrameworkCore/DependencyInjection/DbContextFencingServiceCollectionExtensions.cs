@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking;
@@ -17,25 +18,36 @@ public static class DbContextFencingServiceCollectionExtensions
     /// <summary>
     /// Lets endpoints and messages be <c>[Fenced&lt;TContext&gt;]</c>, and stores the answers of idempotent requests in the context's database.
     /// With <see cref="DbContextFencingOptions.GuardOwnTransactions"/>, it fences every locked request in the application's own transactions.
-    /// Call it before or after the registration of the context and of the locks. The model needs <c>AddLockingTables</c>.
+    /// Call it before or after the registration of the context and of the locks. The model needs <c>AddLockingTables</c>. Prefer
+    /// <c>builder.AddFence&lt;TContext&gt;()</c>.
     /// </summary>
     /// <typeparam name="TContext">The context.</typeparam>
     /// <param name="services">The services.</param>
     /// <param name="configure">Sets the options. It runs at once.</param>
     /// <exception cref="ArgumentOutOfRangeException">An option is outside its range.</exception>
     /// <exception cref="InvalidOperationException">An earlier call for this context has set the options.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddFencing<TContext>(this IServiceCollection services, Action<DbContextFencingOptions>? configure = null)
+        where TContext : DbContext =>
+        Add<TContext>(services, new DbContextFencingOptions(), configure);
+
+    internal static IServiceCollection Add<TContext>(IServiceCollection services, DbContextFencingOptions options, Action<DbContextFencingOptions>? configure)
         where TContext : DbContext
     {
         ArgumentNullException.ThrowIfNull(services);
-        if (services.Any(service => service.ServiceType == typeof(FencingRegistration<TContext>)))
-            return configure is null ? services : throw new InvalidOperationException($"AddFencing<{typeof(TContext).Name}> was called before. Set its options in the first call.");
+        if (services.FirstOrDefault(service => service.ServiceType == typeof(FencingRegistration<TContext>)) is { } earlier)
+        {
+            // After AddFencing, AddFence would leave the context without the fence that it promises.
+            var isSame = !options.IsRecommended || earlier.ImplementationInstance is FencingRegistration<TContext> { Options.IsRecommended: true };
+            return configure is null && isSame ? services : throw new InvalidOperationException(
+                $"AddFence or AddFencing<{typeof(TContext).Name}> was called before. Set its options in the first call.");
+        }
 
-        var options = new DbContextFencingOptions();
         configure?.Invoke(options);
-        services.AddSingleton(new FencingRegistration<TContext>(options));
+        var registration = new FencingRegistration<TContext>(options);
+        services.AddSingleton(registration);
         services.TryAddSingleton(new FencedDatabase());
-        services.ConfigureDbContext<TContext>(context => FencingOptionsExtension.AddTo(context, options.IdleLimit, options.GuardOwnTransactions));
+        services.ConfigureDbContext<TContext>((scope, context) => FencingOptionsExtension.AddTo(context, options, registration.IsInTest(scope)));
         if (options.GuardOwnTransactions)
         {
             services.AddSingleton(_ => new GuardedContextType(typeof(TContext), typeof(DbContextOptions<TContext>), services));
@@ -54,6 +66,11 @@ public static class DbContextFencingServiceCollectionExtensions
     private static async Task<long> RemoveOldRowsAsync<TContext>(IServiceProvider scope, FencingCleanupOptions options, CancellationToken cancellationToken)
         where TContext : DbContext
     {
+        // The contexts of a test often share one connection, which a second thread must not use.
+        var registration = scope.GetRequiredService<FencingRegistration<TContext>>();
+        if (registration.Options.IsRecommended ? registration.IsInTest(scope) : registration.IsOff(scope))
+            return 0;
+
         var context = FencingRegistration<TContext>.ContextIn(scope);
         var tables = LockingTables.Of(context);
         await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);

@@ -5,7 +5,7 @@ namespace RedisLocking.EntityFrameworkCore.Diagnostics;
 /// <summary>What fencing logs about a request, in the category of its adapter. The ids are stable, because alerts may use them.</summary>
 internal static partial class FencingLog
 {
-    private const string OwnTransactions = "remove [Fenced], and call AddFencing<TContext>(options => options.GuardOwnTransactions = true)";
+    private const string OwnTransactions = "remove [Fenced], and use AddFence<TContext>() or GuardOwnTransactions alone";
 
     [LoggerMessage(101, LogLevel.Warning,
         "{Request} commits a transaction of {Context} inside its fenced one. That commit only releases a savepoint, so an event or a mail that "
@@ -68,4 +68,7 @@ internal static partial class FencingLog
         "{Request} has ended before a {Context} that it had used is saved, so that save is not fenced. Only the context of the request's scope "
         + "keeps the lock. Save before the handler returns, or take the lock in the background work")]
     public static partial void SavedAfterRequest(ILogger logger, string request, string context);
+
+    [LoggerMessage(114, LogLevel.Information, "{Context} runs without its fence, because the test has given it a provider or options that cannot be fenced")]
+    public static partial void NotFencedInTest(ILogger logger, string context);
 }

@@ -1,6 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata.Conventions.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -12,25 +13,39 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
 /// <summary>Puts the interceptors and the transaction manager into the services of a context.</summary>
-internal sealed class FencingOptionsExtension(DbContextFencingOptions settings) : IDbContextOptionsExtension
+/// <param name="settings">The settings.</param>
+/// <param name="isInTest">Whether a provider that cannot be fenced is left alone. Otherwise it is refused.</param>
+internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, bool isInTest) : IDbContextOptionsExtension
 {
     public DbContextFencingOptions Settings => settings;
 
+    public bool IsInTest => isInTest;
+
     public DbContextOptionsExtensionInfo Info => new ExtensionInfo(this);
 
+    // The provider may be chosen after this extension. EF validates the finished options before it asks for the services.
+    private bool IsLeftAlone { get; set; }
+
     /// <summary>What an earlier call has set stays, unless this one sets it too.</summary>
-    public static void AddTo(DbContextOptionsBuilder options, TimeSpan? idleLimit, bool guardsOwnTransactions)
+    public static void AddTo(DbContextOptionsBuilder options, DbContextFencingOptions added, bool isInTest = false)
     {
-        var earlier = options.Options.FindExtension<FencingOptionsExtension>()?.Settings;
-        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new FencingOptionsExtension(new DbContextFencingOptions
+        var earlier = options.Options.FindExtension<FencingOptionsExtension>();
+        var settings = new DbContextFencingOptions
         {
-            IdleLimit = idleLimit ?? earlier?.IdleLimit,
-            GuardOwnTransactions = guardsOwnTransactions || earlier is { GuardOwnTransactions: true },
-        }));
+            IdleLimit = added.IdleLimit ?? earlier?.Settings.IdleLimit,
+            GuardOwnTransactions = added.GuardOwnTransactions || earlier is { Settings.GuardOwnTransactions: true },
+            IsRecommended = added.IsRecommended || earlier is { Settings.IsRecommended: true },
+        };
+        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new FencingOptionsExtension(settings, isInTest || earlier is { IsInTest: true }));
     }
 
     public void ApplyServices(IServiceCollection services)
     {
+        if (IsLeftAlone)
+            return;
+        if (settings.IsRecommended)
+            services.AddScoped<IConventionSetPlugin, LockingTablesConvention>();
+
         // Contexts with different settings can share these services.
         services.AddScoped(static scope => scope.GetRequiredService<IDbContextOptions>().FindExtension<FencingOptionsExtension>()!.Settings);
         services.AddSingleton<IInterceptor, FencingInterceptor>();
@@ -50,8 +65,10 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings) 
 
     public void Validate(IDbContextOptions options)
     {
-        if (options.Extensions.FirstOrDefault(extension => extension.Info.IsDatabaseProvider) is { } provider)
-            _ = DatabaseProvider.Named(provider.GetType().Assembly.GetName().Name);
+        var provider = options.Extensions.FirstOrDefault(extension => extension.Info.IsDatabaseProvider)?.GetType().Assembly.GetName().Name;
+        IsLeftAlone = isInTest && DatabaseProvider.Find(provider) is null;
+        if (provider is not null && !IsLeftAlone)
+            _ = DatabaseProvider.Named(provider);
     }
 
     // EF registers a factory that returns the connection.
@@ -67,7 +84,8 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings) 
 
         public override string LogFragment => "Fencing ";
 
-        public override int GetServiceProviderHashCode() => extension.Settings.GuardOwnTransactions ? 1 : 0;
+        public override int GetServiceProviderHashCode() =>
+            (extension.Settings.GuardOwnTransactions ? 1 : 0) + (extension.Settings.IsRecommended ? 2 : 0) + (extension.IsInTest ? 4 : 0);
 
         public override bool ShouldUseSameServiceProvider(DbContextOptionsExtensionInfo other) =>
             other is ExtensionInfo && other.GetServiceProviderHashCode() == GetServiceProviderHashCode();

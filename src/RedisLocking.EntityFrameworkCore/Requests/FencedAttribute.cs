@@ -9,7 +9,7 @@ namespace RedisLocking;
 /// <summary>
 /// Runs a <c>[Locked]</c> or <c>[Idempotent]</c> endpoint or message in one transaction of the scope's context. The database refuses the
 /// transaction if a later holder of the lock has written. It is committed before the lock is released, together with the answer of an
-/// idempotent endpoint. An exception or a status of 400 or above rolls it back. It needs <c>AddFencing&lt;TContext&gt;()</c>.
+/// idempotent endpoint. An exception or a status of 400 or above rolls it back. It needs <c>AddFence&lt;TContext&gt;()</c>.
 /// </summary>
 /// <remarks>For an endpoint or a group without attributes, pass an instance to <c>WithMetadata</c>.</remarks>
 /// <typeparam name="TContext">The context, as the handler gets it from the container.</typeparam>
@@ -32,7 +32,8 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         {
             throw new InvalidOperationException(
                 $"An [Idempotent] endpoint that is [Fenced<{Name}>] commits its answer in the database of {Name}, but repeated requests read another {nameof(IAnswerStore)}. "
-                + $"Remove your own registration of it, and leave {nameof(DbContextFencingOptions.StoreAnswers)} on only for AddFencing<{Name}>.");
+                + $"Call AddFence<{Name}>(options => options.StoreAnswers = true). "
+                + $"Remove your own registration of the store, and leave {nameof(DbContextFencingOptions.StoreAnswers)} on only for this context.");
         }
     }
 
@@ -40,11 +41,13 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(work);
-        var idleLimit = RegistrationIn(services).Options.IdleLimit;
-        return TransactionRunner.RunAsync(FencingRegistration<TContext>.ContextIn(services), idleLimit, work, cancellationToken);
+        var registration = RegistrationIn(services);
+        return registration.IsOff(services)
+            ? work(new NoTransaction(services))
+            : TransactionRunner.RunAsync(FencingRegistration<TContext>.ContextIn(services), registration.Options.IdleLimit, work, cancellationToken);
     }
 
     private static FencingRegistration<TContext> RegistrationIn(IServiceProvider services) =>
         services.GetService<FencingRegistration<TContext>>()
-        ?? throw new InvalidOperationException($"[Fenced<{Name}>] needs a registration: call services.AddFencing<{Name}>().");
+        ?? throw new InvalidOperationException($"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>().");
 }

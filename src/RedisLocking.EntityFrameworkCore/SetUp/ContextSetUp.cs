@@ -22,7 +22,7 @@ internal static class ContextSetUp
     };
 
     private static FencingSetUpException IgnoresOptions(DbContext context, string alternative) => new(
-        $"{context.GetType().Name} does not use the options that AddFencing has configured. Give it a constructor that takes "
-        + $"DbContextOptions<{context.GetType().Name}>{alternative}, and name that type in AddFencing, not its base class. "
-        + "It cannot have an internal service provider of its own.");
+        $"{context.GetType().Name} does not use the options that AddFence or AddFencing has configured. Give it a constructor that takes "
+        + $"DbContextOptions<{context.GetType().Name}>{alternative}, and name that type in the call, not its base class. "
+        + "It cannot have an internal service provider of its own, and no other registration may replace its options. In a test, call AddTestLocking.");
 }

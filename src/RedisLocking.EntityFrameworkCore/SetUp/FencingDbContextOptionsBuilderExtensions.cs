@@ -16,7 +16,7 @@ public static class FencingDbContextOptionsBuilderExtensions
     public static DbContextOptionsBuilder UseFencing(this DbContextOptionsBuilder options, TimeSpan? idleLimit = null)
     {
         ArgumentNullException.ThrowIfNull(options);
-        FencingOptionsExtension.AddTo(options, DbContextFencingOptions.Checked(idleLimit), guardsOwnTransactions: false);
+        FencingOptionsExtension.AddTo(options, new DbContextFencingOptions { IdleLimit = DbContextFencingOptions.Checked(idleLimit) });
         return options;
     }
 

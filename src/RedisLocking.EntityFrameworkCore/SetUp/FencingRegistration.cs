@@ -1,21 +1,33 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.EntityFrameworkCore.Configuration;
+using RedisLocking.EntityFrameworkCore.Contexts;
 using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Interceptors;
 using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>Shows that <c>AddFencing</c> was called for a type of context.</summary>
+/// <summary>Shows that <c>AddFence</c> or <c>AddFencing</c> was called for a type of context.</summary>
 internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Options)
     where TContext : DbContext
 {
     public static TContext ContextIn(IServiceProvider scope) =>
         scope.GetService<TContext>()
-        ?? throw new FencingSetUpException($"AddFencing<{typeof(TContext).Name}> needs the context as a service. Call AddDbContext, AddDbContextPool or AddDbContextFactory for that type.");
+        ?? throw new FencingSetUpException(
+            $"The fence of {typeof(TContext).Name} needs the context as a service. Call AddDbContext, AddDbContextPool or AddDbContextFactory for that type.");
+
+    /// <summary>Whether the services belong to a test, which may have given the context a database or options that cannot be fenced.</summary>
+    public bool IsInTest(IServiceProvider services) => TestHost.HasTestLocks(services) || (Options.IsRecommended && TestHost.HasTestServer(services));
+
+    /// <summary>Whether the context of a test runs without its fence.</summary>
+    public bool IsOff(IServiceProvider scope) =>
+        IsInTest(scope) && ContextIn(scope).GetService<IDbContextTransactionManager>() is not FencingTransactionManager;
 
     /// <summary>Checks at the start that the context has the tables and the options of fencing.</summary>
     /// <exception cref="FencingSetUpException">Something is missing. The message names the remedy.</exception>
@@ -25,13 +37,18 @@ internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Opt
         try
         {
             var context = ContextIn(scope.ServiceProvider);
-            _ = LockingTables.Of(context);
-            _ = ContextSetUp.Require(context, needsFence: Options.GuardOwnTransactions);
-            if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced
-                && services.GetService<ILoggerFactory>() is { } loggers)
+            var logger = (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("RedisLocking.Fencing");
+            if (IsOff(scope.ServiceProvider))
             {
-                FencingLog.ManagerReplaced(loggers.CreateLogger("RedisLocking.Fencing"), replaced.Name, context.GetType().Name);
+                FencingLog.NotFencedInTest(logger, typeof(TContext).Name);
+                return;
             }
+
+            _ = DatabaseProvider.Named(context.Database.ProviderName);
+            _ = ContextSetUp.Require(context, needsFence: Options.GuardOwnTransactions);
+            _ = LockingTables.Of(context);
+            if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced)
+                FencingLog.ManagerReplaced(logger, replaced.Name, context.GetType().Name);
         }
         catch (Exception failure) when (failure is not FencingSetUpException)
         {

@@ -77,15 +77,18 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     public bool JoinsScopes { get; init; } = true;
 
     /// <param name="assembly">The name of the provider's assembly.</param>
-    public static DatabaseProvider Named(string? assembly) => assembly switch
+    public static DatabaseProvider Named(string? assembly) => Find(assembly) ?? throw new FencingSetUpException(
+        $"Fencing does not support the provider '{assembly}'. Use PostgreSQL, MySQL, MariaDB, SQL Server or SQLite. In a test, call AddTestLocking. "
+        + $"For another relational database, guard its transactions with a {nameof(SqlFence)} that has your own {nameof(SqlFenceDialect)}.");
+
+    /// <inheritdoc cref="Named"/>
+    public static DatabaseProvider? Find(string? assembly) => assembly switch
     {
         "Npgsql.EntityFrameworkCore.PostgreSQL" => PostgreSql,
         "Pomelo.EntityFrameworkCore.MySql" or "Microting.EntityFrameworkCore.MySql" or "MySql.EntityFrameworkCore" => MySql,
         "Microsoft.EntityFrameworkCore.Sqlite" => Sqlite,
         "Microsoft.EntityFrameworkCore.SqlServer" => SqlServer,
-        _ => throw new FencingSetUpException(
-            $"Fencing does not support the provider '{assembly}'. Use PostgreSQL, MySQL, MariaDB, SQL Server or SQLite, which also suits tests. "
-            + $"For another relational database, guard its transactions with a {nameof(SqlFence)} that has your own {nameof(SqlFenceDialect)}."),
+        _ => null,
     };
 }
 

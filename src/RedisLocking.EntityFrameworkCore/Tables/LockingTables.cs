@@ -19,7 +19,8 @@ internal sealed class LockingTables
     private LockingTables(DbContext context)
     {
         Provider = DatabaseProvider.Named(context.Database.ProviderName);
-        var remedy = $"Add a migration to {context.GetType().Name} and apply it. EnsureCreated adds no table to a database that has any.";
+        var remedy = $"Add a migration to {context.GetType().Name} and apply it. If it is empty, call modelBuilder.AddLockingTables() in OnModelCreating. "
+            + "EnsureCreated adds no table to a database that has any.";
         Fences = SqlTable.OfFences(NameOf(context, FenceEntity), Provider.Dialect, remedy);
         Fence = new SqlFence(Fences);
         Answers = SqlTable.OfAnswers(NameOf(context, AnswerEntity), Provider.Dialect, remedy);
@@ -35,6 +36,8 @@ internal sealed class LockingTables
 
     /// <exception cref="InvalidOperationException">The provider is not supported, or the model lacks the tables.</exception>
     public static LockingTables Of(DbContext context) => OfModel.GetOrAdd(context.Model, static (_, context) => new LockingTables(context), context);
+
+    public static bool AreIn(DbContext context) => context.Model.FindEntityType(FenceEntity) is not null;
 
     public SqlAnswerStore AnswersOn(DbConnection open) => new(open, Answers);
 

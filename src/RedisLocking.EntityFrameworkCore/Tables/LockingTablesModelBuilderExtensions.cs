@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 using Microsoft.EntityFrameworkCore.Metadata.Internal;
 using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
@@ -12,21 +13,27 @@ public static class LockingTablesModelBuilderExtensions
 {
     /// <summary>
     /// Adds the fence table and the table of answers, so that migrations and <c>EnsureCreated</c> create them. They are the same tables as
-    /// those of <see cref="SqlFence"/> and <see cref="SqlAnswerStore"/>. Naming conventions do not change them.
+    /// those of <see cref="SqlFence"/> and <see cref="SqlAnswerStore"/>. Naming conventions do not change them. <c>AddFence</c> adds them
+    /// by itself, so call it only for other names, or if the context is also migrated without the host. It adds nothing to a model that is
+    /// not relational, such as that of the InMemory provider.
     /// </summary>
     /// <param name="modelBuilder">The builder that <c>OnModelCreating</c> gets.</param>
     /// <param name="schema">The schema of both tables. Null uses the default schema of the model.</param>
     /// <param name="fenceTable">The fence table. Applications whose locks are in different stores, or have different key prefixes, need different ones.</param>
     /// <param name="answersTable">The table of answers.</param>
     /// <param name="excludeFromMigrations">True if a script or another context creates the tables.</param>
-    /// <exception cref="InvalidOperationException">Fencing does not support the provider of the context.</exception>
+    /// <exception cref="InvalidOperationException">Fencing does not support the relational provider of the context.</exception>
     public static ModelBuilder AddLockingTables(
         this ModelBuilder modelBuilder, string? schema = null, string fenceTable = SqlFence.DefaultTable, string answersTable = SqlAnswerStore.DefaultTable, bool excludeFromMigrations = false)
     {
         ArgumentNullException.ThrowIfNull(modelBuilder);
         ArgumentException.ThrowIfNullOrWhiteSpace(fenceTable);
         ArgumentException.ThrowIfNullOrWhiteSpace(answersTable);
-        var types = ProviderOf(modelBuilder).Types;
+        var provider = ProviderOf(modelBuilder);
+        if (provider is not (null or RelationalLoggingDefinitions))
+            return modelBuilder;
+
+        var types = DatabaseProvider.Named(provider?.GetType().Assembly.GetName().Name).Types;
         var text = types.HasBinaryNames ? typeof(byte[]) : typeof(string);
 
         var fence = Table(LockingTables.FenceEntity, fenceTable, "resource");
@@ -68,6 +75,5 @@ public static class LockingTablesModelBuilderExtensions
     }
 
     [SuppressMessage("Usage", "EF1001", Justification = "No public member of a ModelBuilder tells its provider.")]
-    private static DatabaseProvider ProviderOf(ModelBuilder modelBuilder) =>
-        DatabaseProvider.Named(((Model)modelBuilder.Model).ScopedModelDependencies?.Logger.Definitions.GetType().Assembly.GetName().Name);
+    private static LoggingDefinitions? ProviderOf(ModelBuilder modelBuilder) => ((Model)modelBuilder.Model).ScopedModelDependencies?.Logger.Definitions;
 }

@@ -26,7 +26,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
         var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
         var types = LoadedTypes.ThatMayLock().ToList();
         var mistakes = types
-            .Select(type => RegisteredRequest.FindMistake(type, policies, IsRegistered, CheckFenced) ?? Refusal(RegisteredRequest.FindUnread(type, IsRegistered)))
+            .Select(type => RegisteredRequest.FindMistake(type, policies, IsRegistered, CheckSetUp) ?? Refusal(RegisteredRequest.FindUnread(type, IsRegistered)))
             .OfType<InvalidOperationException>()
             .ToList();
         if (registered is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))
@@ -45,11 +45,14 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private void CheckFenced(Type request, IFencedWork fenced)
+    private void CheckSetUp(LockedMessage request)
     {
-        if (services.GetService<MissingBehaviors>()?.KnowsScopeOf(request) is not true)
-            throw RegisteredRequest.WithoutScope(request);
-        fenced.CheckSetUp(services);
+        request.CheckCaller(services);
+        if (RecommendedSetUp.IsIn(services) && LockedMessage.WrapsNoMessage(request.Type))
+            throw new LockedMessageException(request.Type, "Inner of its [Locked] names a collection or a single value; name the property with one request");
+        if (request.Fenced is not null && services.GetService<MissingBehaviors>()?.KnowsScopeOf(request.Type) is not true)
+            throw RegisteredRequest.WithoutScope(request.Type);
+        request.Fenced?.CheckSetUp(services);
     }
 
     private InvalidOperationException? Refusal(AttributeWithoutReader? unread) => unread?.FindRefusal(services) is { } refusal ? new(refusal) : null;

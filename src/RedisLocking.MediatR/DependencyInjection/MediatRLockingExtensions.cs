@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using MediatR;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -19,6 +20,7 @@ public static class MediatRLockingExtensions
     /// The lock is held around all behaviors and processors, so also while one of them reads or commits. <see cref="AddLocking"/>
     /// chooses another place.
     /// </remarks>
+    [EditorBrowsable(EditorBrowsableState.Never)] // AddRedisLocks calls it by its name.
     public static IServiceCollection AddMediatRLocking(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -11,10 +11,10 @@ internal static class RegisteredRequest
     /// <param name="type">Any type.</param>
     /// <param name="policies">The policies of the application.</param>
     /// <param name="isRegistered">Whether the application has a service of that type.</param>
-    /// <param name="checkFenced">Throws if the application has not registered what a fenced request needs.</param>
+    /// <param name="checkSetUp">Throws if the application has not registered what the request needs.</param>
     /// <returns>Null if there is no mistake, or if the type has no lock or no handler.</returns>
-    public static InvalidOperationException? FindMistake(Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<Type, IFencedWork> checkFenced) =>
-        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? Check(type, policies, checkFenced) : null;
+    public static InvalidOperationException? FindMistake(Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> checkSetUp) =>
+        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? Check(type, policies, checkSetUp) : null;
 
     /// <inheritdoc cref="LockedMessage.WrapsNoMessage"/>
     public static bool WrapsNoRequest(Type type, Func<Type, bool> isRegistered) =>
@@ -109,15 +109,14 @@ internal static class RegisteredRequest
         && (definition == typeof(IRequestHandler<>) || definition == typeof(IRequestHandler<,>)
             || definition == typeof(IStreamRequestHandler<,>) || definition == typeof(INotificationHandler<>));
 
-    private static LockedMessageException? Check(Type type, LockPolicies policies, Action<Type, IFencedWork> checkFenced)
+    private static LockedMessageException? Check(Type type, LockPolicies policies, Action<LockedMessage> checkSetUp)
     {
         try
         {
-            if (LockedMessage.Find(type, policies)?.Fenced is not { } fenced)
-                return null;
-            if (BehaviorsOf(type).Any(static behavior => behavior.GetGenericTypeDefinition() == typeof(IStreamPipelineBehavior<,>)))
+            var message = LockedMessage.Find(type, policies)!;
+            if (message.Fenced is not null && BehaviorsOf(type).Any(static one => one.GetGenericTypeDefinition() == typeof(IStreamPipelineBehavior<,>)))
                 return FencedStream(type);
-            checkFenced(type, fenced);
+            checkSetUp(message);
             return null;
         }
         catch (LockedMessageException mistake)

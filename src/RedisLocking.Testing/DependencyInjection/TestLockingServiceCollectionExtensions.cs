@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RedisLocking;
+using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Testing;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -10,8 +11,8 @@ public static class TestLockingServiceCollectionExtensions
     /// <summary>
     /// Registers a <see cref="TestLocks"/> as <see cref="ILockProvider"/>, and its administration as
     /// <see cref="ILockAdministration"/>. They replace all registrations without a service key. The application under
-    /// test can call <c>AddRedisLocking</c> as usual, and does not use Redis for its locks. An <see cref="IAnswerStore"/> that
-    /// the application registers itself stays.
+    /// test can call <c>AddRedisLocks</c> as usual, and needs neither Redis nor its connection string. An <see cref="IAnswerStore"/> that
+    /// the application registers itself stays. A <c>DbContext</c> that cannot be fenced, such as one in memory, runs without its fence.
     /// </summary>
     /// <param name="services">
     /// The services, after the application has added its own: use <c>ConfigureTestServices</c> of a
@@ -27,6 +28,7 @@ public static class TestLockingServiceCollectionExtensions
 
         // Adds what comes with every provider, for a test that registers no other. Its locks and its answers are replaced.
         services.AddInMemoryLocking();
+        services.TryAddSingleton(new TestHost());
         services.RemoveAll<ILockProvider>();
         services.RemoveAll<ILockAdministration>();
         services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(static provider => provider.GetRequiredService<TestLocks>().Answers);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
@@ -16,7 +17,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>
 /// Registers locks in Redis: an <see cref="ILockProvider"/> that lives as long as the application, and its
-/// <see cref="ILockAdministration"/>.
+/// <see cref="ILockAdministration"/>. An application with a host calls <c>builder.AddRedisLocks()</c> instead.
 /// </summary>
 /// <remarks>
 /// When the host starts, it checks the options and connects. It waits at most 3 s for Redis, and starts without it too. A call then throws
@@ -29,8 +30,9 @@ public static class RedisLockingServiceCollectionExtensions
     /// registered <see cref="IConnectionMultiplexer"/>, and otherwise <c>ConnectionStrings:Redis</c> of the configuration. The host connects when
     /// it starts, and starts without Redis after at most 3 s.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, Action<RedisLockOptions>? configure = null) =>
-        services.AddRedisLocking(key: null, options => options.Configure(configure ?? (static _ => { })), connection: null);
+        services.AddProvider(key: null, options => options.Configure(configure ?? (static _ => { })), connection: null);
 
     /// <summary>
     /// Registers <see cref="ILockProvider"/> as a singleton, with its own connection to Redis. The host connects when it starts, and starts without
@@ -39,8 +41,9 @@ public static class RedisLockingServiceCollectionExtensions
     /// <param name="services">The services to add to.</param>
     /// <param name="connectionString">A connection string of StackExchange.Redis: <c>host:6379,password=…</c>. A <c>redis://</c> URL works too.</param>
     /// <param name="configure">Sets other options.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, string connectionString, Action<RedisLockOptions>? configure = null) =>
-        services.AddRedisLocking(key: null, options => options.Configure(With(connectionString, configure)), connection: null);
+        services.AddProvider(key: null, options => options.Configure(With(connectionString, configure)), connection: null);
 
     /// <summary>
     /// Registers <see cref="ILockProvider"/> as a singleton, on a connection of the application. The host connects when it starts, and starts
@@ -51,20 +54,22 @@ public static class RedisLockingServiceCollectionExtensions
     /// Returns the connection. Called when the host starts, or when the provider is needed sooner. If it throws, the next use calls it again.
     /// </param>
     /// <param name="configure">Sets other options.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(connection);
-        return services.AddRedisLocking(key: null, options => options.Configure(configure ?? (static _ => { })), connection);
+        return services.AddProvider(key: null, options => options.Configure(configure ?? (static _ => { })), connection);
     }
 
     /// <summary>
     /// Registers <see cref="ILockProvider"/> as a singleton, with options from a configuration section. Its keys are the properties of
     /// <see cref="RedisLockOptions"/>. The host connects when it starts, and starts without Redis after at most 3 s.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(section);
-        return services.AddRedisLocking(key: null, options => options.Bind(section), connection: null);
+        return services.AddProvider(key: null, options => options.Bind(section), connection: null);
     }
 
     /// <summary>
@@ -74,7 +79,7 @@ public static class RedisLockingServiceCollectionExtensions
     public static IServiceCollection AddKeyedRedisLocking(this IServiceCollection services, object key, string connectionString, Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return services.AddRedisLocking(key, options => options.Configure(With(connectionString, configure)), connection: null);
+        return services.AddProvider(key, options => options.Configure(With(connectionString, configure)), connection: null);
     }
 
     /// <summary>
@@ -86,7 +91,7 @@ public static class RedisLockingServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(connection);
-        return services.AddRedisLocking(key, options => options.Configure(configure ?? (static _ => { })), connection);
+        return services.AddProvider(key, options => options.Configure(configure ?? (static _ => { })), connection);
     }
 
     /// <summary>Same as <see cref="AddRedisLocking(IServiceCollection, IConfiguration)"/>, but for <c>[FromKeyedServices(key)]</c>.</summary>
@@ -94,11 +99,12 @@ public static class RedisLockingServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(section);
-        return services.AddRedisLocking(key, options => options.Bind(section), connection: null);
+        return services.AddProvider(key, options => options.Bind(section), connection: null);
     }
 
-    private static IServiceCollection AddRedisLocking(
-        this IServiceCollection services, object? key, Action<OptionsBuilder<RedisLockOptions>> configure, Func<IServiceProvider, IConnectionMultiplexer>? connection)
+    internal static IServiceCollection AddProvider(
+        this IServiceCollection services, object? key, Action<OptionsBuilder<RedisLockOptions>> configure,
+        Func<IServiceProvider, IConnectionMultiplexer>? connection, string? connectionName = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         var name = key is null ? Options.Options.DefaultName : OptionsName.Of(key);
@@ -108,16 +114,17 @@ public static class RedisLockingServiceCollectionExtensions
         services.AddSingleton<IValidateOptions<RedisLockOptions>>(new RedisLockOptionsValidator(name));
         AttributeGuards.Add(services);
         StartConnector.Add<ILockProvider>(services, key);
-        services.AddSingleton(provider => new ProviderCreation(key, UsesClientOfApplication(provider, name, hasFactory: connection is not null)));
+        services.AddSingleton(provider => new ProviderCreation(key, MayBlockOrFail(provider, name, hasFactory: connection is not null, connectionName)));
         if (key is null)
         {
-            services.AddSingleton<ILockProvider>(provider => StartConnector.Track(provider, Make(provider, key, name, connection)));
+            services.AddSingleton<ILockProvider>(provider => StartConnector.Track(provider, Make(provider, key, name, connection, connectionName)));
             services.AddSingleton(provider => AdministrationOf(provider.GetRequiredService<ILockProvider>()));
             ProviderServices.Add(services, provider => AnswersOf(provider.GetRequiredService<ILockProvider>()));
         }
         else
         {
-            services.AddKeyedSingleton<ILockProvider>(key, (provider, _) => StartConnector.Track(provider, Make(provider, key, name, connection)));
+            services.AddKeyedSingleton<ILockProvider>(
+                key, (provider, _) => StartConnector.Track(provider, Make(provider, key, name, connection, connectionName)));
             services.AddKeyedSingleton(key, (provider, _) => AdministrationOf(provider.GetRequiredKeyedService<ILockProvider>(key)));
         }
 
@@ -136,14 +143,15 @@ public static class RedisLockingServiceCollectionExtensions
     private static string AdviceForWrapper(ILockProvider locks) =>
         locks is IServiceProvider ? "" : $" If it wraps another provider, let it implement {nameof(IServiceProvider)} and pass that call on.";
 
-    private static bool UsesClientOfApplication(IServiceProvider services, string name, bool hasFactory)
+    private static bool MayBlockOrFail(IServiceProvider services, string name, bool hasFactory, string? connectionName)
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);
         var isRegistered = services.GetService<IServiceProviderIsService>()?.IsService(typeof(IConnectionMultiplexer)) is true;
-        return options.Quorum.Count == 0 && (hasFactory || (isRegistered && options.ConnectionString is null));
+        return options.Quorum.Count == 0 && (hasFactory || ((isRegistered || connectionName is not null) && options.ConnectionString is null));
     }
 
-    private static ILockProvider Make(IServiceProvider services, object? key, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection)
+    private static ILockProvider Make(
+        IServiceProvider services, object? key, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection, string? connectionName)
     {
         var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);
         var time = services.GetService<TimeProvider>();
@@ -153,6 +161,8 @@ public static class RedisLockingServiceCollectionExtensions
             return new RedisQuorumLockProvider(options, time, loggers, meters);
         if (connection is null && options.ConnectionString is not null)
             return new RedisLockProvider(options, time, loggers, meters);
+        if (connectionName is not null)
+            throw ConnectionStringCheck.Missing(connectionName);
 
         var multiplexer = connection is not null ? connection(services) : services.GetService<IConnectionMultiplexer>();
         ProviderCreation.OnConnected(services, key);

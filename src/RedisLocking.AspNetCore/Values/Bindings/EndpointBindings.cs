@@ -37,6 +37,8 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     public bool IsMvc { get; } = endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null;
 
+    public LockingOptions Locking => Options<LockingOptions>();
+
     private bool IsFastEndpoint => FastEndpoint.Of(endpoint) is not null;
 
     private JsonSerializerOptions MinimalJson => Options<MinimalJsonOptions>().SerializerOptions;

@@ -10,8 +10,8 @@ namespace RedisLocking.Core.Attributes.Messages;
 [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
 internal sealed record LockedMessage
 {
-    // For each template, its placeholders.
-    private readonly PlaceholderPath[][] _paths;
+    // For each template, its placeholders. Those that the HTTP request fills are null.
+    private readonly PlaceholderPath?[][] _paths;
 
     private LockedMessage(Type type, LockPolicy policy, bool shareHeld, IFencedWork? fenced, IReadOnlyList<LockTemplate> templates)
     {
@@ -20,7 +20,9 @@ internal sealed record LockedMessage
         ShareHeld = shareHeld;
         Fenced = fenced;
         Templates = templates;
-        _paths = [.. templates.Select(template => template.Placeholders.Select(placeholder => new PlaceholderPath(type, placeholder)).ToArray())];
+        _paths = [.. templates.Select(template => template.Placeholders.Select(PathOf).ToArray())];
+
+        PlaceholderPath? PathOf(LockPlaceholder placeholder) => HttpCaller.Fills(placeholder) ? null : new PlaceholderPath(type, placeholder);
     }
 
     public Type Type { get; private init; }
@@ -28,6 +30,8 @@ internal sealed record LockedMessage
     public LockPolicy Policy { get; }
 
     public bool ShareHeld { get; }
+
+    public ValueRules Rules { get; private init; }
 
     /// <summary>Null if the message has no transaction of its own.</summary>
     public IFencedWork? Fenced { get; private init; }
@@ -68,7 +72,10 @@ internal sealed record LockedMessage
         try
         {
             var policy = policies.For(attribute);
-            return new LockedMessage(type, policy, attribute.ShareHeld, FindFenced(type, policy), [.. attribute.Templates.Select(LockTemplate.Parse)]);
+            return new LockedMessage(type, policy, attribute.ShareHeld, FindFenced(type, policy), [.. attribute.Templates.Select(LockTemplate.Parse)])
+            {
+                Rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue),
+            };
         }
         catch (Exception mistake) when (mistake is FormatException or ArgumentException)
         {
@@ -87,15 +94,42 @@ internal sealed record LockedMessage
     /// <summary>These settings for a wrapper. The transaction still belongs to the message inside of it.</summary>
     public LockedMessage TakenBy(Type wrapper) => this with { Type = wrapper, Fenced = null, IsForInner = true };
 
-    /// <exception cref="LockTemplateValueException">A value of the message cannot be part of a name.</exception>
-    public RequestNames NamesOf(object message)
+    /// <summary>Checks at the start that the values of the HTTP request can be read.</summary>
+    /// <exception cref="LockedMessageException">They cannot.</exception>
+    public void CheckCaller(IServiceProvider services)
     {
-        var names = new RequestNames(Policy.WhenValueIsMissing);
+        foreach (var placeholder in Templates.SelectMany(static template => template.Placeholders).Where(HttpCaller.Fills))
+            _ = ReaderOf(placeholder, services);
+    }
+
+    /// <exception cref="LockTemplateValueException">A value of the message cannot be part of a name.</exception>
+    public RequestNames NamesOf(object message, IServiceProvider? services = null)
+    {
+        var names = new RequestNames(Rules);
         if (_paths.Length == 0)
             names.Add(((ILockedMessage)message).LockName);
         for (var index = 0; index < _paths.Length; index++)
-            names.Add(Templates[index], Array.ConvertAll(_paths[index], path => path.Read(message)));
+        {
+            var (template, values) = (Templates[index], new PlaceholderValue[_paths[index].Length]);
+            for (var place = 0; place < values.Length; place++)
+                values[place] = _paths[index][place]?.Read(message) ?? PlaceholderValue.Of(ReaderOf(template.Placeholders[place], services)());
+            names.Add(template, values);
+        }
+
         return names;
+    }
+
+    private Func<string?> ReaderOf(LockPlaceholder placeholder, IServiceProvider? services)
+    {
+        try
+        {
+            return (services?.GetService(typeof(HttpCaller)) as HttpCaller)?.ReaderOf(placeholder) ?? throw new LockedMessageException(
+                Type, $"{placeholder} is a value of the HTTP request; add the package RedisLocking.AspNetCore, and call builder.AddRedisLocks()");
+        }
+        catch (FormatException unknown)
+        {
+            throw new LockedMessageException(Type, unknown.Message.TrimEnd('.'), unknown);
+        }
     }
 
     private static LockedMessage OfWrapper(Type type, LockedAttribute attribute, string inner)

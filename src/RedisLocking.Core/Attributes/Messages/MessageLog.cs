@@ -12,4 +12,9 @@ internal static partial class MessageLog
         "Request {Request} takes no lock, because Inner of its [Locked] names a collection or a single value. "
         + "Name the property that has one locked request, or replace Inner with a template")]
     public static partial void WrapsNoMessage(this ILogger logger, string request);
+
+    [LoggerMessage(4, LogLevel.Warning,
+        "Request {Request} had no value for {Placeholder}, and has succeeded without a lock. Refuse such requests in your validation, or set "
+        + "WhenValueIsMissing = WhenValueIsMissing.Reject in its [Locked]")]
+    public static partial void SucceededWithoutValue(this ILogger logger, string request, string placeholder);
 }

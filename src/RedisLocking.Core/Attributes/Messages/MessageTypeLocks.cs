@@ -1,15 +1,17 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
+using RedisLocking.Core.Attributes.Policies;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
 /// <summary>The locks of the messages of one type.</summary>
 [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
-internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger)
+internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger, IServiceProvider? root)
 {
     private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _ofInner = new();
     private bool _isSetUpChecked;
+    private int _hasReportedMissing;
 
     public LockedMessage Settings => settings;
 
@@ -21,14 +23,23 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
 
     /// <summary>Returns null if messages of this type have no lock.</summary>
     /// <exception cref="LockedMessageException">The lock of the type is wrong.</exception>
-    public static MessageTypeLocks? Find(Type type, ILockProvider locks, LockPolicies? policies, ILogger? logger) =>
-        LockedMessage.Find(type, policies ?? new LockPolicies()) is { } settings ? new MessageTypeLocks(settings, locks, policies, logger) : null;
+    public static MessageTypeLocks? Find(Type type, ILockProvider locks, LockPolicies? policies, ILogger? logger, IServiceProvider? root = null) =>
+        LockedMessage.Find(type, policies ?? new LockPolicies()) is { } settings ? new MessageTypeLocks(settings, locks, policies, logger, root) : null;
 
     /// <summary>Returns what runs one message. A wrapper gets the locks of the message inside of it.</summary>
     public RunningMessage Begin(object message, IServiceProvider? scope, CancellationToken cancellationToken) =>
         settings.Inner?.GetValue(message) is { } inner && _ofInner.GetOrAdd(inner.GetType(), FindForInner) is { } ofInner
             ? ofInner.Begin(inner, scope, cancellationToken)
             : new RunningMessage(this, settings.Inner is null ? message : null, scope, cancellationToken);
+
+    public RequestNames NamesOf(object message, IServiceProvider? scope) => settings.NamesOf(message, scope ?? root);
+
+    /// <summary>Warns once, because with a wrong placeholder no message would ever take the lock.</summary>
+    public void ReportSuccessWithout(LockPlaceholder missing)
+    {
+        if (settings.Rules.AcceptsAny && Interlocked.Exchange(ref _hasReportedMissing, 1) == 0)
+            logger?.SucceededWithoutValue(settings.Type.Name, missing.Text);
+    }
 
     /// <summary>The start checks only the requests of MediatR, and only in a host.</summary>
     public void CheckSetUpOnce(IServiceProvider scope)
@@ -39,5 +50,5 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     }
 
     private MessageTypeLocks? FindForInner(Type inner) =>
-        LockedMessage.Find(inner, policies ?? new LockPolicies()) is { } found ? new(found.TakenBy(settings.Type), provider, policies, logger) : null;
+        LockedMessage.Find(inner, policies ?? new LockPolicies()) is { } found ? new(found.TakenBy(settings.Type), provider, policies, logger, root) : null;
 }

@@ -26,7 +26,12 @@ internal sealed class PlaceholderPath
     public PlaceholderPath(Type message, LockPlaceholder placeholder)
     {
         if (placeholder.Source is { } source)
-            throw new LockedMessageException(message, $"{placeholder} has the source '{source}'; the values of a request are its properties, which have no source. Write {{{placeholder.Path}}}");
+        {
+            throw new LockedMessageException(
+                message,
+                $"{placeholder} has the source '{source}'; the values of a request are its properties, which have no source. "
+                + $"Write {{{placeholder.Path}}}. Only claim, cookie and value are read from the HTTP request");
+        }
 
         var type = message;
         foreach (var name in placeholder.Path.Split('.'))

@@ -12,6 +12,7 @@ internal sealed class RunningMessage : RunningRequest
     private readonly object? _message;
     private readonly CancellationToken _caller;
     private CancellationTokenSource? _stop;
+    private LockPlaceholder? _missing;
     private bool _hasSucceeded;
 
     /// <param name="locks">The locks of its type.</param>
@@ -52,7 +53,7 @@ internal sealed class RunningMessage : RunningRequest
             try
             {
                 var result = await (_locks.Settings.Fenced is { } fenced ? RunFencedAsync(fenced, work) : work(Token)).ConfigureAwait(false);
-                _hasSucceeded = true;
+                NoteSuccess();
                 return result;
             }
             catch (OperationCanceledException stopped) when (IsStoppedByLoss)
@@ -84,8 +85,12 @@ internal sealed class RunningMessage : RunningRequest
 
     private async ValueTask<LockConflictException?> AcquireAsync(OpenTransaction? around)
     {
-        if (_message is null || _locks.Settings.NamesOf(_message) is not { All.Count: > 0 } names)
+        var names = _message is null ? null : _locks.NamesOf(_message, Scope);
+        if (names is not { All.Count: > 0 })
+        {
+            _missing = names?.Missing;
             return null;
+        }
 
         var attempt = await _locks.Acquirer.TryAcquireAsync(names, around, Transactions, _caller).ConfigureAwait(false);
         if (attempt.Lease is { } lease)
@@ -139,7 +144,14 @@ internal sealed class RunningMessage : RunningRequest
                 yield return items.Current;
         }
 
+        NoteSuccess();
+    }
+
+    private void NoteSuccess()
+    {
         _hasSucceeded = true;
+        if (_missing is not null)
+            _locks.ReportSuccessWithout(_missing);
     }
 
     private async ValueTask<bool> MoveNextAsync<TItem>(IAsyncEnumerator<TItem> items)

@@ -8,7 +8,7 @@ namespace RedisLocking.Core.Attributes.Policies;
 /// Releases before 0.4 name a lock by the spelling of a value. A request takes that name too if it differs, so that old and new processes
 /// exclude each other.
 /// </remarks>
-internal sealed class RequestNames(WhenValueIsMissing whenMissing)
+internal sealed class RequestNames(ValueRules rules)
 {
     private readonly List<LockName> _all = new(capacity: 1);
     private List<LockName>? _respelled;
@@ -54,10 +54,10 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
     public void Add(LockTemplate template, PlaceholderValue[] values)
     {
         var texts = Array.ConvertAll(values, static value => value.Text);
-        if (whenMissing is WhenValueIsMissing.Proceed && Array.FindIndex(texts, string.IsNullOrWhiteSpace) is >= 0 and var missing)
+        if (rules.WhenMissing is WhenValueIsMissing.Proceed && Array.FindIndex(texts, string.IsNullOrWhiteSpace) is >= 0 and var missing)
             (Missing, IsAnyAbsent) = (Missing ?? template.Placeholders[missing], IsAnyAbsent || texts[missing] is null);
         else if (Array.TrueForAll(values, static value => value.Text == value.Former))
-            Add(template.Format(texts));
+            Add(rules.Format(template, texts));
         else
             AddBoth(template, values, texts);
     }
@@ -79,7 +79,7 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
     {
         var former = TryFormat(template, Array.ConvertAll(values, static value => value.Former));
         var isSpelling = former is not null && !Array.Exists(values, static value => value.IsOtherValue);
-        var name = isSpelling ? TryFormat(template, texts) ?? former! : template.Format(texts);
+        var name = isSpelling ? TryFormat(template, texts) ?? former! : rules.Format(template, texts);
         Add(name);
         if (former is null || former == name)
             return;
@@ -93,4 +93,8 @@ internal sealed class RequestNames(WhenValueIsMissing whenMissing)
 /// <param name="Text">Its <see cref="ValueText"/>.</param>
 /// <param name="Former">Its text in releases before 0.4.</param>
 /// <param name="IsOtherValue">Whether the two texts may be different values, so that the former cannot stand in for an unusable one.</param>
-internal readonly record struct PlaceholderValue(string? Text, string? Former, bool IsOtherValue = false);
+internal readonly record struct PlaceholderValue(string? Text, string? Former, bool IsOtherValue = false)
+{
+    /// <summary>A value that has only one spelling.</summary>
+    public static PlaceholderValue Of(string? text) => new(text, text);
+}

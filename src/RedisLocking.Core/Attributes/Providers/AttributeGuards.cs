@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Core.Attributes.Providers;
 
@@ -17,11 +18,25 @@ internal static class AttributeGuards
             GuardRequests(services);
     }
 
+    /// <summary>Makes the attributes work in each adapter that is installed, in the recommended way.</summary>
+    public static void AddAdapters(IServiceCollection services)
+    {
+        if (services.Any(static service => service.ServiceType == typeof(RecommendedSetUp)))
+            return;
+
+        services.AddSingleton(new RecommendedSetUp());
+        Type.GetType("RedisLocking.AspNetCore.DependencyInjection.RecommendedEndpoints, RedisLocking.AspNetCore")
+            ?.GetMethod(nameof(Add))?.Invoke(null, [services]);
+        Type.GetType("Microsoft.Extensions.DependencyInjection.MediatRLockingExtensions, RedisLocking.MediatR")
+            ?.GetMethod("AddMediatRLocking")?.Invoke(null, [services]);
+        UnreadAttributesCheck.AddForServices(services);
+    }
+
     // Every version of an adapter has the first type. Older ones lack the second.
     private static void GuardEndpoints(IServiceCollection services)
     {
         if (Type.GetType("RedisLocking.ILockLeaseFeature, RedisLocking.AspNetCore") is null)
-            MissingPackageCheck.AddForEndpoints(services);
+            UnreadAttributesCheck.AddForEndpoints(services);
         else
             Type.GetType("RedisLocking.AspNetCore.SetUp.EndpointGuards, RedisLocking.AspNetCore")?.GetMethod(nameof(Add))?.Invoke(null, [services]);
     }
@@ -29,7 +44,7 @@ internal static class AttributeGuards
     private static void GuardRequests(IServiceCollection services)
     {
         if (Type.GetType("RedisLocking.ILockedRequest, RedisLocking.MediatR") is null)
-            MissingPackageCheck.AddForRequests(services);
+            UnreadAttributesCheck.AddForRequests(services);
         else
             Type.GetType("RedisLocking.DependencyInjection.RequestGuards, RedisLocking.MediatR")?.GetMethod(nameof(Add))?.Invoke(null, [services]);
     }

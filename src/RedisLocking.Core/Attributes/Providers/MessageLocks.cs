@@ -51,7 +51,7 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         var type = message.GetType();
         if (!_byType.TryGetValue(type, out var ofType))
         {
-            ofType = _byType.GetOrAdd(type, MessageTypeLocks.Find(type, locks, policies, _logger));
+            ofType = _byType.GetOrAdd(type, MessageTypeLocks.Find(type, locks, policies, _logger, root));
             if (LockedMessage.WrapsNoMessage(type))
                 _logger?.WrapsNoMessage(type.Name);
         }

@@ -42,7 +42,7 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
             return null;
 
         var refusal = $"{Problem} If your own code reads the attribute, declare that: [assembly: ReadsLockAttributes(AttributePlaces.{Place})].";
-        if (ApplicationReaders.Find(Place, Name) is not { } reader)
+        if (RecommendedSetUp.IsIn(services) || ApplicationReaders.Find(Place, Name) is not { } reader)
             return refusal;
 
         services.GetService<ILoggerFactory>()?.CreateLogger(SetUpLog.Category).LeftToApplication(reader, refusal);

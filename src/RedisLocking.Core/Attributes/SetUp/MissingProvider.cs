@@ -7,5 +7,6 @@ internal static class MissingProvider
     /// <exception cref="InvalidOperationException">The application has no provider. The message has the line to add.</exception>
     public static ILockProvider Require(IServiceProvider services) =>
         services.GetService<ILockProvider>()
-        ?? throw new InvalidOperationException("No lock provider is registered: call builder.Services.AddRedisLocking(…), or AddInMemoryLocking() for one process.");
+        ?? throw new InvalidOperationException(
+            "No lock provider is registered: call builder.AddRedisLocks(), builder.Services.AddRedisLocking(…), or AddInMemoryLocking() for one process.");
 }

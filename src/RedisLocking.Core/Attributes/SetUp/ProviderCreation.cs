@@ -7,7 +7,7 @@ namespace RedisLocking.Core.Attributes.SetUp;
 /// blocks or throws while Redis is missing.
 /// </summary>
 /// <param name="key">The service key of the provider, if it has one.</param>
-/// <param name="callsApplication">Whether the application supplies the client.</param>
+/// <param name="callsApplication">Whether the application supplies the client, or has no connection string.</param>
 internal sealed class ProviderCreation(object? key, bool callsApplication)
 {
     private readonly object? _key = key;

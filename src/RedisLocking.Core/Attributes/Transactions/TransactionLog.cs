@@ -7,7 +7,7 @@ internal static partial class TransactionLog
 {
     [LoggerMessage(100, LogLevel.Warning,
         "The lock of {Request} is released while {Transaction} is still open, so the next holder may not see its writes. Take the lock outside "
-        + "of the transaction, or call AddFencing<TContext>(options => options.GuardOwnTransactions = true), which keeps it until the commit")]
+        + "of the transaction, or call AddFence<TContext>() or set GuardOwnTransactions, which keeps it until the commit")]
     public static partial void LockEndsBeforeCommit(ILogger logger, string request, string transaction);
 
     [LoggerMessage(108, LogLevel.Error, "Work that waited for a commit has failed. The request is committed, and the work is not repeated")]

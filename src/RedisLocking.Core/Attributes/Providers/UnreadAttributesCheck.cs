@@ -6,20 +6,23 @@ using RedisLocking.Core.Attributes.SetUp;
 namespace RedisLocking.Core.Attributes.Providers;
 
 /// <summary>
-/// Stops the start of an application that has <c>[Locked]</c> but not the package that reads it. Such an application compiles, because
+/// Stops the start of an application that has <c>[Locked]</c> where no installed package reads it. Such an application compiles, because
 /// every package brings the attribute.
 /// </summary>
 /// <param name="services">The application's services.</param>
 /// <param name="beforeStart">The attributes that are known before any hosted service runs. They are enumerated then.</param>
 /// <param name="afterStart">The others. Endpoints exist only once the web host has started.</param>
-internal sealed class MissingPackageCheck(IServiceProvider services, IEnumerable<AttributeWithoutReader> beforeStart, IEnumerable<AttributeWithoutReader> afterStart)
-    : IHostedLifecycleService
+internal sealed class UnreadAttributesCheck(
+    IServiceProvider services, IEnumerable<AttributeWithoutReader> beforeStart, IEnumerable<AttributeWithoutReader> afterStart) : IHostedLifecycleService
 {
     public static void AddForEndpoints(IServiceCollection services) =>
-        services.AddSingleton<IHostedService>(static provider => new MissingPackageCheck(provider, [], OnEndpoints(provider)));
+        services.AddSingleton<IHostedService>(static provider => new UnreadAttributesCheck(provider, [], OnEndpoints(provider)));
 
     public static void AddForRequests(IServiceCollection services) =>
-        services.AddSingleton<IHostedService>(provider => new MissingPackageCheck(provider, OnRequests(services), []));
+        services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, OnRequests(services), []));
+
+    public static void AddForServices(IServiceCollection services) =>
+        services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, [], LockedServices.Find(services, MetadataOfEndpoints(provider))));
 
     public Task StartingAsync(CancellationToken cancellationToken) => RefuseAsync(beforeStart);
 
@@ -39,7 +42,7 @@ internal sealed class MissingPackageCheck(IServiceProvider services, IEnumerable
         return Task.CompletedTask;
     }
 
-    private static IEnumerable<AttributeWithoutReader> OnEndpoints(IServiceProvider services)
+    private static IEnumerable<(object Endpoint, object Item)> MetadataOfEndpoints(IServiceProvider services)
     {
         var endpoints = Type.GetType("Microsoft.AspNetCore.Routing.EndpointDataSource, Microsoft.AspNetCore.Routing")?.GetProperty("Endpoints");
         var metadata = Type.GetType("Microsoft.AspNetCore.Http.Endpoint, Microsoft.AspNetCore.Http.Abstractions")?.GetProperty("Metadata");
@@ -48,10 +51,16 @@ internal sealed class MissingPackageCheck(IServiceProvider services, IEnumerable
 
         foreach (var endpoint in (IEnumerable<object>)endpoints.GetValue(source)!)
         {
-            foreach (var attribute in ((IEnumerable<object>)metadata.GetValue(endpoint)!).Where(static one => one is LockedAttribute or IFencedWork))
-                yield return AttributeWithoutReader.OnEndpoint(attribute is IFencedWork ? AttributeWithoutReader.Fenced : AttributeWithoutReader.Locked, endpoint).InPackage("RedisLocking.AspNetCore");
+            foreach (var item in (IEnumerable<object>)metadata.GetValue(endpoint)!)
+                yield return (endpoint, item);
         }
     }
+
+    private static IEnumerable<AttributeWithoutReader> OnEndpoints(IServiceProvider services) =>
+        from one in MetadataOfEndpoints(services)
+        where one.Item is LockedAttribute or IFencedWork
+        let name = one.Item is IFencedWork ? AttributeWithoutReader.Fenced : AttributeWithoutReader.Locked
+        select AttributeWithoutReader.OnEndpoint(name, one.Endpoint).InPackage("RedisLocking.AspNetCore");
 
     private static IEnumerable<AttributeWithoutReader> OnRequests(IServiceCollection registrations) =>
         from registration in registrations

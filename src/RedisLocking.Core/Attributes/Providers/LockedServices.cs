@@ -1,0 +1,40 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Attributes.SetUp;
+
+namespace RedisLocking.Core.Attributes.Providers;
+
+/// <summary>Finds <c>[Locked]</c> on the classes and methods of registered services. Nothing intercepts their calls.</summary>
+internal static class LockedServices
+{
+    /// <param name="registrations">The services of the application.</param>
+    /// <param name="ofEndpoints">The metadata of all endpoints, because a method of a service can be the handler of one.</param>
+    public static IEnumerable<AttributeWithoutReader> Find(IServiceCollection registrations, IEnumerable<(object Endpoint, object Item)> ofEndpoints) =>
+        from type in registrations.SelectMany(TypesOf).OfType<Type>().Distinct()
+        where AssemblyUses.Of(type.Assembly)?.Names(nameof(LockedAttribute)) is true && !HasOwnCheck(type)
+        from member in MembersOf(type)
+        let locked = member.GetCustomAttribute<LockedAttribute>()
+        where locked is not null
+            && !ofEndpoints.Any(one => one.Item is LockedAttribute read && read.Templates.SequenceEqual(locked.Templates, StringComparer.Ordinal))
+        select new AttributeWithoutReader(
+            AttributePlaces.Services,
+            AttributeWithoutReader.Locked,
+            $"{(member == type ? type.Name : $"{type.Name}.{member.Name}")} is [Locked], but the attribute takes no lock on a service. "
+            + $"Put it on the endpoint or the request, or take the lock with {nameof(ILockProvider)}.");
+
+    private static Type?[] TypesOf(ServiceDescriptor service) => service.IsKeyedService
+        ? [service.ServiceType, service.KeyedImplementationType, service.KeyedImplementationInstance?.GetType()]
+        : [service.ServiceType, service.ImplementationType, service.ImplementationInstance?.GetType()];
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A method that is trimmed is never called.")]
+    private static MemberInfo[] MembersOf(Type type) => [type, .. type.GetMethods(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)];
+
+    // The adapters check controllers, pages, and the requests and handlers of MediatR.
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "An interface that is trimmed is never called.")]
+    private static bool HasOwnCheck(Type? type) =>
+        type is not null
+        && (type.Namespace?.StartsWith("Microsoft.AspNetCore.Mvc", StringComparison.Ordinal) is true
+            || type.GetInterfaces().Any(static implemented => implemented.Namespace is "MediatR")
+            || HasOwnCheck(type.BaseType));
+}
