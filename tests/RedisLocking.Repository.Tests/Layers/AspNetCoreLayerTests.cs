@@ -5,7 +5,8 @@ namespace RedisLocking.Repository.Tests.Layers;
 public sealed class AspNetCoreLayerTests
 {
     private static readonly LayerTable Table = new(
-        ["Configuration", "Diagnostics", "Fencing", "HealthChecks", "Leases", "Optimistic", "Problems", "Responses", "Values"],
+        ["Configuration"],
+        ["Diagnostics", "Fencing", "HealthChecks", "Leases", "Optimistic", "Problems", "Responses", "Values"],
         ["Endpoints", "Rejections"],
         ["Idempotency"],
         ["ApiDescriptions", "Requests", "Transactions"],
