@@ -17,6 +17,8 @@ namespace RedisLocking.EntityFrameworkCore.SetUp;
 internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Options)
     where TContext : DbContext
 {
+    private int _hasReportedOff;
+
     public static TContext ContextIn(IServiceProvider scope) =>
         scope.GetService<TContext>()
         ?? throw new FencingSetUpException(
@@ -40,7 +42,8 @@ internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Opt
             var logger = (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("RedisLocking.Fencing");
             if (IsOff(scope.ServiceProvider))
             {
-                FencingLog.NotFencedInTest(logger, typeof(TContext).Name);
+                if (Interlocked.Exchange(ref _hasReportedOff, 1) == 0)
+                    FencingLog.NotFencedInTest(logger, typeof(TContext).Name);
                 return;
             }
 

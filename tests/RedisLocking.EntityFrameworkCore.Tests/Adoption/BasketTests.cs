@@ -1,0 +1,120 @@
+using System.Security.Claims;
+using System.Text;
+using MediatR;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
+
+/// <summary>A shop whose basket belongs to the user, or else to a cookie. Its clients know nothing of locks or keys.</summary>
+[Tier.Unit]
+public sealed class BasketTests
+{
+    private static readonly (string, string) Guest = ("Cookie", "basket=g7"), Ada = ("User", "ada");
+
+    [Theory]
+    [InlineData("/cookie", "200 basket:g7", "200 basket:g7")]
+    [InlineData("/function", "200 basket:g7", "200 basket:ada")]
+    [InlineData("/command", "200 basket:g7", "200 basket:ada")]
+    [InlineData("/favorite", "200 no lock", "200 favorite:ada:3")]
+    [InlineData("/message", "200 no lock", "200 favorite:ada:3")]
+    public async Task The_caller_names_the_lock(string route, string ofGuest, string ofUser)
+    {
+        await using var site = await StartAsync();
+
+        (await site.PostAsync(route, body: null, Guest)).ShouldBe(ofGuest);
+        (await site.PostAsync(route, body: null, Guest, Ada)).ShouldBe(ofUser);
+        (await site.PostAsync(route)).ShouldBe("200 no lock");
+    }
+
+    [Fact]
+    public async Task Outside_of_a_request_the_value_of_the_caller_is_missing()
+    {
+        await using var site = await StartAsync();
+        await using var scope = site.Services.CreateAsyncScope();
+
+        (await scope.ServiceProvider.GetRequiredService<ISender>().Send(new Favorite(3))).ShouldBe("no lock");
+        site.Log.Count("had no value for {claim:sub}").ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_large_body_of_unknown_length_reaches_the_handler_whole_and_under_its_lock()
+    {
+        await using var site = await StartAsync();
+        using var json = new StringContent($$"""{"note": "{{new string('n', 200_000)}}", "name": "tea"}""", Encoding.UTF8, "application/json");
+        json.Headers.ContentLength = null;
+
+        (await site.PostAsync("/items", json)).ShouldBe("200 item:tea 200000");
+    }
+
+    [Fact]
+    public async Task A_handler_that_takes_its_lease_still_answers_a_missing_value()
+    {
+        await using var site = await StartAsync();
+
+        (await site.PostAsync("/items", new Item(Name: "", Note: ""))).ShouldBe("200 A name is required.");
+        (await site.PostAsync("/lease")).ShouldBe("200 Sign in first.");
+    }
+
+    [Fact]
+    public async Task A_client_without_a_key_is_served_and_reported_and_one_with_a_key_gets_a_replay()
+    {
+        await using var site = await StartAsync();
+
+        (await site.PostAsync("/orders")).ShouldBe("200 1");
+        (await site.PostAsync("/orders")).ShouldBe("200 2");
+        (await site.PostAsync("/orders", body: null, ("Idempotency-Key", "k"))).ShouldBe("200 3");
+        (await site.PostAsync("/orders", body: null, ("Idempotency-Key", "k"))).ShouldBe("200 3");
+
+        site.Log.Count("has had an Idempotency-Key yet").ShouldBe(1);
+    }
+
+    private static async Task<Site> StartAsync()
+    {
+        var site = new Site();
+        await site.StartAsync(
+            builder => builder.Services
+                .Configure<LockingOptions>(options => options.AddValue("basket", http => http.User.Identity?.Name ?? http.Request.Cookies["basket"]))
+                .AddTransient<IRequestHandler<Empty, string>, Handler>().AddTransient<IRequestHandler<Favorite, string>, Handler>()
+                .AddTransient<ISender>(scope => new Mediator(scope)),
+            Map);
+        return site;
+    }
+
+    private static void Map(WebApplication app)
+    {
+        var orders = 0;
+        app.Use((context, next) =>
+        {
+            if (context.Request.Headers["User"] is [{ } user])
+                context.User = new(new ClaimsIdentity([new(ClaimTypes.NameIdentifier, user), new(ClaimTypes.Name, user)], "test"));
+            return next(context);
+        });
+        app.MapPost("/cookie", [Locked("basket:{cookie:basket}")] (ILockLeaseAccessor locks) => NameOf(locks));
+        app.MapPost("/function", [Locked("basket:{value:basket}")] (ILockLeaseAccessor locks) => NameOf(locks));
+        app.MapPost("/command", (ISender sender) => sender.Send(new Empty()));
+        app.MapPost("/favorite", (ISender sender) => sender.Send(new Favorite(3)));
+        app.MapPost("/message", (IMessageLocks messages, ILockLeaseAccessor locks) => messages.RunAsync(new Favorite(3), _ => Task.FromResult(NameOf(locks))));
+        app.MapPost("/orders", [Idempotent] () => ++orders);
+        app.MapPost("/items", [Locked("item:{body:name}")] (Item item, ILockLease lease) =>
+            item.Name is "" ? "A name is required." : $"{lease.Name} {item.Note.Length}");
+        app.MapPost("/lease", [Locked("user:{claim:sub}")] (ClaimsPrincipal user, ILockLease lease) => user.Claims.Any() ? lease.LeaseId : "Sign in first.");
+    }
+
+    private static string NameOf(ILockLeaseAccessor locks) => locks.Lease?.Name.Value ?? "no lock";
+
+    private sealed record Item(string Name, string Note);
+
+    [Locked("basket:{value:basket}")]
+    private sealed record Empty : IRequest<string>;
+
+    [Locked("favorite:{claim:sub}:{Article}")]
+    private sealed record Favorite(int Article) : IRequest<string>;
+
+    private sealed class Handler(ILockLeaseAccessor locks) : IRequestHandler<Empty, string>, IRequestHandler<Favorite, string>
+    {
+        public Task<string> Handle(Empty request, CancellationToken cancellationToken) => Task.FromResult(NameOf(locks));
+
+        public Task<string> Handle(Favorite request, CancellationToken cancellationToken) => Task.FromResult(NameOf(locks));
+    }
+}

@@ -1,0 +1,104 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Hosting;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
+
+/// <summary>The tests that a fenced application had before, in the ways in which they replace its database.</summary>
+[Tier.Unit]
+public sealed class OwnTestsTests : IDisposable
+{
+    private static readonly (string, string) Key = ("Idempotency-Key", "k");
+
+    private readonly SqliteConnection _connection = new("Data Source=:memory:");
+
+    public enum Database { InMemory, ReplacedOptions, Sqlite }
+
+    [Theory]
+    [InlineData(Database.InMemory, true)]
+    [InlineData(Database.InMemory, false)]
+    [InlineData(Database.ReplacedOptions, true)]
+    [InlineData(Database.ReplacedOptions, false)]
+    [InlineData(Database.Sqlite, true)]
+    public async Task One_line_lets_them_pass(Database database, bool isRecommended)
+    {
+        await using var site = new Site();
+        await site.StartAsync(
+            builder =>
+            {
+                if (isRecommended)
+                    builder.AddFence<Blog>(options => options.StoreAnswers = true);
+                else
+                    builder.Services.AddFencing<Blog>(options => options.GuardOwnTransactions = true);
+                Add(builder.Services, database);
+            },
+            Map);
+
+        (await site.PostAsync("/authors/ada")).ShouldBe("200 1");
+        (await site.PostAsync("/fenced/bob", body: null, Key)).ShouldBe("200 2");
+        (await site.PostAsync("/fenced/bob", body: null, Key)).ShouldBe("200 2");
+        site.Log.Count("Blog runs without its fence").ShouldBe(database is Database.Sqlite ? 0 : 1);
+    }
+
+    [Theory]
+    [InlineData(Database.InMemory)]
+    [InlineData(Database.ReplacedOptions)]
+    [InlineData(Database.Sqlite)]
+    public async Task A_test_that_takes_no_lock_needs_no_line(Database database)
+    {
+        await using var site = new Site { HasTestLocks = false };
+        await site.StartAsync(builder => Add(builder.AddFence<Blog>(options => options.StoreAnswers = true).Services, database), Map);
+
+        (await site.PostAsync("/plain/ada")).ShouldBe("200 1");
+        (await Should.ThrowAsync<InvalidOperationException>(() => site.PostAsync("/authors/ada"))).Message.ShouldContain("call services.AddTestLocking()");
+    }
+
+    [Theory]
+    [InlineData(Database.InMemory, "does not support the provider")]
+    [InlineData(Database.ReplacedOptions, "no other registration may replace its options")]
+    public async Task Outside_of_tests_the_same_database_stops_the_start(Database database, string reason)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        Add(builder.AddFence<Blog>().Services.AddInMemoryLocking(), database);
+        using var host = builder.Build();
+
+        (await Should.ThrowAsync<InvalidOperationException>(() => host.StartAsync())).Message.ShouldContain(reason);
+    }
+
+    [Fact]
+    public async Task A_context_that_a_test_creates_in_memory_gets_no_tables()
+    {
+        await using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseInMemoryDatabase("own").AmongMany().Options);
+
+        db.Model.GetEntityTypes().ShouldNotContain(type => type.Name.StartsWith("RedisLocking.Fence", StringComparison.Ordinal));
+        (await db.Database.EnsureCreatedAsync()).ShouldBeTrue();
+    }
+
+    public void Dispose() => _connection.Dispose();
+
+    private static void Map(WebApplication app)
+    {
+        using (var scope = app.Services.CreateScope())
+            scope.ServiceProvider.GetRequiredService<Blog>().Database.EnsureCreated();
+
+        app.MapPost("/plain/{name}", AddAsync);
+        app.MapPost("/authors/{name}", AddAsync).RequireLock("author:{name}");
+        app.MapPost("/fenced/{name}", AddAsync).RequireLock("author:{name}").RequireIdempotency().WithMetadata(new FencedAttribute<Blog>());
+    }
+
+    private static async Task<int> AddAsync(string name, Blog db)
+    {
+        db.Add(new Author { Name = name });
+        await db.SaveChangesAsync();
+        return await db.Authors.CountAsync();
+    }
+
+    private void Add(IServiceCollection services, Database database)
+    {
+        var name = Guid.NewGuid().ToString();
+        _connection.Open();
+        services.AddDbContext<Blog>(options => (database is Database.InMemory ? options.UseInMemoryDatabase(name) : options.UseSqlite(_connection)).AmongMany());
+        if (database is Database.ReplacedOptions)
+            services.AddSingleton(new DbContextOptionsBuilder<Blog>().UseSqlite(_connection).AmongMany().Options);
+    }
+}

@@ -1,0 +1,59 @@
+using System.Net.Http.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RedisLocking.Testing;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
+
+/// <summary>An application with <c>AddRedisLocks</c> on a test server. It has no connection string.</summary>
+internal sealed class Site : IAsyncDisposable
+{
+    private WebApplication? _app;
+
+    public TestLocks Locks { get; } = new();
+
+    public RecordedLog Log { get; } = new(LogLevel.Information);
+
+    public string Environment { get; init; } = Environments.Production;
+
+    public bool HasTestLocks { get; init; } = true;
+
+    public IServiceProvider Services => _app!.Services;
+
+    public HttpClient Client => field ??= _app!.GetTestClient();
+
+    public async Task StartAsync(Action<WebApplicationBuilder> add, Action<WebApplication> map)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = Environment });
+        builder.WebHost.UseTestServer();
+        builder.Services.AddRouting().AddSingleton<ILoggerFactory>(Log);
+        add(builder);
+        builder.AddRedisLocks();
+        if (HasTestLocks)
+            builder.Services.AddTestLocking(Locks);
+
+        _app = builder.Build();
+        map(_app);
+        await _app.StartAsync();
+    }
+
+    /// <summary>Returns the status and the body.</summary>
+    public async Task<string> PostAsync(string route, object? body = null, params (string Name, string Value)[] headers)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, route) { Content = body as HttpContent ?? JsonContent.Create(body) };
+        foreach (var (name, value) in headers)
+            request.Headers.Add(name, value);
+        using var response = await Client.SendAsync(request);
+        return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}".Trim();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (_app?.DisposeAsync() ?? default);
+        await Locks.DisposeAsync();
+        Log.Dispose();
+    }
+}
