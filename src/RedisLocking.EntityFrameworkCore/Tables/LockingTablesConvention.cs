@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 using Microsoft.EntityFrameworkCore.Metadata.Conventions;
 using Microsoft.EntityFrameworkCore.Metadata.Conventions.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata.Internal;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
@@ -20,7 +20,8 @@ internal sealed class LockingTablesConvention : IConventionSetPlugin, IModelFina
     [SuppressMessage("Usage", "EF1001", Justification = "No public constructor of a ModelBuilder takes a model.")]
     public void ProcessModelFinalizing(IConventionModelBuilder modelBuilder, IConventionContext<IConventionModelBuilder> context)
     {
-        if (modelBuilder.Metadata.FindEntityType(LockingTables.FenceEntity) is null)
-            new ModelBuilder((IMutableModel)modelBuilder.Metadata).AddLockingTables();
+        // EF builds the model of its migrations' history with the same conventions, but without the dependencies of a context.
+        if (modelBuilder.Metadata is Model { ScopedModelDependencies: not null } model && model.FindEntityType(LockingTables.FenceEntity) is null)
+            new ModelBuilder(model).AddLockingTables();
     }
 }

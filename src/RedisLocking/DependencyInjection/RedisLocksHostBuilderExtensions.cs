@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using RedisLocking;
 using RedisLocking.Core.Attributes.Providers;
 using RedisLocking.DependencyInjection;
 
-namespace Microsoft.Extensions.Hosting;
+namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Sets up locks in Redis in the recommended way.</summary>
 public static class RedisLocksHostBuilderExtensions

@@ -1,5 +1,9 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Migrations;
+using Microsoft.EntityFrameworkCore.Migrations.Operations;
 using Microsoft.Extensions.Hosting;
 using RedisLocking.TestSupport;
 
@@ -21,6 +25,17 @@ public sealed class AddFenceTests
     [Theory]
     [MemberData(nameof(Providers))]
     public void It_adds_the_same_tables_as_AddLockingTables(string provider) => ScriptOf<Blog>(provider).ShouldBe(ScriptOf<BlogWithTables>(provider));
+
+    [Theory]
+    [MemberData(nameof(Providers))]
+    public void The_history_of_the_migrations_does_not_get_them(string provider) =>
+        ScriptOf<Blog>(provider, context => context.GetService<IHistoryRepository>().GetCreateScript()).ShouldSatisfyAllConditions(
+            script => script.ShouldContain("__EFMigrationsHistory"), script => script.ShouldNotContain(SqlFence.DefaultTable));
+
+    [Fact]
+    public void The_next_migration_creates_them() => ScriptOf<Blog>("SQLite", context => string.Join(' ', context.GetService<IMigrationsModelDiffer>()
+        .GetDifferences(source: null, context.GetService<IDesignTimeModel>().Model.GetRelationalModel()).OfType<CreateTableOperation>().Select(one => one.Name)))
+        .Split(' ').ShouldBe(["Authors", SqlFence.DefaultTable, SqlAnswerStore.DefaultTable], ignoreOrder: true);
 
     [Fact]
     public void Tables_that_the_model_has_stay_as_they_are() =>
@@ -93,14 +108,15 @@ public sealed class AddFenceTests
         Should.Throw<InvalidOperationException>(() => builder.AddFence<Blog>()).Message.ShouldContain("was called before");
     }
 
-    private static string ScriptOf<TContext>(string provider)
+    private static string ScriptOf<TContext>(string provider, Func<DbContext, string>? write = null)
         where TContext : DbContext
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.AddFence<TContext>().Services.AddDbContext<TContext>(options => Options[provider](options.AmongMany()));
         using var host = builder.Build();
         using var scope = host.Services.CreateScope();
-        return scope.ServiceProvider.GetRequiredService<TContext>().Database.GenerateCreateScript();
+        var context = scope.ServiceProvider.GetRequiredService<TContext>();
+        return write?.Invoke(context) ?? context.Database.GenerateCreateScript();
     }
 
     private sealed class BlogWithTables(DbContextOptions options) : Blog(options)

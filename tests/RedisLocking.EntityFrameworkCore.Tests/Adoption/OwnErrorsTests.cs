@@ -62,6 +62,27 @@ public sealed class OwnErrorsTests
     }
 
     [Fact]
+    public async Task A_middleware_that_lets_our_exceptions_pass_needs_no_other_change()
+    {
+        await using var site = new Site();
+        await site.StartAsync(AddCommands, app => MapUsers((WebApplication)app.Use(async (context, next) =>
+        {
+            try
+            {
+                await next(context);
+            }
+            catch (Exception exception) when (exception.ToLockProblem(context) is null)
+            {
+                context.Response.StatusCode = StatusCodes.Status422UnprocessableEntity;
+            }
+        })));
+        using var held = site.Locks.Hold("user:ada");
+
+        (await site.PostAsync("/users", new SignUp("Ada"))).ShouldStartWith("409");
+        (await site.PostAsync("/users", new SignUp(""))).ShouldBe("422");
+    }
+
+    [Fact]
     public async Task A_command_that_succeeds_without_its_value_is_reported_once()
     {
         await using var site = new Site();

@@ -1,4 +1,6 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Hosting;
 
@@ -53,6 +55,15 @@ public sealed class OwnTestsTests : IDisposable
         (await Should.ThrowAsync<InvalidOperationException>(() => site.PostAsync("/authors/ada"))).Message.ShouldContain("call services.AddTestLocking()");
     }
 
+    [Fact]
+    public async Task A_WebApplicationFactory_needs_no_line_either()
+    {
+        await using var factory = new Factory(services => Add(services, Database.InMemory));
+        using var client = factory.CreateClient();
+
+        (await client.GetStringAsync("/")).ShouldBe("0");
+    }
+
     [Theory]
     [InlineData(Database.InMemory, "does not support the provider")]
     [InlineData(Database.ReplacedOptions, "no other registration may replace its options")]
@@ -100,5 +111,14 @@ public sealed class OwnTestsTests : IDisposable
         services.AddDbContext<Blog>(options => (database is Database.InMemory ? options.UseInMemoryDatabase(name) : options.UseSqlite(_connection)).AmongMany());
         if (database is Database.ReplacedOptions)
             services.AddSingleton(new DbContextOptionsBuilder<Blog>().UseSqlite(_connection).AmongMany().Options);
+    }
+
+    private sealed class Factory(Action<IServiceCollection> add) : WebApplicationFactory<Blog>
+    {
+        protected override IHostBuilder CreateHostBuilder() => new HostBuilder().AddRedisLocks().AddFence<Blog>().ConfigureWebHost(web => web
+            .ConfigureServices(services => add(services.AddRouting()))
+            .Configure(app => app.UseRouting().UseEndpoints(routes => routes.MapGet("/", (Blog db) => db.Authors.CountAsync()))));
+
+        protected override void ConfigureWebHost(IWebHostBuilder builder) => builder.UseContentRoot(AppContext.BaseDirectory);
     }
 }

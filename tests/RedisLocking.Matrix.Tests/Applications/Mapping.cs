@@ -21,7 +21,7 @@ internal sealed class Mapping(Plan plan, Assembly handlers, bool locks)
     {
         if (_application.Hosting is Hosting.Blazor)
             app.UseAntiforgery();
-        if (locks && _application.Pipeline is Pipeline.UseLocking)
+        if (locks && _application.Pipeline is Pipeline.UseLocking or Pipeline.AddRedisLocksAndUseLocking)
             app.UseLocking();
         if (_application.HasOpenApi)
             app.MapOpenApi();

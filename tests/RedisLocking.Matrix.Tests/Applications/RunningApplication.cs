@@ -1,7 +1,9 @@
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Matrix.Tests.Cells;
 using RedisLocking.Matrix.Tests.Handlers;
@@ -9,13 +11,19 @@ using RedisLocking.Matrix.Tests.Handlers;
 namespace RedisLocking.Matrix.Tests.Applications;
 
 /// <summary>What a client got, and the values with which a handler ran.</summary>
-internal sealed record Answer(int Status, string? ContentType, string Body, object?[] Runs)
+internal sealed partial record Answer(int Status, string? ContentType, string Body, object?[] Runs)
 {
     public bool IsAccepted => Status is >= 200 and < 400;
 
-    public bool Matches(Answer other) => (Status, ContentType, Body) == (other.Status, other.ContentType, other.Body) && Runs.SequenceEqual(other.Runs);
+    public bool Matches(Answer other) =>
+        (Status, ContentType, WithoutTrace(Body)) == (other.Status, other.ContentType, WithoutTrace(other.Body)) && Runs.SequenceEqual(other.Runs);
 
     public override string ToString() => $"{Status} [{ContentType}] {Body}";
+
+    private static string WithoutTrace(string body) => Trace().Replace(body, "");
+
+    [GeneratedRegex("\"trace_?Id\":\"[^\"]*\"", RegexOptions.IgnoreCase, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex Trace();
 }
 
 /// <summary>The application of a plan on a test server, with or without RedisLocking.</summary>
@@ -33,7 +41,9 @@ internal sealed class RunningApplication : IAsyncDisposable
         builder.Logging.AddProvider(Log);
         builder.Services.AddSingleton(_probe);
         Frameworks.Add(builder.Services, plan, handlers);
-        if (locks)
+        if (locks && plan.Application.IsRecommended)
+            builder.AddRedisLocks().Services.AddInMemoryLocking();
+        else if (locks)
             builder.Services.AddInMemoryLocking().AddEndpointLocking();
         _app = builder.Build();
         _mapping = new(plan, handlers, locks);

@@ -36,7 +36,7 @@ internal enum Attachment
     ForBothRoutes,
 }
 
-internal enum Pipeline { AddEndpointLocking, UseLocking }
+internal enum Pipeline { AddEndpointLocking, UseLocking, AddRedisLocks, AddRedisLocksAndUseLocking }
 
 internal enum Binding
 {
@@ -56,6 +56,8 @@ internal enum Binding
 internal sealed record ApplicationCell(Hosting Hosting, Routing Routing, Attachment Attachment, Pipeline Pipeline, Binding Binding)
 {
     public bool UsesMvcRouter => Hosting is Hosting.UseMvcAttributeRoutes or Hosting.UseMvcConventionalRoutes or Hosting.UseMvcPages;
+
+    public bool IsRecommended => Pipeline is Pipeline.AddRedisLocks or Pipeline.AddRedisLocksAndUseLocking;
 
     public bool HasPages => Hosting is Hosting.Pages or Hosting.UseMvcPages;
 

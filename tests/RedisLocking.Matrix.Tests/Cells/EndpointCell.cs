@@ -38,7 +38,10 @@ internal sealed record EndpointCell(ApplicationCell Application, string Name, Sh
         _ => "{itemId}",
     };
 
-    public LockedAttribute Lock => new($"v:{Placeholder}") { WhenValueIsMissing = WhenMissing };
+    public LockedAttribute Lock => RefusesNothing ? new($"v:{Placeholder}") : new($"v:{Placeholder}") { WhenValueIsMissing = WhenMissing };
+
+    /// <summary>Whether the application must also answer the requests that it refuses, as it does alone.</summary>
+    public bool RefusesNothing => Application.IsRecommended && WhenMissing is WhenValueIsMissing.Proceed;
 
     /// <summary>How a client sends the value to the place that the placeholder names.</summary>
     public Carrier OwnCarrier => Shape switch

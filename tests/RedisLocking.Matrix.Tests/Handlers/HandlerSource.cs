@@ -136,5 +136,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
     private string ForEachRoute(string attribute) => string.Concat(Routes.Select(route => $"[{attribute}(\"{route}\")]"));
 
     private string Locked(Attachment place) =>
-        _application.Attachment == place ? $"""[Locked("{endpoint.Lock.Templates[0]}", WhenValueIsMissing = WhenValueIsMissing.{endpoint.WhenMissing})]""" : "";
+        _application.Attachment != place ? ""
+        : endpoint.RefusesNothing ? $"""[Locked("{endpoint.Lock.Templates[0]}")]"""
+        : $"""[Locked("{endpoint.Lock.Templates[0]}", WhenValueIsMissing = WhenValueIsMissing.{endpoint.WhenMissing})]""";
 }

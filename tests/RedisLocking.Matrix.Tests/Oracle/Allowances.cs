@@ -14,8 +14,8 @@ internal static class Allowances
     private static readonly (string Name, int[] Statuses, Func<RequestCell, string?, bool> Applies)[] Refusals =
     [
         ("a missing value under Reject", [400, 415], (request, value) => value is null && request.Endpoint.WhenMissing is WhenValueIsMissing.Reject),
-        ("a brace or a control character", [400], (request, _) => request.Spelling is Spelling.WithBrace or Spelling.WithControlCharacter),
-        ("a name that is too long", [400], (request, _) => request.Spelling is Spelling.TooLong),
+        ("a brace or a control character", [400], (request, _) => OldCallsRefuse(request, Spelling.WithBrace, Spelling.WithControlCharacter)),
+        ("a name that is too long", [400], (request, _) => OldCallsRefuse(request, Spelling.TooLong)),
         ("a body above MaxBodyBytes", [413], (request, _) => request.Carrier is Carrier.LargeJson),
         ("a value that is sent twice", [400], (request, _) => request.Carrier.IsTwice()),
         ("a body that the binder cannot read either", [400, 415], (request, value) => value is null && HasOddBody(request)),
@@ -23,7 +23,8 @@ internal static class Allowances
     ];
 
     public static string? ForcedRefusal(RequestCell request, string? value, Answer answer) =>
-        answer.Runs.Length > 0 ? null : Refusals.FirstOrDefault(one => one.Statuses.Contains(answer.Status) && one.Applies(request, value)).Name;
+        answer.Runs.Length > 0 || IsNeverRefused(request) ? null
+        : Refusals.FirstOrDefault(one => one.Statuses.Contains(answer.Status) && one.Applies(request, value)).Name;
 
     /// <summary>Whether this failure of the start is the one that the docs of <c>ForRoute</c> promise.</summary>
     public static bool MayStopStart(ApplicationCell application, Exception failure) =>
@@ -44,6 +45,11 @@ internal static class Allowances
         _ when ChangesHiddenValue(request) => "a Blazor model that changes its value",
         _ => null,
     };
+
+    private static bool OldCallsRefuse(RequestCell request, params Spelling[] refused) => !request.Application.IsRecommended && refused.Contains(request.Spelling);
+
+    private static bool IsNeverRefused(RequestCell request) =>
+        request.Endpoint.RefusesNothing && !HidesArguments(request) && request.Application is not { Binding: Binding.OwnBinder, Hosting: Hosting.MinimalApi };
 
     // Without [ApiController], MVC calls the handler with no model then.
     private static bool HasOddBody(RequestCell request) =>

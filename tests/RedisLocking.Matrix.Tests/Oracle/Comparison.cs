@@ -26,11 +26,11 @@ internal sealed class Comparison(Plan plan, Report report)
             var value = alone.Runs is [var only] ? Values.InName(only, cell) : null;
             var free = await locked.SendAsync(request);
             report.CountRequest();
-            if (alone.IsAccepted && !free.Matches(alone))
+            if ((alone.IsAccepted || cell.Endpoint.RefusesNothing) && !free.Matches(alone))
                 JudgeOtherAnswer(cell, value, free, $"{request}\nalone: {alone}\nlocked: {free}");
 
-            // A name of that length cannot be held.
-            if (value is { Length: < 1000 })
+            // A name of that length cannot be held without AddRedisLocks.
+            if (value is { Length: < 1000 } || (value is not null && plan.Application.IsRecommended))
                 await ContendAsync(locked, cell, request, value, free);
         }
 
@@ -50,7 +50,7 @@ internal sealed class Comparison(Plan plan, Report report)
             var request = new WrittenRequest(cell);
             var answer = await application.SendAsync(request);
             report.CountCell(cell, hasRun: answer.Runs.Length > 0);
-            if (answer.IsAccepted || answer.Runs.Length > 0)
+            if (answer.IsAccepted || answer.Runs.Length > 0 || cell.Endpoint.RefusesNothing)
                 _exchanges.Add((cell, request, answer));
             if (IsPlainest(cell) && (answer.Runs is not [var value] || Values.InName(value, cell) is null))
                 report.Fail(Fault.MatrixDoesNotReachHandler, cell, $"{request}\nalone: {answer}");
@@ -87,7 +87,7 @@ internal sealed class Comparison(Plan plan, Report report)
 
     private async Task ContendAsync(RunningApplication locked, RequestCell cell, WrittenRequest request, string value, Answer free)
     {
-        var name = LockName.Format($"v:{value}");
+        var name = value.Length < 1000 ? LockName.Format($"v:{value}") : LockTemplate.Parse("v:{value}").FormatAnyValue(value);
         await using var lease = await locked.Locks.Mutex(name).TryAcquireAsync();
         if (lease is null)
         {

@@ -11,6 +11,9 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
 {
     public string Provider { get; init; } = ".AddRedisLocking(args[0], options => options.OperationDeadline = TimeSpan.FromSeconds(20))";
 
+    /// <summary>Statements that use <c>builder</c>, before the services are added.</summary>
+    public string Builder { get; init; } = "";
+
     /// <summary>Usings and attributes of the assembly.</summary>
     public string Head { get; init; } = "";
 
@@ -34,6 +37,7 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
         {{Head}}
 
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning", "--hostBuilder:reloadConfigOnChange=false"]);
+        {{Builder}}
         builder.Services{{Provider}}{{Services}};
         string result;
         await using (var app = builder.Build())
