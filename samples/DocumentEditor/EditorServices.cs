@@ -12,9 +12,8 @@ public static class EditorServices
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        if (await builder.AddRedisIfConfiguredAsync())
-            services.AddRedisLocking(options => options.KeyPrefix = builder.KeySpace().Prefixed("locks"));
-        else
+        builder.AddRedisLocks(connectionName: null, options => options.KeyPrefix = builder.KeySpace().Prefixed("locks"));
+        if (!await builder.AddRedisIfConfiguredAsync())
             services.AddInMemoryLocking();
 
         services.AddOptions<EditorOptions>().BindConfiguration("Editor")
@@ -27,7 +26,6 @@ public static class EditorServices
 
         services.AddHealthChecks().AddLocking();
         services.AddProblemDetails();
-        services.AddExceptionHandler<FailureHandler>();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false); // Or Development answers 500 to bad JSON.
     }
 }

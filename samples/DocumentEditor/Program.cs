@@ -8,6 +8,7 @@ await builder.AddDocumentEditorAsync();
 
 var app = builder.Build();
 app.UseExceptionHandler();
+app.UseMiddleware<FailureMiddleware>();
 app.UseStatusCodePages();
 app.UseDefaultFiles(); // wwwroot: index.html is the list,
 app.UseStaticFiles();

@@ -9,12 +9,10 @@ if (settings.GetConnectionString("Postgres") is { Length: > 0 } postgres)
 else
     builder.Services.AddDbContext<ShopDb>(options => options.UseSqlite(settings.GetConnectionString("Sqlite") ?? "Data Source=shop.db"));
 
-if (settings.GetConnectionString("Redis") is { Length: > 0 } redis)
-    builder.Services.AddRedisLocking(redis);
-else
+builder.AddRedisLocks();
+builder.AddFence<ShopDb>(options => options.StoreAnswers = true);
+if (string.IsNullOrEmpty(settings.GetConnectionString("Redis")))
     builder.Services.AddInMemoryLocking(); // Enough for one server.
-
-builder.Services.AddEndpointLocking().AddFencing<ShopDb>();
 
 var app = builder.Build();
 using (var scope = app.Services.CreateScope())
@@ -25,7 +23,8 @@ using (var scope = app.Services.CreateScope())
 // Fenced: the user and the answer are one commit, which a server that has lost its lock cannot make.
 app.MapPost("/users", [Idempotent, Locked("register:{body:email|trim|lower}", WaitMilliseconds = 5000), Fenced<ShopDb>] async (NewUser request, ShopDb db) =>
 {
-    var email = request.Email.Trim().ToLowerInvariant();
+    if (request.Email?.Trim().ToLowerInvariant() is not { Length: > 0 } email)
+        return Results.Problem("The address is missing.", statusCode: 400);
     if (await db.Users.AnyAsync(user => user.Email == email))
         return Results.Problem("This address is registered already.", statusCode: 409);
 
@@ -39,7 +38,7 @@ app.MapGet("/users", (ShopDb db) => db.Users.ToListAsync());
 app.MapGet("/users/{id}", async (int id, ShopDb db) => await db.Users.FindAsync(id) is { } user ? Results.Ok(user) : Results.NotFound());
 app.Run();
 
-internal sealed record NewUser(string Email);
+internal sealed record NewUser(string? Email);
 
 // A real application adds a unique index on Email. This one has none, to show that it does not depend on it.
 internal sealed class User
@@ -52,6 +51,4 @@ internal sealed class User
 internal sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options)
 {
     public DbSet<User> Users => Set<User>();
-
-    protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddLockingTables();
 }

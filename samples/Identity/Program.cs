@@ -9,36 +9,26 @@ builder.WebHost.UseStaticWebAssets();
 builder.Services.AddDbContext<AccountsDb>(options => options.UseSqlite(settings.GetConnectionString("Sqlite") ?? "Data Source=accounts.db"));
 builder.Services.AddIdentityApiEndpoints<IdentityUser>().AddEntityFrameworkStores<AccountsDb>().AddDefaultUI();
 
-if (settings.GetConnectionString("Redis") is { Length: > 0 } redis)
-    builder.Services.AddRedisLocking(redis);
-else
+builder.AddRedisLocks();
+builder.AddFence<AccountsDb>(); // The database refuses a server that has lost its lock.
+if (string.IsNullOrEmpty(settings.GetConnectionString("Redis")))
     builder.Services.AddInMemoryLocking(); // Enough for one server.
-
-// With the second call, the database refuses a server that has lost its lock.
-builder.Services.AddEndpointLocking().AddFencing<AccountsDb>(options => options.GuardOwnTransactions = true);
 
 var app = builder.Build();
 using (var scope = app.Services.CreateScope())
     scope.ServiceProvider.GetRequiredService<AccountsDb>().Database.EnsureCreated();
 
 // The API and the form take one lock for an address. Without an address, Identity's own validation answers.
-var inTurn = new LockPolicy { Wait = TimeSpan.FromSeconds(10), WhenValueIsMissing = WhenValueIsMissing.Proceed };
+var inTurn = new LockPolicy { Wait = TimeSpan.FromSeconds(10) };
 app.MapIdentityApi<IdentityUser>().ForRoute("/register").RequireLock("register:{body:email|trim|upper|hash}", inTurn);
 
 // The second click of a double click sends the same token, and gets the answer to the first.
 app.MapRazorPages().ForRoute("/Identity/Account/Register")
     .RequireLock("register:{form:Input.Email|trim|upper|hash}", inTurn)
-    .RequireIdempotency(new IdempotencyPolicy { Key = "{form:__RequestVerificationToken}", RequireKey = false, Wait = inTurn.Wait });
+    .RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}" });
 
 app.UseStaticFiles();
 app.MapGet("/", (AccountsDb db) => db.Users.Select(user => user.Email).ToListAsync());
 app.Run();
 
-internal sealed class AccountsDb(DbContextOptions<AccountsDb> options) : IdentityDbContext(options)
-{
-    protected override void OnModelCreating(ModelBuilder builder)
-    {
-        base.OnModelCreating(builder);
-        builder.AddLockingTables();
-    }
-}
+internal sealed class AccountsDb(DbContextOptions<AccountsDb> options) : IdentityDbContext(options);

@@ -1,9 +1,8 @@
 using NightlyJob;
 
 var builder = Host.CreateApplicationBuilder(args);
-if (builder.Configuration.GetConnectionString("Redis") is { Length: > 0 } redis)
-    builder.Services.AddRedisLocking(redis);
-else
+builder.AddRedisLocks();
+if (string.IsNullOrEmpty(builder.Configuration.GetConnectionString("Redis")))
     builder.Services.AddInMemoryLocking();
 
 builder.Services.AddCronJob<NightlyReport>("nightly-report", builder.Configuration["Cron"] ?? "0 2 * * *");

@@ -1,3 +1,4 @@
+using RedisLocking;
 using Samples.Storage;
 using UserRegistration.Demonstration;
 using UserRegistration.Points;
@@ -13,7 +14,8 @@ public static class RegistrationServices
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>());
-        services.AddEndpointLocking(locking => locking.OnRejected = (rejected, _) => Problems.Explain(rejected)).AddMediatRLocking();
+        builder.AddRedisLocks(connectionName: null, options => options.KeyPrefix = builder.KeySpace().Prefixed("locks"));
+        services.Configure<LockingOptions>(locking => locking.OnRejected = (rejected, _) => Problems.Explain(rejected));
         services.AddHealthChecks().AddLocking();
         services.AddProblemDetails();
         services.AddExceptionHandler<OutageHandler>();
@@ -21,13 +23,7 @@ public static class RegistrationServices
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false); // Or Development answers 500 to bad JSON.
 
         var onRedis = await builder.AddRedisIfConfiguredAsync();
-        if (onRedis)
-            services.AddRedisLocking(options =>
-            {
-                options.KeyPrefix = builder.KeySpace().Prefixed("locks");
-                builder.Configuration.GetSection("Locks").Bind(options);
-            });
-        else
+        if (!onRedis)
             services.AddInMemoryLocking();
 
         builder.AddUsers(onRedis);

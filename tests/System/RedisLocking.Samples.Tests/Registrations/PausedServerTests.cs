@@ -78,7 +78,7 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
         ["ConnectionStrings:Redis"] = redis.Server.ConnectionString,
         ["ConnectionStrings:Users"] = $"{_database.ConnectionString};Application Name={name}",
         ["KeySpace"] = _keySpace,
-        ["Locks:Ttl"] = "00:00:01",
+        ["RedisLocking:Ttl"] = "00:00:01",
         ["Registration:UseFence"] = $"{useFence}",
         ["Registration:ThinkTime"] = thinkTime,
     });

@@ -83,6 +83,6 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         ["ConnectionStrings:Users"] = _database.ConnectionStringOf("any"),
         ["Points:BaseUrl"] = $"{points}",
         ["KeySpace"] = _keySpace,
-        ["Locks:Ttl"] = "00:00:02",
+        ["RedisLocking:Ttl"] = "00:00:02",
     };
 }

@@ -95,6 +95,6 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
         ["ConnectionStrings:Users"] = _database.ConnectionStringOf(name),
         ["Points:BaseUrl"] = $"{points.Http.BaseAddress}",
         ["KeySpace"] = KeySpace,
-        ["Locks:Ttl"] = $"{Ttl:c}",
+        ["RedisLocking:Ttl"] = $"{Ttl:c}",
     });
 }
