@@ -10,7 +10,7 @@ namespace RedisLocking.Repository.Tests.Guide;
 public sealed partial class ExampleTests : IDisposable
 {
     // On a busy machine, the first call of a new process can outlast the default.
-    private const string LongDeadline = "OperationDeadline = TimeSpan.FromSeconds(10)";
+    private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(10);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-guide-");
 
@@ -42,13 +42,13 @@ public sealed partial class ExampleTests : IDisposable
         {
             ["TESTS"] = Path.ChangeExtension(typeof(ExampleTests).Assembly.Location, null),
             ["no_proxy"] = "localhost",
+            ["RedisLocking__OperationDeadline"] = $"{LongDeadline}",
         };
         return (await CommandLine.TryRunAsync(_folder.FullName, "env -u ConnectionStrings__Redis -u A -u B bash page.sh", environment)).Output;
     }
 
-    private static string WithLongDeadline(string program) => program
-        .Replace("new RedisLockOptions {", $"new RedisLockOptions {{ {LongDeadline},")
-        .Replace(".AddRedisLocking(", $".Configure<RedisLocking.RedisLockOptions>(options => options.{LongDeadline}).AddRedisLocking(");
+    private static string WithLongDeadline(string program) =>
+        program.Replace("new RedisLockOptions {", $"new RedisLockOptions {{ OperationDeadline = TimeSpan.FromSeconds({LongDeadline.TotalSeconds}),");
 
     // Equal times get equal numbers, so a job that ran twice still shows.
     private static string NumberTimes(string output)

@@ -64,6 +64,10 @@ public sealed class PackedClone : IAsyncLifetime
         return folder;
     }
 
+    /// <summary>Writes <c>nuget.config</c> with the README's commands. The packages on this machine stand in for the public feed.</summary>
+    public Task AddSourceAsync(string folder) =>
+        RunAsync(folder, $"{QuickStart.AddSource} && dotnet nuget update source nuget --source \"$NUGET_FALLBACK_PACKAGES\" --configfile nuget.config");
+
     /// <inheritdoc cref="CommandLine.RunAsync"/>
     public Task<string> RunAsync(string folder, string command) => RunAsync(folder, command, new());
 

@@ -14,15 +14,11 @@ internal static class QuickStart
     /// <summary>The command that makes the packages.</summary>
     public static string Pack => Commands[0];
 
+    /// <summary>The commands that name the packages as a source in a new <c>nuget.config</c>.</summary>
+    public static string AddSource => string.Join(" && ", Commands[1..3]);
+
     /// <summary>The commands that add the packages to an application.</summary>
-    public static string Add => string.Join(" && ", Commands[1..]);
+    public static string Add => string.Join(" && ", Commands[3..]);
 
-    private static string[] Commands { get; } = ReadCommands();
-
-    private static string[] ReadCommands()
-    {
-        var commands = Text.Split("```sh\n")[1].Split("\n```")[0].Split('\n');
-        commands.Length.ShouldBe(3, "An existing application needs three commands.");
-        return commands;
-    }
+    private static string[] Commands { get; } = Text.Split("```sh\n")[1].Split("\n```")[0].Split('\n');
 }

@@ -15,15 +15,15 @@ public sealed class QuickStartTests(PackedClone clone)
     private static readonly string Newest = Versions.Property("StackExchangeRedisVersion")!;
 
     [Fact]
-    public Task In_a_new_application_one_of_ten_equal_requests_is_accepted() => RegisterTenTimesAsync("Shop", ownClient: null, expectedClient: Least);
+    public Task In_a_new_application_one_of_ten_equal_requests_is_accepted() => PayTenTimesAsync("Shop", ownClient: null, expectedClient: Least);
 
     [Fact]
-    public Task In_an_application_on_the_newest_client_too() => RegisterTenTimesAsync("ShopOnNewest", ownClient: Newest, expectedClient: Newest);
+    public Task In_an_application_on_the_newest_client_too() => PayTenTimesAsync("ShopOnNewest", ownClient: Newest, expectedClient: Newest);
 
     [Fact]
-    public Task In_an_application_on_the_oldest_client_that_is_allowed_too() => RegisterTenTimesAsync("ShopOnOldest", ownClient: Least, expectedClient: Least);
+    public Task In_an_application_on_the_oldest_client_that_is_allowed_too() => PayTenTimesAsync("ShopOnOldest", ownClient: Least, expectedClient: Least);
 
-    private async Task RegisterTenTimesAsync(string name, string? ownClient, string expectedClient)
+    private async Task PayTenTimesAsync(string name, string? ownClient, string expectedClient)
     {
         var assembly = await InstallAsync(name, ownClient);
         (await File.ReadAllTextAsync(Path.ChangeExtension(assembly, "deps.json"))).ShouldContain($"\"StackExchange.Redis/{expectedClient}\"");
@@ -32,14 +32,14 @@ public sealed class QuickStartTests(PackedClone clone)
         await using var one = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         await using var other = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         // The first request of a process can take longer than the program holds the lock.
-        await Task.WhenAll(one.RegisterAsync("one@example.org"), other.RegisterAsync("other@example.org"));
+        await Task.WhenAll(one.PayAsync(1), other.PayAsync(2));
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 10).Select(index => (index % 2 == 0 ? one : other).RegisterAsync("ada@example.org")));
+        var answers = await Task.WhenAll(Enumerable.Range(0, 10).Select(index => (index % 2 == 0 ? one : other).PayAsync(42)));
 
-        answers.ShouldBe([HttpStatusCode.Created, .. Enumerable.Repeat(HttpStatusCode.Conflict, 9)], ignoreOrder: true);
+        answers.ShouldBe([HttpStatusCode.OK, .. Enumerable.Repeat(HttpStatusCode.Conflict, 9)], ignoreOrder: true);
 
         await redis.KillAsync();
-        (await one.RegisterAsync("ada@example.org")).ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await one.PayAsync(42)).ShouldBe(HttpStatusCode.ServiceUnavailable);
     }
 
     /// <returns>The application's assembly.</returns>
@@ -54,6 +54,7 @@ public sealed class QuickStartTests(PackedClone clone)
             await File.WriteAllTextAsync(project, (await File.ReadAllTextAsync(project)).Replace("</Project>", $"{reference}\n</Project>", StringComparison.Ordinal));
         }
 
+        await clone.AddSourceAsync(folder);
         await clone.RunAsync(folder, QuickStart.Add);
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), QuickStart.Program);
         (await clone.RunAsync(folder, "dotnet build --output built")).ShouldContain("0 Warning(s)");

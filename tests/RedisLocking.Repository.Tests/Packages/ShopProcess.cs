@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 using RedisLocking.TestSupport;
 
@@ -34,9 +33,9 @@ internal sealed partial class ShopProcess : IAsyncDisposable
         }
     }
 
-    public async Task<HttpStatusCode> RegisterAsync(string email)
+    public async Task<HttpStatusCode> PayAsync(int order)
     {
-        using var response = await _http.PostAsJsonAsync("/users", new { email });
+        using var response = await _http.PostAsync($"/orders/{order}/pay", content: null);
         return response.StatusCode;
     }
 

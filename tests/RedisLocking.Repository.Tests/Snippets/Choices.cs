@@ -7,12 +7,8 @@ internal static class Choices
 {
     public static void Configure(IServiceCollection services)
     {
-        #region choosing-set-up
-        services.AddRedisLocking("localhost:6379").AddEndpointLocking().AddMediatRLocking();
-        #endregion
-
         #region choosing-policies
-        services.AddEndpointLocking(locking =>
+        services.Configure<LockingOptions>(locking =>
         {
             locking.DefaultPolicy = new LockPolicy { WhenLost = WhenLost.Abort };
             locking.AddPolicy("in-turn", new LockPolicy { Wait = TimeSpan.FromSeconds(2), MaxHold = TimeSpan.FromMinutes(1) });

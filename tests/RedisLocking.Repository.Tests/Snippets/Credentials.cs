@@ -3,7 +3,7 @@ using Amazon;
 using Amazon.Runtime.Credentials;
 using Amazon.Runtime.Signing;
 using Azure.Core;
-using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using StackExchange.Redis;
 
 namespace RedisLocking.Repository.Tests.Snippets;
@@ -11,11 +11,11 @@ namespace RedisLocking.Repository.Tests.Snippets;
 /// <summary>Tokens and certificates: the code of docs/options.md. It is built and never run, because it would ask real services.</summary>
 internal static class Credentials
 {
-    public static async Task UseEntraIdAsync(IServiceCollection services, TokenCredential credential)
+    public static async Task UseEntraIdAsync(IHostApplicationBuilder builder, TokenCredential credential)
     {
         #region entra-id
         var entra = await new ConfigurationOptions().ConfigureForAzureWithTokenCredentialAsync(credential); // such as a DefaultAzureCredential
-        services.AddRedisLocking("shop.westeurope.redis.azure.net:10000,ssl=true", options => options.ConfigureClient = (client, _) =>
+        builder.AddRedisLocks(configure: options => options.ConfigureClient = (client, _) =>
         {
             client.Defaults = entra.Defaults;
             return Task.CompletedTask;
@@ -23,10 +23,10 @@ internal static class Credentials
         #endregion
     }
 
-    public static void UseAwsIam(IServiceCollection services)
+    public static void UseAwsIam(IHostApplicationBuilder builder)
     {
         #region aws-iam
-        services.AddRedisLocking("master.shop.abc123.euw1.cache.amazonaws.com:6379,ssl=true,user=locks", options => options.ConfigureClient = async (client, cancellation) =>
+        builder.AddRedisLocks(configure: options => options.ConfigureClient = async (client, cancellation) =>
         {
             var request = new AWSSigningRequest { HttpMethod = HttpMethod.Get, RequestUri = new Uri($"https://shop/?Action=connect&User={client.User}") };
             var signing = new AWSSigV4Parameters { Service = "elasticache", Region = RegionEndpoint.EUWest1, Credentials = await DefaultAWSCredentialsIdentityResolver.GetCredentialsAsync() };
@@ -36,10 +36,10 @@ internal static class Credentials
         #endregion
     }
 
-    public static void UseCertificates(IServiceCollection services)
+    public static void UseCertificates(IHostApplicationBuilder builder)
     {
         #region certificates
-        services.AddRedisLocking("redis.example:6380,ssl=true", options => options.ConfigureClient = (client, _) =>
+        builder.AddRedisLocks(configure: options => options.ConfigureClient = (client, _) =>
         {
             client.TrustIssuer("/etc/redis-tls/ca.crt");
             client.CertificateSelection += (_, _, _, _, _) => X509Certificate2.CreateFromPemFile("/etc/redis-tls/tls.crt", "/etc/redis-tls/tls.key");

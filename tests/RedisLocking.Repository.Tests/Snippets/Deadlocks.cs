@@ -1,4 +1,4 @@
-using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
@@ -27,10 +27,10 @@ internal static class Deadlocks
         #endregion
     }
 
-    public static void Register(IServiceCollection services)
+    public static void Register(IHostApplicationBuilder builder)
     {
         #region deadlock-rules
-        services.AddRedisLocking("localhost:6379", options =>
+        builder.AddRedisLocks(configure: options =>
         {
             options.Deadlocks.Order = ["customer:", "order:"];   // customers first, then orders, then all others
             options.Deadlocks.Recursion = LockRuleAction.Refuse;   // no flow asks for a lock that it holds

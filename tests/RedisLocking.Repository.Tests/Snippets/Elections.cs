@@ -10,7 +10,7 @@ internal static class Elections
     public static void Host(IHostApplicationBuilder builder)
     {
         #region election-hosting
-        builder.Services.AddRedisLocking("localhost:6379");
+        builder.AddRedisLocks();
         builder.Services.AddLeaderElectedService<BillingService>("billing", options => options.Value = "http://10.0.0.7:8080");
         builder.Services.AddHealthChecks().AddLeadership("billing");   // tagged "leader"
         #endregion

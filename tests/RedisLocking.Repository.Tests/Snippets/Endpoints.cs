@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
@@ -11,19 +12,10 @@ namespace RedisLocking.Repository.Tests.Snippets;
 /// <summary>The documents' words on locked endpoints.</summary>
 internal static class Endpoints
 {
-    public static void Start(WebApplicationBuilder builder)
-    {
-        #region aspnetcore-start
-        builder.Services.AddRedisLocking("localhost:6379").AddEndpointLocking();
-        var app = builder.Build();
-        app.MapPost("/users", [Locked("register:{body:userName|trim|lower}")] (NewUser user) => RegisterAsync(user));
-        #endregion
-    }
-
     public static void OnAQuorum(WebApplicationBuilder builder)
     {
         #region quorum
-        builder.Services.AddRedisLocking(options => options.Quorum = ["redis-a:6379", "redis-b:6379", "redis-c:6379", "redis-d:6379", "redis-e:6379"]);
+        builder.AddRedisLocks(configure: options => options.Quorum = ["redis-a:6379", "redis-b:6379", "redis-c:6379", "redis-d:6379", "redis-e:6379"]);
         #endregion
     }
 
@@ -48,7 +40,7 @@ internal static class Endpoints
         {
             if (await payouts.IsPaidAsync(id))
                 return Results.Conflict();   // check under the lock
-            lease.ThrowIfLost();   // right before the write that matters
+            lease.ThrowIfLost();   // stops early if the loss is known
             await payouts.PayAsync(id, lease.FencingToken);  // a late holder is refused by its token
             return Results.Ok();
         }).RequireLock("payout:{id}");
@@ -58,15 +50,10 @@ internal static class Endpoints
     public static void Configure(IServiceCollection services)
     {
         #region aspnetcore-options
-        services.AddEndpointLocking(locking => locking.OnRejected = (rejected, ct) =>
-        {
-            rejected.ProblemDetails.Type = $"https://errors.example.org/{rejected.Reason}";
-            return ValueTask.CompletedTask;
-        });
+        services.Configure<LockingOptions>(locking => locking.OnRejected = async (rejected, ct) =>
+            await rejected.HttpContext.Response.WriteAsJsonAsync(new { error = $"{rejected.Reason}" }, ct));
         #endregion
     }
-
-    private static Task<IResult> RegisterAsync(NewUser user) => Task.FromResult(Results.Ok(user));
 
     private static Task<Catalog> ShowCatalogAsync() => Task.FromResult(new Catalog([]));
 
@@ -111,8 +98,6 @@ internal static class Endpoints
 
         Task PayAsync(string id, FencingToken token);
     }
-
-    public sealed record NewUser(string UserName);
 
     public sealed record Catalog(string[] Titles);
 

@@ -3,26 +3,18 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Identity;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
 /// <summary>The documents' words on registration and forms.</summary>
 internal static class Forms
 {
-    public static void Services(WebApplicationBuilder builder)
-    {
-        #region forms-services
-        builder.Services.AddRedisLocking("localhost:6379").AddEndpointLocking();
-        #endregion
-    }
-
     public static void RazorPages(WebApplication app)
     {
         #region forms-razor
         app.MapRazorPages().WithStaticAssets().ForRoute("/Identity/Account/Register")
-            .RequireLock("register:{form:Input.Email|trim|upper|hash}", new LockPolicy { Wait = TimeSpan.FromSeconds(10), WhenValueIsMissing = WhenValueIsMissing.Proceed })
-            .RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}", RequireKey = false, WaitMilliseconds = 30_000 });
+            .RequireLock("register:{form:Input.Email|trim|upper|hash}", new LockPolicy { Wait = TimeSpan.FromSeconds(10) })
+            .RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}" });
         #endregion
     }
 
@@ -30,7 +22,7 @@ internal static class Forms
     {
         #region forms-api
         app.MapIdentityApi<IdentityUser>().ForRoute("/register")
-            .RequireLock("register:{body:email|trim|upper|hash}", new LockPolicy { Wait = TimeSpan.FromSeconds(10), WhenValueIsMissing = WhenValueIsMissing.Proceed });
+            .RequireLock("register:{body:email|trim|upper|hash}", new LockPolicy { Wait = TimeSpan.FromSeconds(10) });
         #endregion
     }
 

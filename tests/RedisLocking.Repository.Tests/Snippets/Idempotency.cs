@@ -8,31 +8,22 @@ namespace RedisLocking.Repository.Tests.Snippets;
 /// <summary>The documents' words on idempotent endpoints.</summary>
 internal static class Idempotency
 {
-    public static void Start(WebApplicationBuilder builder)
-    {
-        #region idempotency-start
-        builder.Services.AddRedisLocking("localhost:6379").AddEndpointLocking();
-        var app = builder.Build();
-        app.MapPost("/payments", [Idempotent] (Payment payment) => PayAsync(payment));
-        #endregion
-    }
-
     public static void Map(WebApplication app)
     {
         #region idempotency-endpoints
         var orders = app.MapGroup("/orders").RequireIdempotency();
         orders.MapPost("/", OrderAsync);
         orders.MapPost("/{id}/note", AddNoteAsync).DisableIdempotency();
-        app.MapPost("/users", [Idempotent(RequireKey = false), Locked("register:{body:userName}")] (NewUser user) => RegisterAsync(user));
+        app.MapPost("/users", [Idempotent(RequireKey = true), Locked("register:{body:userName}")] (NewUser user) => RegisterAsync(user));
         #endregion
     }
 
     public static void Configure(IServiceCollection services)
     {
         #region idempotency-policies
-        services.AddEndpointLocking(idempotency: idempotency =>
+        services.Configure<IdempotencyOptions>(idempotency =>
         {
-            idempotency.DefaultPolicy = new IdempotencyPolicy { Wait = TimeSpan.FromSeconds(5) };
+            idempotency.DefaultPolicy = new IdempotencyPolicy { RequireKey = false, Wait = TimeSpan.FromSeconds(5) };
             idempotency.AddPolicy("payments", new IdempotencyPolicy { AtMostOnce = true });
         });
         #endregion
@@ -61,8 +52,6 @@ internal static class Idempotency
         #endregion
     }
 
-    private static Task<Payment> PayAsync(Payment payment) => Task.FromResult(payment);
-
     private static Task OrderAsync() => Task.CompletedTask;
 
     private static Task<string> AddNoteAsync(string id) => Task.FromResult(id);
@@ -70,8 +59,6 @@ internal static class Idempotency
     private static Task<NewUser> RegisterAsync(NewUser user) => Task.FromResult(user);
 
     private static Task<string> AddUserAsync(DbConnection connection, NewUser user) => Task.FromResult($"{connection.Database} {user.UserName}");
-
-    private sealed record Payment(decimal Amount);
 
     private sealed record NewUser(string UserName);
 }

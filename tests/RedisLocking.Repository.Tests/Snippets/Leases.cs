@@ -8,7 +8,7 @@ internal static class Leases
         #region hold
         var token = lease.FencingToken;        // rises with every grant
         var lost = lease.Lost;                 // a CancellationToken
-        lease.ThrowIfLost();                   // call it before the write that matters
+        lease.ThrowIfLost();                   // stops early if the loss is known
         var ours = await lease.ReleaseAsync(); // true: it was yours to the end
         #endregion
         _ = (token, lost, ours);

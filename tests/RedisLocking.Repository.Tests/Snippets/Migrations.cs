@@ -1,5 +1,6 @@
 using Medallion.Threading.Redis;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using RedLockNet.SERedis;
 using RedLockNet.SERedis.Configuration;
 using StackExchange.Redis;
@@ -21,27 +22,31 @@ public sealed class Migrations(IDistributedLockProvider old, ILockProvider locks
 
     public IDistributedLock New => locks.Mutex("report");
 
-    public static void KeepCalls(IServiceCollection services)
+    public static void KeepCalls(IHostApplicationBuilder builder)
     {
         #region distributedlock-adapter
-        services.AddRedisLocking("localhost:6379").AddDistributedLockProviders();   // was: AddSingleton<IDistributedLockProvider>(…)
+        builder.AddRedisLocks();
+        builder.Services.AddDistributedLockProviders();   // was: AddSingleton<IDistributedLockProvider>(…)
         #endregion
 
         #region redlock-adapter
-        services.AddRedisLocking("localhost:6379").AddRedLockFactory();   // was: AddSingleton<IDistributedLockFactory>(…)
+        builder.AddRedisLocks();
+        builder.Services.AddRedLockFactory();   // was: AddSingleton<IDistributedLockFactory>(…)
         #endregion
     }
 
-    public static void TakeBoth(IServiceCollection services)
+    public static void TakeBoth(IHostApplicationBuilder builder)
     {
         #region together-distributedlock
-        services.AddRedisLocking("localhost:6379")
+        builder.AddRedisLocks();
+        builder.Services
             .TogetherWith(provider => new RedisDistributedSynchronizationProvider(provider.GetRequiredService<IConnectionMultiplexer>().GetDatabase()))
             .AddDistributedLockProviders();      // your calls stay as they are
         #endregion
 
         #region together-redlock
-        services.AddRedisLocking("localhost:6379")
+        builder.AddRedisLocks();
+        builder.Services
             .TogetherWith(provider => RedLockFactory.Create([new RedLockMultiplexer(provider.GetRequiredService<IConnectionMultiplexer>())]))
             .AddRedLockFactory();
         #endregion

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using MongoDB.Bson;
 using MongoDB.Bson.Serialization.Attributes;
 using MongoDB.Driver;
@@ -10,11 +11,11 @@ namespace RedisLocking.Repository.Tests.Snippets;
 /// <summary>The code of docs/mongodb.md.</summary>
 internal static class MongoDocuments
 {
-    public static void Register(IServiceCollection services, IMongoClient client)
+    public static void Register(IHostApplicationBuilder builder, IMongoClient client)
     {
         #region mongodb-start
-        services.AddSingleton(client.GetDatabase("shop"));
-        services.AddRedisLocking("localhost:6379").AddEndpointLocking().AddMongoFencing();
+        builder.AddRedisLocks();
+        builder.Services.AddSingleton(client.GetDatabase("shop")).AddMongoFencing();
         #endregion
     }
 

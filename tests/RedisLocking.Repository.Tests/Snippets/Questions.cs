@@ -1,12 +1,11 @@
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The code of docs/questions.md.</summary>
+/// <summary>The answers of docs/questions.md, and how docs/jobs.md operates a job.</summary>
 internal static class Questions
 {
     public static async Task<LeaseHandle?> AcquireWithoutRenewalAsync(ILockProvider locks, CancellationToken ct)
@@ -22,14 +21,7 @@ internal static class Questions
     {
         #region question-all-controllers
         app.MapControllers().RequireIdempotency();
-        #endregion
-    }
-
-    public static void WriteOwnErrors(IServiceCollection services)
-    {
-        #region question-own-error
-        services.AddEndpointLocking(locking => locking.OnRejected = async (rejected, ct) =>
-            await rejected.HttpContext.Response.WriteAsJsonAsync(new { error = $"{rejected.Reason}" }, ct));
+        app.MapRazorPages().RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}" });
         #endregion
     }
 

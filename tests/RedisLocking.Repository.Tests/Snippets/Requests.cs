@@ -9,11 +9,6 @@ internal static class Requests
 {
     public static void Add(IServiceCollection services)
     {
-        #region mediatr-add
-        services.AddRedisLocking("localhost:6379").AddMediatRLocking();
-        services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>());
-        #endregion
-
         #region mediatr-post-processor
         services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>()
             .AddLocking()
@@ -40,7 +35,7 @@ internal static class Requests
         {
             if (await users.FindAsync(request.UserName, ct) is not null)
                 return null;   // check under the lock
-            held.Lease!.ThrowIfLost();   // right before the write that matters
+            held.Lease!.ThrowIfLost();   // stops early if the loss is known
             return await users.AddAsync(request.UserName, held.Lease.FencingToken, ct);
         }
     }

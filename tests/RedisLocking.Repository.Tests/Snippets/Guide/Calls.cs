@@ -8,13 +8,13 @@ namespace RedisLocking.Repository.Tests.Snippets.Guide;
 /// <summary>The calls that the README and the guide show.</summary>
 internal static class Calls
 {
-    public static async Task<IResult> RegisterOnceAsync(ILockProvider locks, string email)
+    public static async Task<IResult> PayOnceAsync(ILockProvider locks, int id)
     {
         #region guide-by-hand
-        await using var lease = await locks.Mutex(LockName.Format($"register:{email.Trim().ToLowerInvariant()}")).TryAcquireAsync();
+        await using var lease = await locks.Mutex(LockName.Format($"order:{id}")).TryAcquireAsync();
         if (lease is null)
             return Results.Conflict();
-        return await RegisterAsync(email);
+        return Results.Ok(await PayAsync(id));
         #endregion
     }
 

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using MediatR;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using RedisLocking.Testing;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
@@ -76,7 +76,7 @@ internal static class Right
     public static void Connect(WebApplicationBuilder builder)
     {
         #region guide-prefix-right
-        builder.Services.AddRedisLocking("redis:6379", options => options.KeyPrefix = $"shop-{builder.Environment.EnvironmentName}");
+        builder.AddRedisLocks(configure: options => options.KeyPrefix = $"shop-{builder.Environment.EnvironmentName}");
         #endregion
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
@@ -11,23 +12,23 @@ internal static class Startup
     public static void Register(WebApplicationBuilder builder)
     {
         #region guide-register
-        builder.Services.AddRedisLocking("localhost:6379");
+        builder.AddRedisLocks();
         builder.Services.AddScoped<Payments>();
         #endregion
 
         #region guide-idempotency-policy
-        builder.Services.AddEndpointLocking(idempotency: options => options.DefaultPolicy = new IdempotencyPolicy
+        builder.Services.Configure<IdempotencyOptions>(options => options.DefaultPolicy = new IdempotencyPolicy
         {
-            KeepFor = TimeSpan.FromDays(3),        // how long answers are kept; the default is 24 hours
             Wait = TimeSpan.FromSeconds(10),       // a repeated request waits for the first, and gets its answer
             RequireKey = false,                    // a request without a key just runs
+            KeepFor = TimeSpan.FromDays(3),        // how long answers are kept; the default is 24 hours
             Key = "{header:X-Request-Id}",         // reads the key from another header
             KeepStatus = status => status < 400,   // stores no 4xx, so a repeated request runs the handler
         });
         #endregion
 
         #region guide-fencing
-        builder.Services.AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
+        builder.AddFence<ShopDb>();
         #endregion
 
         #region guide-job-options
@@ -49,50 +50,48 @@ internal static class Startup
         #endregion
 
         #region guide-in-memory
+        builder.AddRedisLocks();
         if (builder.Environment.IsDevelopment())
             builder.Services.AddInMemoryLocking();
-        else
-            builder.Services.AddRedisLocking("redis:6379");
         #endregion
 
         #region guide-failover
-        builder.Services.AddRedisLocking("redis:6379", options =>
+        builder.AddRedisLocks(configure: options =>
         {
             options.ReplicaAcks = 1;                             // no grant until a replica has it
             options.RestartHoldOff = TimeSpan.FromSeconds(30);   // no grants for 30 s after a failover or a restart
         });
         #endregion
 
-        #region guide-exceptions
-        builder.Services.AddEndpointLocking().AddProblemDetails();
+        #region guide-value
+        builder.Services.Configure<LockingOptions>(options =>
+            options.AddValue("basket", http => http.User.Identity?.Name ?? http.Request.Cookies["basket"]));
+        #endregion
+
+        #region guide-exactly-once
+        builder.AddFence<ShopDb>(options => options.StoreAnswers = true);
         var app = builder.Build();
-        app.UseExceptionHandler();
+        app.MapPost("/orders/{id}/checkout", [Idempotent, Locked("order:{id}"), Fenced<ShopDb>] (int id, ShopDb db) => PayAsync(id, db));
         #endregion
     }
 
-    public static void Connect(IServiceCollection services)
+    public static async Task AnswerAsync(HttpContext context, Exception exception)
     {
-        #region guide-connect
-        services.AddRedisLocking("redis.example:6380,ssl=true,password=secret,defaultDatabase=0");      // one server, or a managed one
-        services.AddRedisLocking("sentinel1:26379,sentinel2:26379,sentinel3:26379,serviceName=main");   // Sentinel
-        services.AddRedisLocking("node1:6379,node2:6379,node3:6379");                                   // Cluster
-        services.AddRedisLocking(options => options.Quorum = ["a:6379", "b:6379", "c:6379"]);           // quorum
-        services.AddRedisLocking();                                                                     // your registered IConnectionMultiplexer
+        #region guide-exceptions
+        if (exception.ToLockProblem(context) is { } problem)
+        {
+            await Results.Problem(problem).ExecuteAsync(context);
+            return;
+        }
         #endregion
+
+        context.Response.StatusCode = StatusCodes.Status500InternalServerError;
     }
 
     public static void Map(WebApplication app)
     {
         #region guide-endpoint-wait
         app.MapPost("/orders/{id}/pay", [Locked("order:{id}", WaitMilliseconds = 5000)] (int id) => PayAsync(id));
-        #endregion
-
-        #region guide-one-policy
-        app.MapPost("/invoices/{id}/pay", (int id) => PayAsync(id)).RequireIdempotency(new IdempotencyPolicy { KeepFor = TimeSpan.FromHours(1) });
-        #endregion
-
-        #region guide-exactly-once
-        app.MapPost("/orders/{id}/checkout", [Idempotent, Locked("order:{id}"), Fenced<ShopDb>] (int id, ShopDb db) => PayAsync(id, db));
         #endregion
 
         #region guide-proceed

@@ -2,6 +2,7 @@ using System.Data.Common;
 using MediatR;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using RedisLocking.Testing;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
@@ -66,17 +67,18 @@ internal static class Wrong
         #endregion
     }
 
-    public static void Switch(IServiceCollection services)
+    public static void Switch(WebApplicationBuilder builder)
     {
         #region guide-switch-wrong
-        services.AddRedisLocking("localhost:6379").AddDistributedLockProviders();
+        builder.AddRedisLocks();
+        builder.Services.AddDistributedLockProviders();
         #endregion
     }
 
     public static void Connect(WebApplicationBuilder builder)
     {
         #region guide-prefix-wrong
-        builder.Services.AddRedisLocking("redis:6379");
+        builder.AddRedisLocks();
         #endregion
     }
 
