@@ -1,21 +1,8 @@
-using System.Data.Common;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-
 namespace RedisLocking.Repository.Tests.Snippets;
 
 /// <summary>The documents' words on elections.</summary>
 internal static class Elections
 {
-    public static void Host(IHostApplicationBuilder builder)
-    {
-        #region election-hosting
-        builder.AddRedisLocks();
-        builder.Services.AddLeaderElectedService<BillingService>("billing", options => options.Value = "http://10.0.0.7:8080");
-        builder.Services.AddHealthChecks().AddLeadership("billing");   // tagged "leader"
-        #endregion
-    }
-
     public static async Task CampaignAsync(ILockProvider locks, CancellationToken ct)
     {
         #region election-campaign
@@ -39,24 +26,4 @@ internal static class Elections
     }
 
     private static Task WorkAsync(ILeadership leadership, CancellationToken ct) => Task.Delay(leadership.Value.Length, ct);
-
-    private static Task BillAsync(DbTransaction transaction, CancellationToken ct) => Task.Delay(transaction.GetHashCode() & 1, ct);
-
-    #region election-service
-    private sealed class BillingService(DbDataSource database, SqlFence fence) : ILeaderElectedService
-    {
-        public async Task ExecuteAsync(ILeadership leadership, CancellationToken ct)
-        {
-            while (true)
-            {
-                await using var connection = await database.OpenConnectionAsync(ct);
-                await using var transaction = await connection.BeginTransactionAsync(ct);
-                await fence.GuardAsync(transaction, leadership, ct);   // refuses a former leader
-                await BillAsync(transaction, ct);
-                await transaction.CommitAsync(ct);
-                await Task.Delay(TimeSpan.FromSeconds(10), ct);
-            }
-        }
-    }
-    #endregion
 }

@@ -28,23 +28,6 @@ internal static class Endpoints
         accounts.MapPost("/transfer/{to}", TransferAsync).RequireLock("account:{account}", "account:{to}");   // all or none
         accounts.MapGet("/", ShowAsync).DisableLocking();
         #endregion
-
-        #region aspnetcore-modes
-        app.MapGet("/catalog", [Locked("catalog", Mode = LockMode.Read)] () => ShowCatalogAsync());
-        app.MapPut("/catalog", [Locked("catalog", Mode = LockMode.Write)] (Catalog catalog) => ReplaceCatalogAsync(catalog));
-        app.MapPost("/mails", [Locked("smtp", Permits = 5)] (Mail mail) => SendAsync(mail));
-        #endregion
-
-        #region aspnetcore-lease
-        app.MapPost("/payouts/{id}", async (string id, ILockLease lease, IPayouts payouts) =>
-        {
-            if (await payouts.IsPaidAsync(id))
-                return Results.Conflict();   // check under the lock
-            lease.ThrowIfLost();   // stops early if the loss is known
-            await payouts.PayAsync(id, lease.FencingToken);  // a late holder is refused by its token
-            return Results.Ok();
-        }).RequireLock("payout:{id}");
-        #endregion
     }
 
     public static void Configure(IServiceCollection services)
@@ -54,12 +37,6 @@ internal static class Endpoints
             await rejected.HttpContext.Response.WriteAsJsonAsync(new { error = $"{rejected.Reason}" }, ct));
         #endregion
     }
-
-    private static Task<Catalog> ShowCatalogAsync() => Task.FromResult(new Catalog([]));
-
-    private static Task<IResult> ReplaceCatalogAsync(Catalog catalog) => Task.FromResult(Results.Ok(catalog));
-
-    private static Task<IResult> SendAsync(Mail mail) => Task.FromResult(Results.Ok(mail));
 
     private static IResult PayAsync(string id) => Results.Ok(id);
 
@@ -91,15 +68,4 @@ internal static class Endpoints
         public IActionResult OnPost(string id, [FromServices] ILockLease lease) => RedirectToPage(new { id });
     }
     #endregion
-
-    public interface IPayouts
-    {
-        Task<bool> IsPaidAsync(string id);
-
-        Task PayAsync(string id, FencingToken token);
-    }
-
-    public sealed record Catalog(string[] Titles);
-
-    public sealed record Mail(string To, string Text);
 }

@@ -9,20 +9,6 @@ namespace RedisLocking.Repository.Tests.Snippets;
 /// <summary>The documents' words on fencing tokens.</summary>
 internal static class Fencing
 {
-    public static async Task<bool> GuardAsync(SqlFence fence, DbDataSource database, ILockLease lease, string userName, CancellationToken ct)
-    {
-        #region fencing-sql
-        await using var connection = await database.OpenConnectionAsync(ct);
-        await using var transaction = await connection.BeginTransactionAsync(ct);
-        await fence.GuardAsync(transaction, lease, ct);   // LockLostException if a later holder has written
-        if (await IsRegisteredAsync(connection, userName, ct))   // read only after the guard
-            return false;
-        await AddUserAsync(connection, userName, ct);
-        await transaction.CommitAsync(ct);
-        #endregion
-        return true;
-    }
-
     public static async Task CreateAsync(DbDataSource database, CancellationToken ct)
     {
         #region fencing-table
@@ -69,12 +55,6 @@ internal static class Fencing
     }
 
     private static Task<string> CloseAsync() => Task.FromResult("closed");
-
-    private static async Task<bool> IsRegisteredAsync(DbConnection connection, string userName, CancellationToken ct) =>
-        await connection.ExecuteScalarAsync<long>(new CommandDefinition("SELECT count(*) FROM users WHERE name = @userName", new { userName }, cancellationToken: ct)) > 0;
-
-    private static async Task AddUserAsync(DbConnection connection, string userName, CancellationToken ct) =>
-        await connection.ExecuteAsync(new CommandDefinition("INSERT INTO users (name) VALUES (@userName)", new { userName }, cancellationToken: ct));
 
     private sealed class PaymentsClient(HttpClient http)
     {

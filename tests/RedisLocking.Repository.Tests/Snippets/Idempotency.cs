@@ -23,7 +23,7 @@ internal static class Idempotency
         #region idempotency-policies
         services.Configure<IdempotencyOptions>(idempotency =>
         {
-            idempotency.DefaultPolicy = new IdempotencyPolicy { RequireKey = false, Wait = TimeSpan.FromSeconds(5) };
+            idempotency.DefaultPolicy = idempotency.DefaultPolicy with { Wait = TimeSpan.FromSeconds(5) };
             idempotency.AddPolicy("payments", new IdempotencyPolicy { AtMostOnce = true });
         });
         #endregion

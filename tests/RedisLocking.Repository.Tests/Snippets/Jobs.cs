@@ -14,10 +14,6 @@ public static class Jobs
 
     public static void Add(WebApplicationBuilder builder)
     {
-        #region cron-job
-        builder.Services.AddCronJob<NightlyReport>("nightly-report", "0 2 * * *", o => o.TimeZone = "Europe/Berlin");
-        #endregion
-
         #region job-prefix
         builder.Services.Configure<JobSchedulerOptions>(o => o.NamePrefix = "billing:");   // the job "cleanup" becomes "billing:cleanup"
         #endregion
@@ -31,12 +27,4 @@ public static class Jobs
         #endregion
         return outcome;
     }
-
-    #region cron-job-class
-    public sealed class NightlyReport(IReports reports) : ICronJob   // using RedisLocking.Jobs;
-    {
-        public Task RunAsync(JobRun run, CancellationToken cancellationToken) =>
-            reports.WriteAsync(run.Occurrence, run.FencingToken, cancellationToken);
-    }
-    #endregion
 }

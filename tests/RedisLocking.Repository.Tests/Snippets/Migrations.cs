@@ -51,31 +51,4 @@ public sealed class Migrations(IDistributedLockProvider old, ILockProvider locks
             .AddRedLockFactory();
         #endregion
     }
-
-    public async Task<bool> PayAsync(string id, CancellationToken ct)
-    {
-        #region from-distributedlock
-        await using ILockLease? lease = await locks.Mutex(LockName.Format($"order:{id}")).TryAcquireAsync(TimeSpan.FromSeconds(5), ct);
-        if (lease is null)
-            return false;                                  // held for all of 5 s; a Redis that is down is an exception instead
-        await PayAsync(id, lease.FencingToken, ct);        // the token is what the old handle did not have
-        return true;
-        #endregion
-    }
-
-    public async Task<bool> ReportAsync(CancellationToken ct)
-    {
-        #region from-redlock
-        var report = locks.Mutex("report", new LeaseOptions { Ttl = TimeSpan.FromSeconds(30) });      // the expiry
-        await using ILockLease? lease = await report.TryAcquireAsync(TimeSpan.FromSeconds(10), ct);   // the wait; there is no retry time
-        if (lease is null)
-            return false;                                                                             // IsAcquired was false
-        await WriteReportAsync(lease.FencingToken, lease.Lost);
-        return await lease.ReleaseAsync();                                                            // true: it was ours to the end
-        #endregion
-    }
-
-    private static Task PayAsync(string id, FencingToken token, CancellationToken ct) => Task.Delay(id.Length + (int)token.Value, ct);
-
-    private static Task WriteReportAsync(FencingToken token, CancellationToken lost) => Task.Delay((int)token.Value, lost);
 }

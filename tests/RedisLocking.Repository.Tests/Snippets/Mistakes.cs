@@ -75,7 +75,7 @@ internal static class Mistakes
     {
         #region rl0010-wrong
         var builder = WebApplication.CreateBuilder(args);
-        builder.Services.AddInMemoryLocking();   // add .AddEndpointLocking()
+        builder.Services.AddInMemoryLocking();   // add builder.AddRedisLocks() before this line
         var app = builder.Build();
         app.MapPost("/orders/{id}/pay", [Locked("order:{id}")] (string id) => Results.Ok(id));
         #endregion

@@ -5,18 +5,9 @@ using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>The answers of docs/questions.md, and how docs/jobs.md operates a job.</summary>
+/// <summary>How docs/idempotency.md covers all controllers, and how docs/jobs.md operates a job.</summary>
 internal static class Questions
 {
-    public static async Task<LeaseHandle?> AcquireWithoutRenewalAsync(ILockProvider locks, CancellationToken ct)
-    {
-        #region question-no-renewal
-        var slots = locks.Semaphore("smtp", permits: 5, new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) });   // or a mutex
-        var handle = await slots.TryAcquireDetachedAsync(TimeSpan.Zero, ct);   // null if no permit is free
-        #endregion
-        return handle;
-    }
-
     public static void RequireKeys(WebApplication app)
     {
         #region question-all-controllers

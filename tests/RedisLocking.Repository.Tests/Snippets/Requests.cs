@@ -25,21 +25,8 @@ internal static class Requests
         #endregion
     }
 
-    #region mediatr-request
     [Locked("register:{UserName|trim|lower}")]
     public sealed record RegisterUser(string UserName) : IRequest<Guid?>;
-
-    public sealed class RegisterUserHandler(IUsers users, ILockLeaseAccessor held) : IRequestHandler<RegisterUser, Guid?>
-    {
-        public async Task<Guid?> Handle(RegisterUser request, CancellationToken ct)
-        {
-            if (await users.FindAsync(request.UserName, ct) is not null)
-                return null;   // check under the lock
-            held.Lease!.ThrowIfLost();   // stops early if the loss is known
-            return await users.AddAsync(request.UserName, held.Lease.FencingToken, ct);
-        }
-    }
-    #endregion
 
     #region mediatr-said
     [Locked(Policy = "patient")]
@@ -47,11 +34,6 @@ internal static class Requests
     {
         public LockName LockName => LockName.Format($"import:{File.Host}:{File.AbsolutePath}");
     }
-    #endregion
-
-    #region mediatr-shared
-    [Locked("account:{From}", "account:{To}", ShareHeld = true)]
-    public sealed record Transfer(string From, string To, decimal Amount) : IRequest;
     #endregion
 
     #region mediatr-conflict
@@ -74,10 +56,6 @@ internal static class Requests
 
     public interface IUsers
     {
-        Task<Guid?> FindAsync(string userName, CancellationToken ct);
-
-        Task<Guid> AddAsync(string userName, FencingToken token, CancellationToken ct);
-
         Task SaveAsync(CancellationToken ct);
     }
 }

@@ -17,10 +17,10 @@ internal static class Startup
         #endregion
 
         #region guide-idempotency-policy
-        builder.Services.Configure<IdempotencyOptions>(options => options.DefaultPolicy = new IdempotencyPolicy
+        builder.Services.Configure<IdempotencyOptions>(options => options.DefaultPolicy = options.DefaultPolicy with
         {
-            Wait = TimeSpan.FromSeconds(10),       // a repeated request waits for the first, and gets its answer
-            RequireKey = false,                    // a request without a key just runs
+            Wait = TimeSpan.FromSeconds(10),       // how long a repeated request waits for the first
+            RequireKey = true,                     // a request without a key gets 400
             KeepFor = TimeSpan.FromDays(3),        // how long answers are kept; the default is 24 hours
             Key = "{header:X-Request-Id}",         // reads the key from another header
             KeepStatus = status => status < 400,   // stores no 4xx, so a repeated request runs the handler
@@ -64,8 +64,10 @@ internal static class Startup
         #endregion
 
         #region guide-value
-        builder.Services.Configure<LockingOptions>(options =>
-            options.AddValue("basket", http => http.User.Identity?.Name ?? http.Request.Cookies["basket"]));
+        builder.Services.Configure<LockingOptions>(options => options.AddValue("basket", http =>
+            http.User.Identity?.Name is { } user ? $"user:{user}"
+            : http.Request.Cookies["basket"] is { Length: > 0 } guest ? $"guest:{guest}"
+            : null));
         #endregion
 
         #region guide-exactly-once
@@ -73,6 +75,20 @@ internal static class Startup
         var app = builder.Build();
         app.MapPost("/orders/{id}/checkout", [Idempotent, Locked("order:{id}"), Fenced<ShopDb>] (int id, ShopDb db) => PayAsync(id, db));
         #endregion
+    }
+
+    public static async Task CatchAsync(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            await next(context);
+        }
+        #region guide-exception-filter
+        catch (Exception exception) when (exception.ToLockProblem(context) is null)
+        #endregion
+        {
+            context.Response.StatusCode = StatusCodes.Status500InternalServerError;
+        }
     }
 
     public static async Task AnswerAsync(HttpContext context, Exception exception)
