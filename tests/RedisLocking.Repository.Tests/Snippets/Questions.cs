@@ -1,6 +1,4 @@
 using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
 namespace RedisLocking.Repository.Tests.Snippets;
@@ -13,14 +11,6 @@ internal static class Questions
         #region question-all-controllers
         app.MapControllers().RequireIdempotency();
         app.MapRazorPages().RequireIdempotency(new IdempotentAttribute { Key = "{form:__RequestVerificationToken}" });
-        #endregion
-    }
-
-    public static void AddJobIfEnabled(WebApplicationBuilder builder)
-    {
-        #region question-disable-job
-        if (builder.Configuration.GetValue<bool>("Report:Enabled"))
-            builder.Services.AddCronJob<Report>("report", "@daily");
         #endregion
     }
 

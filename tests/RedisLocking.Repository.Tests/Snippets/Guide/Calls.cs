@@ -1,6 +1,5 @@
 using Medallion.Threading;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
 namespace RedisLocking.Repository.Tests.Snippets.Guide;
@@ -38,32 +37,6 @@ internal static class Calls
         #region guide-synchronous
         using (provider.AcquireLock("import", TimeSpan.FromSeconds(5)))
             Import();
-        #endregion
-    }
-
-    public static async Task<string> DownloadAsync(ILockProvider locks, HttpClient http, Uri address, CancellationToken ct)
-    {
-        #region guide-semaphore
-        var slots = locks.Semaphore(LockName.Format($"download:{address.Host}"), permits: 5);
-        await using var lease = await slots.AcquireAsync(TimeSpan.FromSeconds(30), ct);
-        return await http.GetStringAsync(address, lease.Lost);
-        #endregion
-    }
-
-    public static async Task<object> ListOwnAsync(ILockAdministration administration, CancellationToken ct)
-    {
-        #region guide-own-locks
-        return await administration.ListAllAsync("", ct)
-            .Where(held => held.Holders.Any(holder => holder.Machine == Environment.MachineName && holder.ProcessId == Environment.ProcessId))
-            .ToListAsync(ct);
-        #endregion
-    }
-
-    public static async Task LogAsync()
-    {
-        #region guide-logging
-        using var logs = LoggerFactory.Create(logging => logging.AddConsole().SetMinimumLevel(LogLevel.Debug));
-        await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = "localhost:6379" }, loggerFactory: logs);
         #endregion
     }
 }
