@@ -79,15 +79,21 @@ internal static class LockService
         services.AddSingleton<ApiKeyRing>();
         services.AddSingleton<ForeignPages>();
         services.AddHostedService<ApiKeysFile>();
-        services.AddAuthentication(ApiKeyHandler.SchemeName).AddScheme<AuthenticationSchemeOptions, ApiKeyHandler>(ApiKeyHandler.SchemeName, configureOptions: null);
+
+        // AddAuthentication would bring Data Protection, which writes keys that nothing uses, and warns on a read-only disk.
+        services.AddWebEncoders().AddAuthenticationCore(authentication => authentication.DefaultScheme = ApiKeyHandler.SchemeName);
+        new AuthenticationBuilder(services).AddScheme<AuthenticationSchemeOptions, ApiKeyHandler>(ApiKeyHandler.SchemeName, configureOptions: null);
         var authorization = services.AddAuthorizationBuilder();
         foreach (var scope in Scopes.All)
             authorization.AddPolicy(scope, policy => policy.RequireClaim(CallerClaims.Scope, scope));
         authorization.AddPolicy(JobEndpoints.LockOrRead, policy => policy.RequireClaim(CallerClaims.Scope, Scopes.Lock, Scopes.Read));
 
-        services.AddSingleton<UnknownQuery>();
+        services.AddSingleton<UnreadInput>();
         services.AddSingleton<NameNotices>();
         services.AddSingleton<WaitingRequests>();
+        services.AddSingleton<Cleanups>();
+        services.AddHostedService(provider => provider.GetRequiredService<Cleanups>());
+        services.AddSingleton<UnusedGrants>();
         services.AddSingleton<Acquiring>();
         services.AddSingleton<RepeatableRelease>();
         services.AddSingleton<ForcedReleases>();
@@ -154,6 +160,7 @@ internal static class LockService
     private static void UsePipeline(WebApplication app)
     {
         app.Use(app.Services.GetRequiredService<ServiceMetrics>().CountUnavailableAsync);
+        app.Use(app.Services.GetRequiredService<Draining>().SendAwayAsync);
         app.UseExceptionHandler();
         app.UseStatusCodePages();
         if (app.Services.GetRequiredService<IOptions<ServiceOptions>>().Value.PathBase is { Length: > 0 } path)
@@ -163,7 +170,7 @@ internal static class LockService
         app.UseRateLimiter();
         app.UseAuthorization();
         app.Use(app.Services.GetRequiredService<ForeignPages>().RefuseAsync);
-        app.Use(app.Services.GetRequiredService<UnknownQuery>().PointOutAsync);
+        app.Use(app.Services.GetRequiredService<UnreadInput>().PointOutAsync);
 
         var api = app.MapGroup("/v1").WithMetadata(new QueryNames());
         api.MapLocks();

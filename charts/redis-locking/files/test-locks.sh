@@ -2,7 +2,8 @@
 # API_KEY a key that may lock names under helm-test/; it may be empty where the service is open.
 set -eu
 
-name="helm-test/${HOSTNAME:-pod}-$$"
+# Not the process id: Kubernetes would turn its two dollar signs into one.
+name="helm-test/${HOSTNAME:-pod}-$(date +%s)"
 body=$(mktemp)
 trap 'rm -f "$body"' EXIT
 

@@ -60,6 +60,22 @@ internal static partial class ServiceLog
     [LoggerMessage(19, LogLevel.Warning, "A request was refused because Redis is full. {Reason}")]
     public static partial void StoreFull(this ILogger logger, string reason);
 
+    [LoggerMessage(20, LogLevel.Warning, "{What} has failed, and is repeated until Redis answers.")]
+    public static partial void CleanupRepeated(this ILogger logger, string what);
+
+    [LoggerMessage(21, LogLevel.Information, "{What} is done.")]
+    public static partial void CleanupDone(this ILogger logger, string what);
+
+    [LoggerMessage(22, LogLevel.Warning, "{What} is given up. What is left in Redis expires by itself.")]
+    public static partial void CleanupGivenUp(this ILogger logger, string what);
+
+    [LoggerMessage(23, LogLevel.Warning, "The service stops before {Count} releases or removals have reached Redis. What is left there expires by itself.")]
+    public static partial void CleanupsLeft(this ILogger logger, int count);
+
+    [LoggerMessage(24, LogLevel.Warning,
+        "{Client} sent a {Method} with a body to a route that reads none. The response says so too. This message is logged once a minute at most.")]
+    public static partial void UnreadBody(this ILogger logger, string client, string method);
+
     [LoggerMessage(25, LogLevel.Warning,
         "The metrics are served at port {Port} of all addresses, without a key, although the service listens only on certain addresses. "
         + "Set Metrics:Address to one address, or to * if this is intended.")]

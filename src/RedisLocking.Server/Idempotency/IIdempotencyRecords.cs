@@ -17,6 +17,9 @@ internal interface IIdempotencyRecords
     /// <summary>Removes the record, because the outcome is not worth repeating. The record of another request stays.</summary>
     Task ForgetAsync(RequestNote note);
 
+    /// <summary>Same, but an outcome that has been written stays. One that arrives later is not written any more.</summary>
+    Task CloseAsync(RequestNote note);
+
     /// <summary>Lets the record with this outcome end after the given time at the latest.</summary>
     Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken);
 

@@ -49,6 +49,9 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
         return Task.CompletedTask;
     }
 
+    // No call of this store fails, so an outcome is always written.
+    public Task CloseAsync(RequestNote note) => note.Outcome is null ? ForgetAsync(note) : Task.CompletedTask;
+
     public Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken)
     {
         lock (_gate)

@@ -8,7 +8,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Server.Idempotency;
 
 /// <summary>Keeps the records in the Redis of the locks, so that a repeated request may go to any replica.</summary>
-internal sealed class RedisIdempotencyRecords(StoreConnection connection) : IIdempotencyRecords
+internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanups cleanups) : IIdempotencyRecords
 {
     private static readonly RedisScript Write = Load("Idempotency/write.lua");
     private static readonly RedisScript Read = Load("Idempotency/read.lua");
@@ -36,7 +36,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection) : IIde
         {
             // A late copy would tell a repeated request that this one is in progress. The answer does not depend on the withdrawal.
             if (!hasBegun && note.MayArriveLate)
-                _ = TryForgetAsync(note);
+                _ = cleanups.RunAsync("The removal of the record of a failed request", lasts, () => ForgetAsync(note));
         }
     }
 
@@ -49,8 +49,9 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection) : IIde
         return RunAsync(Write, note, [note.Begun, outcome, Milliseconds(lasts)], CancellationToken.None);
     }
 
-    public Task ForgetAsync(RequestNote note) =>
-        RunAsync(Withdraw, note, [note.Begun, note.Outcome ?? note.Begun, note.MayArriveLate ? Milliseconds(WithdrawalTtl) : 0], CancellationToken.None);
+    public Task ForgetAsync(RequestNote note) => WithdrawAsync(note, note.Outcome ?? note.Begun);
+
+    public Task CloseAsync(RequestNote note) => WithdrawAsync(note, note.Begun);
 
     public Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken) =>
         RunAsync(Shorten, [PlaceOf(outcome.Key)], [outcome.Beginning, Milliseconds(lasts)], cancellationToken);
@@ -76,17 +77,8 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection) : IIde
         return ([.. SetsOfLevels.Select((sets, level) => (RedisKey)$"{prefix}:{level:x}:{number % sets:x}")], digest[^8..]);
     }
 
-    private async Task TryForgetAsync(RequestNote note)
-    {
-        try
-        {
-            await ForgetAsync(note);
-        }
-        catch (StoreFailure)
-        {
-            // The record expires by itself.
-        }
-    }
+    private Task<RedisResult> WithdrawAsync(RequestNote note, byte[] alsoRemoved) =>
+        RunAsync(Withdraw, note, [note.Begun, alsoRemoved, note.MayArriveLate ? Milliseconds(WithdrawalTtl) : 0], CancellationToken.None);
 
     private async Task<RedisResult> RunAsync(RedisScript script, RequestNote note, RedisValue[] arguments, CancellationToken cancellationToken)
     {

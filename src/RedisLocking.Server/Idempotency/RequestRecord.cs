@@ -46,8 +46,18 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     public Task<Exception?> TryFinishAsync<T>(T outcome, JsonTypeInfo<T> json, TimeSpan lasts) =>
         TryAsync(records.FinishAsync(_note, key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(outcome, json)), lasts));
 
-    /// <summary>Removes the record. If that fails, it expires by itself. Until then, a repeated request finds the first one in progress.</summary>
-    public Task<Exception?> TryForgetAsync() => TryAsync(records.ForgetAsync(_note));
+    /// <summary>Removes the record, now or when the store answers again. Until then, a repeated request finds the first one in progress.</summary>
+    /// <param name="cleanups">Repeats the removal.</param>
+    /// <param name="lasts">After this time, the record has expired.</param>
+    public Task ForgetAsync(Cleanups cleanups, TimeSpan lasts) =>
+        cleanups.RunAsync($"The removal of the record of a request for lock '{name}'", lasts, () => records.ForgetAsync(_note));
+
+    /// <summary>Decides for good whether <see cref="TryFinishAsync"/> has written the outcome although it failed. If not, the record is removed.</summary>
+    public async Task<bool> HasFinishedAfterAllAsync()
+    {
+        await records.CloseAsync(_note);
+        return await records.FindAsync(key.Place, CancellationToken.None) is { } found && found.AsSpan().SequenceEqual(_note.Outcome);
+    }
 
     private T? Read<T>(byte[] noted, JsonTypeInfo<T> json)
         where T : class

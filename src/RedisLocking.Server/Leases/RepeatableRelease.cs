@@ -1,4 +1,6 @@
+using RedisLocking.Server.Events;
 using RedisLocking.Server.Idempotency;
+using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Leases;
 
@@ -6,24 +8,41 @@ namespace RedisLocking.Server.Leases;
 /// Releases leases. If the answer was lost and a proxy sends the request again, the lease has already ended. This is a success if the
 /// first request found it held. The service therefore marks this before the release, under the <c>Idempotency-Key</c>.
 /// </summary>
-internal sealed class RepeatableRelease(IIdempotencyRecords records)
+internal sealed class RepeatableRelease(IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
-    /// <summary>Releases the lease.</summary>
+    /// <summary>Releases the lease. If the store does not answer, the release goes on after the request, because its client may give up.</summary>
     /// <returns>Whether the lease was held at this request or at the first one with the same key.</returns>
     public async Task<bool> ReleaseAsync(HttpContext context, IDetachedLease lease)
     {
-        if (IdempotencyKey.Of(context, lease.LeaseId) is not { } key)
-            return await lease.ReleaseAsync(context.RequestAborted);
-        var record = new RequestRecord(records, key, lease.Name, begun: []);
-        if (await lease.CheckAsync(context.RequestAborted) is null)
+        var record = IdempotencyKey.Of(context, lease.LeaseId) is { } key ? new RequestRecord(records, key, lease.Name, begun: []) : null;
+        try
         {
             var unknown = $"The lease of lock '{lease.Name}' has ended, and it is unknown whether an earlier request released it.";
-            return await record.IsMarkedAsync(unknown, context.RequestAborted) || await record.ExistsAsync(unknown, context.RequestAborted);
+            return await ReleaseIfHeldAsync(lease, record, context.RequestAborted)
+                || (record is not null
+                    && (await record.IsMarkedAsync(unknown, context.RequestAborted) || await record.ExistsAsync(unknown, context.RequestAborted)));
         }
+        catch (LockUnavailableException)
+        {
+            cleanups.Repeat($"The release of lock '{lease.Name}'", lease.Ttl, async () =>
+            {
+                if (await ReleaseIfHeldAsync(lease, record, CancellationToken.None))
+                    events.ReportReleased(lease, time.GetUtcNow());
+            });
+            throw;
+        }
+    }
+
+    private static async Task<bool> ReleaseIfHeldAsync(IDetachedLease lease, RequestRecord? record, CancellationToken cancellationToken)
+    {
+        if (record is null)
+            return await lease.ReleaseAsync(cancellationToken);
+        if (await lease.CheckAsync(cancellationToken) is null)
+            return false;
 
         // The release is more important than the mark. The record is for replicas that know no marks.
-        await Task.WhenAll(record.TryMarkAsync(context.RequestAborted), record.TryBeginAsync(RecordTimes.Overlap, context.RequestAborted));
-        await lease.ReleaseAsync(context.RequestAborted);
+        await Task.WhenAll(record.TryMarkAsync(cancellationToken), record.TryBeginAsync(RecordTimes.Overlap, cancellationToken));
+        await lease.ReleaseAsync(cancellationToken);
         return true;
     }
 }

@@ -10,7 +10,8 @@ namespace RedisLocking.Server.Locks;
 
 /// <summary>Takes a lock for a caller, which gets the handle of its lease.</summary>
 internal sealed class Acquiring(
-    ILockProvider locks, IdempotentAcquires idempotent, WaiterLimit waiting, WaitingRequests requests, LockEvents events, NameNotices names, TimeProvider time)
+    ILockProvider locks, IdempotentAcquires idempotent, UnusedGrants unused, WaiterLimit waiting, WaitingRequests requests, LockEvents events,
+    NameNotices names, TimeProvider time)
 {
     public const string Description = "Renew the lease every third of its TTL. The answer `410` to a repeated request means that the lease of the first one has ended.";
 
@@ -48,8 +49,7 @@ internal sealed class Acquiring(
         // A client that has closed the connection will not release the lock. With a key, it can send the request again and get the lease.
         if (context.RequestAborted.IsCancellationRequested && !isRepeatable)
         {
-            if (await locks.GiveBackAsync(handle))
-                events.Report(new LockEvent(LockEventType.Released, name.Value, time.GetUtcNow(), terms.Form, detached.LeaseId, detached.Owner, detached.FencingToken));
+            await unused.GiveBackAsync(handle);
             throw new OperationCanceledException(context.RequestAborted);
         }
 

@@ -2,6 +2,7 @@ using RedisLocking.Server.Diagnostics;
 using RedisLocking.Server.Events;
 using RedisLocking.Server.Idempotency;
 using RedisLocking.Server.Problems;
+using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Locks;
 
@@ -9,7 +10,8 @@ namespace RedisLocking.Server.Locks;
 /// Takes locks away. If a proxy has lost the answer, it sends the request again, and the next holder may have the lock by then. For a
 /// while, the same request of the same caller therefore gets the first answer, and takes nothing.
 /// </summary>
-internal sealed class ForcedReleases(ILockAdministration administration, IIdempotencyRecords records, LockEvents events, TimeProvider time, ILogger<ForcedReleases> logger)
+internal sealed class ForcedReleases(
+    ILockAdministration administration, IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time, ILogger<ForcedReleases> logger)
 {
     /// <summary>Proxies repeat a request at once. A person who wants to take the lock from the next holder too needs more time.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(10);
@@ -49,7 +51,7 @@ internal sealed class ForcedReleases(ILockAdministration administration, IIdempo
         }
         finally
         {
-            await (answer is null ? record.TryForgetAsync() : record.TryFinishAsync(answer, LocksJson.Default.ForcedAnswer, Remembered));
+            await (answer is null ? record.ForgetAsync(cleanups, Remembered) : record.TryFinishAsync(answer, LocksJson.Default.ForcedAnswer, Remembered));
         }
     }
 }

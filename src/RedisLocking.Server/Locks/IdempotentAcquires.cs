@@ -2,10 +2,10 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using RedisLocking.Server.ApiKeys;
-using RedisLocking.Server.Events;
 using RedisLocking.Server.Idempotency;
 using RedisLocking.Server.Leases;
 using RedisLocking.Server.Problems;
+using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Locks;
 
@@ -16,10 +16,10 @@ namespace RedisLocking.Server.Locks;
 /// </summary>
 /// <remarks>
 /// If the server dies in between, the record that the request has begun remains for as long as the request could take. Its lease has no
-/// holder and ends by its TTL. If the answer of a grant cannot be recorded, the lock is released and the request fails. Otherwise a
-/// repeated request would wait for its own lock.
+/// holder and ends by its TTL. If the answer of a grant cannot be recorded, the request fails, and the lock is released as soon as the
+/// store answers. Otherwise a repeated request would wait for its own lock.
 /// </remarks>
-internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecords grants, ILockProvider locks, LockEvents events, TimeProvider time)
+internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecords grants, ILockProvider locks, UnusedGrants unused, Cleanups cleanups)
 {
     /// <summary>The longest time that a request takes in addition to its wait.</summary>
     private static readonly TimeSpan Allowance = TimeSpan.FromSeconds(30);
@@ -62,24 +62,26 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
                 return answer;
 
             var lasts = Longest(RecordTimes.Remembered, TimeSpan.FromSeconds(granted.ExpiresIn));
-            var failure = await record.TryFinishAsync(new Record(asked, granted), json, lasts);
-            if (failure is null && (wait == TimeSpan.Zero || !await WasWithdrawnAsync(record)))
+            if (await record.TryFinishAsync(new Record(asked, granted), json, lasts) is { } failure)
+            {
+                return await KeepIfRecordedAsync(record, granted, lasts) ? answer : throw new LockUnavailableException(
+                    name, $"Lock '{name}' was granted, but the outcome of the request could not be recorded.", failure);
+            }
+
+            if (wait == TimeSpan.Zero || !await WasWithdrawnAsync(record))
             {
                 grants.Watch(granted.Lease!, record.Outcome, lasts);
                 return answer;
             }
 
-            await TryGiveBackAsync(granted);
-            granted = null;
-            return failure is null
-                ? ServiceProblems.RequestOver()
-                : throw new LockUnavailableException(
-                    name, $"Lock '{name}' was granted and released again: the outcome of the request could not be recorded.", failure);
+            await unused.GiveBackAsync(granted.Lease!);
+            await record.ForgetAsync(cleanups, lasts);
+            return ServiceProblems.RequestOver();
         }
         finally
         {
             if (granted is null)
-                await record.TryForgetAsync();
+                await record.ForgetAsync(cleanups, wait + Allowance);
         }
     }
 
@@ -99,7 +101,7 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
             return ServiceProblems.InProgress(context);
         if (!context.User.MayUse(granted.Name))
             return ServiceProblems.OtherPrefix();
-        await GiveBackAsync(granted);
+        await unused.GiveBackOrThrowAsync(granted.Lease!);
         return TypedResults.NoContent();
     }
 
@@ -131,22 +133,23 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
             : ServiceProblems.LeaseGone();
     }
 
-    private async Task GiveBackAsync(LeaseAnswer granted)
+    /// <summary>
+    /// Settles a grant whose record has not been confirmed, now or when the store answers again. If the record was written, a repeated
+    /// request may have got the lease from it, at any replica. A release would then make two holders.
+    /// </summary>
+    /// <returns>Whether the lease is known to stay.</returns>
+    private async Task<bool> KeepIfRecordedAsync(RequestRecord record, LeaseAnswer granted, TimeSpan lasts)
     {
-        if (await locks.GiveBackAsync(granted.Lease!))
-            events.ReportReleased(locks.Attach(granted.Lease!), time.GetUtcNow());
-    }
-
-    private async Task TryGiveBackAsync(LeaseAnswer granted)
-    {
-        try
+        var isKept = false;
+        await cleanups.RunAsync($"The check of an unconfirmed grant of lock '{granted.Name}'", TimeSpan.FromSeconds(granted.ExpiresIn), async () =>
         {
-            await GiveBackAsync(granted);
-        }
-        catch (LockUnavailableException)
-        {
-            // The lease ends by its TTL.
-        }
+            isKept = await record.HasFinishedAfterAllAsync() && !await record.IsMarkedAsync("The mark could not be read.", CancellationToken.None);
+            if (isKept)
+                grants.Watch(granted.Lease!, record.Outcome, lasts);
+            else
+                await unused.GiveBackAsync(granted.Lease!);
+        });
+        return isKept;
     }
 
     private static TimeSpan Longest(TimeSpan one, TimeSpan other) => other > one ? other : one;

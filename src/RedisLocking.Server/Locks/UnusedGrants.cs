@@ -1,27 +1,47 @@
 using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
+using RedisLocking.Server.Events;
+using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>Undoes grants whose handle no client has got.</summary>
-internal static class UnusedGrants
+/// <summary>Undoes grants whose handle no client has got. The lock is free at once, because no work was done that its MinHold could protect.</summary>
+internal sealed class UnusedGrants(ILockProvider locks, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
-    /// <summary>Frees the lock at once. A release would keep it for its MinHold, although no work was done.</summary>
-    /// <returns>Whether the lease still held the lock.</returns>
+    /// <summary>Frees the lock, now or when the store answers again.</summary>
+    public Task GiveBackAsync(LeaseHandle handle) => cleanups.RunAsync(Describe(handle), locks.Attach(handle).Ttl, () => FreeAsync(handle));
+
+    /// <summary>Same, for a client that must know whether the lock is free.</summary>
     /// <exception cref="LockUnavailableException">The store did not answer.</exception>
-    public static async Task<bool> GiveBackAsync(this ILockProvider locks, LeaseHandle handle)
+    public async Task GiveBackOrThrowAsync(LeaseHandle handle)
     {
-        var lease = locks.Attach(handle);
-        if (HandleText.Read(handle) is [{ MinHold: null }])
-            return await lease.ReleaseAsync();
         try
         {
-            await LockLease.GiveBackAsync(await lease.HoldAsync());
-            return true;
+            await FreeAsync(handle);
+        }
+        catch (LockUnavailableException)
+        {
+            cleanups.Repeat(Describe(handle), locks.Attach(handle).Ttl, () => FreeAsync(handle));
+            throw;
+        }
+    }
+
+    private string Describe(LeaseHandle handle) => $"The release of an unused grant of lock '{locks.Attach(handle).Name}'";
+
+    private async Task FreeAsync(LeaseHandle handle)
+    {
+        var lease = locks.Attach(handle);
+        try
+        {
+            if (HandleText.Read(handle) is not [{ MinHold: null }])
+                await LockLease.GiveBackAsync(await lease.HoldAsync());
+            else if (!await lease.ReleaseAsync())
+                return;
+            events.ReportReleased(lease, time.GetUtcNow());
         }
         catch (LockLostException)
         {
-            return false;
+            // The lease has ended already.
         }
     }
 }

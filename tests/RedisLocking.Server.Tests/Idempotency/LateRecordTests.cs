@@ -15,6 +15,7 @@ public sealed class LateRecordTests : IAsyncLifetime
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     private readonly RequestNote _request = new(Key, [1]), _other = new(Key, [2]);
+    private readonly Cleanups _cleanups = new(TimeProvider.System, NullLogger<Cleanups>.Instance);
     private RedisServer _server = null!;
     private TcpProxy _network = null!;
     private StoreConnection _connection = null!;
@@ -26,11 +27,12 @@ public sealed class LateRecordTests : IAsyncLifetime
         _network = TcpProxy.Start(_server.Port);
         var options = new RedisLockOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromMinutes(1) };
         _connection = new StoreConnection(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance);
-        _records = new RedisIdempotencyRecords(_connection);
+        _records = new RedisIdempotencyRecords(_connection, _cleanups);
     }
 
     public async ValueTask DisposeAsync()
     {
+        _cleanups.Dispose();
         await _connection.DisposeAsync();
         await _network.DisposeAsync();
         await _server.DisposeAsync();

@@ -78,6 +78,8 @@ public sealed class MinHoldTests(RedisServerFixture redis)
 
         public Task ForgetAsync(RequestNote note) => Task.CompletedTask;
 
+        public Task CloseAsync(RequestNote note) => Task.CompletedTask;
+
         public Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken) => Task.CompletedTask;
 
         public Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken) => Task.CompletedTask;

@@ -37,6 +37,23 @@ public sealed class NoticeTests
     }
 
     [Theory]
+    [InlineData("PUT", null)]
+    [InlineData("GET", null)]
+    [InlineData("DELETE", null)]
+    [InlineData("DELETE", "/v1/locks/a")]
+    [InlineData("GET", "/v1/locks")]
+    public async Task A_body_that_the_route_does_not_read_is_pointed_out(string method, string? path)
+    {
+        await using var service = await TestService.StartAsync();
+        var granted = await service.Http.PostAsync("/v1/locks/a", new { ttl = "20s" });
+        using var empty = new StringContent("{}");
+
+        granted.Headers.Keys.ShouldNotContain(Header);
+        (await service.Http.PutAsync(granted.Lease, empty)).Headers.Keys.ShouldNotContain(Header);
+        (await service.Http.SendAsync(new HttpMethod(method), path ?? granted.Lease, new { ttl = "10m" })).Headers[Header].ShouldContain("reads no body");
+    }
+
+    [Theory]
     [InlineData("POST", "/v1/locks/a?ttl=5m&permits=3", "'ttl'")]
     [InlineData("POST", "/v1/sequences/a?minimum=1&max=19", "'max'")]
     [InlineData("GET", "/v1/locks?prefix=a&sise=5", "'sise'")]

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RedisLocking.Server.Configuration;
@@ -9,6 +10,14 @@ namespace RedisLocking.Server.Tests.Settings;
 [Tier.Unit]
 public sealed class SettingTests
 {
+    [Fact]
+    public async Task The_service_makes_no_keys_for_data_protection()
+    {
+        await using var service = await TestService.StartAsync();
+
+        service.Services.GetService(typeof(IDataProtectionProvider)).ShouldBeNull();
+    }
+
     [Theory]
     [InlineData("Service:MaxWait=30", "Service:MaxWait must be a duration such as 30s, 5m or 00:00:30; it is '30'.")]
     [InlineData("Service:MaxWait=PT30S", "Service:MaxWait must be a duration")]

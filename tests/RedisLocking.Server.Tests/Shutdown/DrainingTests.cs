@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 
@@ -20,6 +21,45 @@ public sealed class DrainingTests(RedisServerFixture redis)
         (await service.Http.GetAsync("/healthz")).Status.ShouldBe(HttpStatusCode.OK);
         (await service.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
         await stopping.WithPatience();
+    }
+
+    [Theory]
+    [InlineData("Http1")]
+    [InlineData("Http2")]
+    public async Task Its_clients_are_asked_for_a_new_connection_while_it_still_serves(string protocol)
+    {
+        var time = new ManualTime();
+        await using var service = await TestService.StartAsync(
+            "Development",
+            ["Service:DrainDelay=00:05:00", $"Kestrel:EndpointDefaults:Protocols={protocol}"],
+            services => services.AddSingleton<TimeProvider>(time));
+        await using var network = TcpProxy.Start(service.Address.Port);
+        using var http = new HttpClient
+        {
+            BaseAddress = new Uri($"http://{network.Endpoint}"),
+            DefaultRequestVersion = protocol is "Http2" ? HttpVersion.Version20 : HttpVersion.Version11,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        await http.GetStringAsync("/healthz");
+        await http.GetStringAsync("/healthz");
+        network.Accepted.ShouldBe(1);
+
+        var stopping = service.StopAsync();
+
+        await Eventually.BecomesTrueAsync(async () => await http.GetStringAsync("/healthz") is not null && network.Accepted > 1, "the client has moved");
+        stopping.IsCompleted.ShouldBeFalse();
+        await Eventually.BecomesTrueAsync(() => Passes(time, stopping), "the delay is over");
+    }
+
+    [Fact]
+    public async Task A_stream_leaves_no_connection_that_its_client_could_use_again()
+    {
+        await using var service = await TestService.StartAsync();
+        using var http = new HttpClient { BaseAddress = service.Address };
+
+        using var stream = await http.GetAsync("/v1/events", HttpCompletionOption.ResponseHeadersRead);
+
+        stream.Headers.ConnectionClose.ShouldBe(true);
     }
 
     [Fact]
@@ -56,5 +96,11 @@ public sealed class DrainingTests(RedisServerFixture redis)
         (await other.Http.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.OK);
         (await other.Http.DeleteAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
         (await other.Http.PostAsync("/v1/locks/a")).Token.ShouldBeGreaterThan(granted.Token);
+    }
+
+    private static bool Passes(ManualTime time, Task stopping)
+    {
+        time.Advance(TimeSpan.FromMinutes(5));
+        return stopping.IsCompleted;
     }
 }

@@ -1,0 +1,37 @@
+using RedisLocking.Server.Idempotency;
+
+namespace RedisLocking.Server.Tests.Idempotency;
+
+/// <summary>The records of a replica that loses its store at a chosen step.</summary>
+internal sealed class InterruptedRecords(IIdempotencyRecords inner) : IIdempotencyRecords
+{
+    /// <summary>Runs when an outcome is about to be recorded. The argument writes it.</summary>
+    public Func<Func<Task>, Task>? OnFinish { get; set; }
+
+    public bool IsAway { get; set; }
+
+    private IIdempotencyRecords Store => IsAway ? throw new TimeoutException() : inner;
+
+    public async Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken) =>
+        await Store.BeginAsync(note, lasts, cancellationToken);
+
+    public async Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken) => await Store.FindAsync(key, cancellationToken);
+
+    public async Task FinishAsync(RequestNote note, byte[] outcome, TimeSpan lasts)
+    {
+        note.Outcome = outcome;
+        await (OnFinish ?? (write => write()))(() => Store.FinishAsync(note, outcome, lasts));
+        _ = Store;
+    }
+
+    public async Task ForgetAsync(RequestNote note) => await Store.ForgetAsync(note);
+
+    public async Task CloseAsync(RequestNote note) => await Store.CloseAsync(note);
+
+    public async Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken) =>
+        await Store.ShortenAsync(outcome, lasts, cancellationToken);
+
+    public async Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken) => await Store.MarkAsync(key, lasts, cancellationToken);
+
+    public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) => await Store.IsMarkedAsync(key, cancellationToken);
+}
