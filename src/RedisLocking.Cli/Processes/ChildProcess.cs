@@ -28,13 +28,13 @@ internal sealed class ChildProcess
     /// <exception cref="FailedException">The system refused to start it: 126 or 127.</exception>
     public static ChildProcess Start(CommandLine command, IReadOnlyDictionary<string, string> variables, Watchdog watchdog)
     {
-        var environment = EnvironmentWith(variables);
+        var (arguments, environment) = (OriginalBytes.OfArguments(command.Arguments), OriginalBytes.OfVariables(EnvironmentWith(variables)));
         using var spawn = new Spawn().WithDefault(Posix.Pipe);
-        var (pid, error, exited) = spawn.Start(command.Path, command.Arguments, environment);
+        var (pid, error, exited) = spawn.Start(command.Path, arguments, environment);
 
         // A script without #! is run by the shell, as execvp does.
         if (error == Posix.NotAProgram)
-            (pid, error, exited) = spawn.Start("/bin/sh", ["sh", command.Path, .. command.Arguments.Skip(1)], environment);
+            (pid, error, exited) = spawn.Start("/bin/sh", [.. OriginalBytes.Encode(["sh", command.Path]), .. arguments.Skip(1)], environment);
         if (error == 0)
             watchdog.Guard(pid);
         return error switch

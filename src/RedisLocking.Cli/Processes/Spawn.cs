@@ -18,6 +18,7 @@ internal sealed class Spawn : IDisposable
     private readonly nint _attributes = Zeroed();
     private readonly nint _actions = Zeroed();
     private readonly nint _signals = Zeroed();
+    private readonly List<nint> _texts = [];
     private short _flags = Posix.SetSession;
 
     public Spawn()
@@ -56,12 +57,13 @@ internal sealed class Spawn : IDisposable
 
     /// <summary>Starts the program.</summary>
     /// <returns>The id of the process and its group, 0, and its exit code. Or an errno.</returns>
-    public (int Pid, int Error, Task<int> Exited) Start(string path, IEnumerable<string> arguments, IEnumerable<string> environment)
+    public (int Pid, int Error, Task<int> Exited) Start(string path, List<byte[]> arguments, List<byte[]> environment)
     {
         Check(Posix.AttributesSetFlags(_attributes, _flags));
+        var (words, variables) = (ToTexts(arguments), ToTexts(environment));
         return Children.Start(() =>
         {
-            var error = Posix.Spawn(out var pid, path, _actions, _attributes, [.. arguments, null], [.. environment, null]);
+            var error = Posix.Spawn(out var pid, path, _actions, _attributes, words, variables);
             return (pid, error);
         });
     }
@@ -73,6 +75,21 @@ internal sealed class Spawn : IDisposable
         NativeMemory.Free((void*)_attributes);
         NativeMemory.Free((void*)_actions);
         NativeMemory.Free((void*)_signals);
+        foreach (var text in _texts)
+            NativeMemory.Free((void*)text);
+    }
+
+    // As C wants them: each text ends with a zero, and the list with a null pointer.
+    private unsafe nint[] ToTexts(List<byte[]> texts)
+    {
+        var pointers = new nint[texts.Count + 1];
+        for (var index = 0; index < texts.Count; index++)
+        {
+            _texts.Add(pointers[index] = (nint)NativeMemory.AllocZeroed((nuint)texts[index].Length + 1));
+            Marshal.Copy(texts[index], 0, pointers[index], texts[index].Length);
+        }
+
+        return pointers;
     }
 
     private static unsafe nint Zeroed() => (nint)NativeMemory.AllocZeroed(StructSize);

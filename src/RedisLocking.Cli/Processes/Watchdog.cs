@@ -29,7 +29,7 @@ internal sealed class Watchdog : IDisposable
     {
         var pipe = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.None);
         using var spawn = new Spawn().WithInput(pipe.ClientSafePipeHandle).WithAllSignalsBlocked();
-        var (_, error, _) = spawn.Start("/bin/sh", ["sh", "-c", Script], ["PATH=/usr/bin:/bin"]);
+        var (_, error, _) = spawn.Start("/bin/sh", OriginalBytes.Encode(["sh", "-c", Script]), OriginalBytes.Encode(["PATH=/usr/bin:/bin"]));
         pipe.DisposeLocalCopyOfClientHandle();
         if (error == 0)
         {

@@ -20,7 +20,9 @@ public static class CronJobServiceCollectionExtensions
     /// or dies, another one starts the run again. The schedule follows the store's clock. <see cref="JobSchedulerOptions"/> keeps
     /// the jobs of applications apart that share a store.
     /// </summary>
-    /// <typeparam name="TJob">The job. Each run gets it from a new scope. If it cannot be created, the application does not start.</typeparam>
+    /// <typeparam name="TJob">
+    /// The job. Each run gets it from a new scope. The start creates it once: a missing service stops the start, and any other failure is logged.
+    /// </typeparam>
     /// <param name="services">The services to add to.</param>
     /// <param name="name">The name of the job and of its mutex, which must be the same on all servers.</param>
     /// <param name="cron">Five fields such as <c>0 2 * * *</c>, six with the seconds first, or a name such as <c>@daily</c>.</param>

@@ -125,4 +125,7 @@ internal static partial class HostingLog
         "Job '{Job}' takes {Occurrence:u} for missed, which is the first occurrence of its changed schedule. "
         + "If the change was rolled back at that time, a run that catches up is one too many")]
     public static partial void JobMayRunExtra(this ILogger logger, LockName job, DateTimeOffset occurrence);
+
+    [LoggerMessage(29, LogLevel.Warning, "Job '{Job}' could not be created at the start. Its runs fail unless the cause has ended by then")]
+    public static partial void JobCannotBeCreatedYet(this ILogger logger, LockName job, Exception failure);
 }

@@ -30,12 +30,13 @@ internal sealed class CronJobHost(
     private DateTimeOffset _announced;
     private CronAttempt? _attempt;
 
-    protected override Task CheckAsync()
+    protected override async Task CheckAsync()
     {
         shared.Check();
         if (job.Schedule.NumberedWeekday is { } weekday)
             logger.JobMayHaveQuartzWeekday(job.Name, weekday);
-        return job.Work.CheckAsync();
+        if (await job.Work.CheckAsync().ConfigureAwait(false) is { } failure)
+            logger.JobCannotBeCreatedYet(job.Name, failure);
     }
 
     protected override void WarnOfLongStart(TimeSpan waited)

@@ -6,9 +6,25 @@ namespace RedisLocking.Jobs;
 internal sealed class ScopedJob(IServiceProvider services, Func<IServiceProvider, ICronJob> create)
 {
     /// <summary>Creates the job without running it, so that a missing service stops the start and not the night's run.</summary>
-    public Task CheckAsync() => UseAsync(static _ => Task.CompletedTask);
+    /// <returns>The failure of the application's own code, if any. That may need a migration or a server that is not there yet.</returns>
+    public async Task<Exception?> CheckAsync()
+    {
+        try
+        {
+            await UseAsync(static _ => Task.CompletedTask).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception failure) when (!IsOfContainer(failure))
+        {
+            return failure;
+        }
+    }
 
     public Task RunAsync(JobRun run, CancellationToken cancellationToken) => UseAsync(job => job.RunAsync(run, cancellationToken));
+
+    // The container has no type of its own for a missing service, a cycle or a wrong lifetime.
+    private static bool IsOfContainer(Exception failure) =>
+        failure is InvalidOperationException && failure.Source?.StartsWith("Microsoft.Extensions.DependencyInjection", StringComparison.Ordinal) is not false;
 
     private async Task UseAsync(Func<ICronJob, Task> use)
     {

@@ -65,6 +65,12 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         {
             return true;
         }
+        catch (RedisCommandException error) when (client.GetServers().Any(static server => server.ServerType == ServerType.Twemproxy))
+        {
+            const string Why = "the connection has proxy=Twemproxy, and twemproxy is not supported, because a script needs several keys in a single slot. "
+                + "Connect to one Redis, its Sentinels, or a Cluster";
+            throw new StoreFailure(Why, mayHaveRun: false, error) { IsLasting = true };
+        }
         catch (Exception error) when (ServerErrors.IsMissingPermission(error))
         {
             return null;

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using RedisLocking.Jobs;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Hosting.Tests.Jobs;
 
@@ -45,6 +47,26 @@ public sealed class CronRegistrationTests
     [Fact]
     public async Task A_job_whose_service_is_missing_stops_the_start() =>
         (await StartAsync(services => services.AddInMemoryLocking().AddCronJob<Report>("report", "@daily"))).ShouldContain(nameof(HttpClient));
+
+    [Fact]
+    public async Task A_service_that_a_factory_misses_stops_the_start() =>
+        (await StartAsync(services => services.AddInMemoryLocking().AddScoped(scope => new HttpClient(scope.GetRequiredService<HttpMessageHandler>()))
+            .AddCronJob<Report>("report", "@daily"))).ShouldContain(nameof(HttpMessageHandler));
+
+    [Fact]
+    public async Task A_service_that_fails_until_a_migration_has_run_is_only_logged()
+    {
+        using var log = new RecordedLog(LogLevel.Warning);
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        builder.Services.AddSingleton<ILoggerFactory>(log).AddInMemoryLocking().AddCronJob<Report>("report", "@daily")
+            .AddScoped<HttpClient>(_ => throw new InvalidOperationException("no such table"));
+        using var host = builder.Build();
+
+        await host.StartAsync();
+        await host.StopAsync();
+
+        log.Lines.ShouldContain(line => line.Contains("Job 'report' could not be created") && line.Contains("no such table"));
+    }
 
     [Fact]
     public async Task A_missing_provider_stops_the_start() =>

@@ -21,6 +21,22 @@ public sealed class ClosedClientTests
         await locks.DisposeAsync().AsTask().WithPatience();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_lock_on_a_client_that_the_application_has_disposed_names_the_remedy(bool wasUsed)
+    {
+        await using var server = await RedisServer.StartAsync();
+        var application = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
+        await using var locks = new RedisLockProvider(application);
+        if (wasUsed)
+            await locks.Mutex("used").RunAsync(TimeSpan.FromSeconds(30), (_, _) => Task.CompletedTask);
+
+        await application.DisposeAsync();
+
+        (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("a").TryAcquireAsync().AsTask())).Message.ShouldContain("set ConnectionString");
+    }
+
     [Fact]
     public async Task Who_observes_is_told_that_the_provider_was_closed_where_its_connection_was_closed_before()
     {

@@ -116,7 +116,8 @@ public sealed class SlotProbeTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open($"{server.Endpoint},proxy=Twemproxy");
 
-        (await Should.ThrowAsync<LockUnavailableException>(() => TakeAsync(locks, "order:42"))).Message.ShouldContain("single slot");
+        (await Should.ThrowAsync<LockUnavailableException>(() => TakeAsync(locks, "order:42"))).Message.ShouldSatisfyAllConditions(
+            message => message.ShouldContain("single slot"), message => message.ShouldContain("twemproxy is not supported"));
 
         (await server.KeysAsync()).ShouldBeEmpty();
     }

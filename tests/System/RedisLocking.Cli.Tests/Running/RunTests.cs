@@ -19,6 +19,19 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     }
 
     [Fact]
+    public async Task Arguments_and_variables_that_are_not_UTF_8_arrive_unchanged()
+    {
+        // .NET cannot pass such bytes, so a shell under another lock starts the tool.
+        const string Script = """
+            FOLDER=$(printf 'd\351') "$@" run --key bytes -- sh -c 'printf %s "$0$1$2$FOLDER" | od -An -tx1' "$(printf 'a\351')" "$(printf 'a\350')" ü
+            """;
+
+        var ended = await Redislock.RunAsync(redis.Server, ["run", "--key", "around-bytes", "--", "sh", "-c", Script, "sh", .. Redislock.Command]);
+
+        ended.Output.Trim().ShouldBe("61 e9 61 e8 c3 bc 64 e9");
+    }
+
+    [Fact]
     public async Task Who_does_not_wait_ends_at_once_with_the_conflict_code()
     {
         await using var holder = Redislock.Start(redis.Server, "run", "--key", "busy", "--", "sh", "-c", "echo held; read -r line");
