@@ -9,8 +9,8 @@ namespace RedisLocking.AspNetCore.DependencyInjection;
 /// <summary>The part of <c>AddRedisLocks</c> for endpoints, which calls it by its name (<c>AttributeGuards</c>).</summary>
 internal static class RecommendedEndpoints
 {
-    // Clients that send no key work as before, and a repeat gets the first answer also if it comes early.
-    private static readonly IdempotencyPolicy Idempotency = new() { RequireKey = false, Wait = TimeSpan.FromSeconds(30) };
+    // Clients that send no key work as before, and a repeat gets the first answer also if it comes early. The size is Kestrel's own limit.
+    private static readonly IdempotencyPolicy Idempotency = new() { RequireKey = false, Wait = TimeSpan.FromSeconds(30), MaxRequestBytes = 30_000_000 };
 
     public static void Add(IServiceCollection services)
     {

@@ -37,9 +37,14 @@ internal sealed class EndpointLocks
             if (locked.Templates.Count == 0)
                 throw new FormatException("[Locked] has no name: write [Locked(\"order:{id}\")].");
 
-            var (policy, policyName) = Policy(endpoint, locked);
-            var rules = new ValueRules(policy.WhenValueIsMissing, _policies.Value.AcceptAnyValue);
-            var names = new NameReader(locked.Templates, new EndpointBindings(endpoint, _services), rules);
+            var (policies, policyName) = PoliciesOf(endpoint, locked);
+            var (policy, bindings) = (policies.For(locked), new EndpointBindings(endpoint, _services));
+            var names = new NameReader(locked.Templates, bindings, new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue));
+            var asksToProceed = locked.WhenValueIsMissing is WhenValueIsMissing.Proceed
+                || policies.Get(locked.Policy).WhenValueIsMissing is WhenValueIsMissing.Proceed;
+            if (names.Rules.RefusesNothing && !asksToProceed)
+                ThrowIfNeverFilled(names, bindings);
+
             var methods = LockedMethods.Of(endpoint, locked, names);
             if (locked.ShowConflictInForm)
                 RefusedForms.ThrowIfImpossible(endpoint, methods);
@@ -54,13 +59,25 @@ internal sealed class EndpointLocks
         }
     }
 
-    private (LockPolicy Policy, string Name) Policy(Endpoint endpoint, LockedAttribute locked)
+    // Requests without the value would run without the lock, and the application has not asked for that.
+    private static void ThrowIfNeverFilled(NameReader names, EndpointBindings bindings)
     {
-        var inline = endpoint.Metadata.GetOrderedMetadata<InlinePolicy>().LastOrDefault(inline => inline.Locked == locked);
-        return inline is not null
-            ? (new LockPolicies { Default = inline.Policy, AcceptAnyValue = _policies.Value.AcceptAnyValue }.For(locked), "own")
-            : (_policies.Value.For(locked), locked.Policy ?? "default");
+        if (names.Values.FirstOrDefault(value => !bindings.MayHave(value.Placeholder))?.Placeholder is not { } unknown)
+            return;
+
+        var hint = unknown.Source is null
+            ? $"A value of the JSON body is written {{body:{unknown.Path}}}, and one that only the lock needs {{query:{unknown.Path}}}."
+            : $"Use the name that the value has in the {(unknown.Source is "form" ? "form" : "JSON")}.";
+        throw new FormatException(
+            $"Its handler takes no value {unknown}, so no request might take the lock. {hint} "
+            + "If the endpoint needs no lock, use DisableLocking. If the handler reads the value itself, "
+            + "set WhenValueIsMissing in [Locked]: Reject refuses a request without it, and Proceed runs such a request without the lock.");
     }
+
+    private (LockPolicies Policies, string Name) PoliciesOf(Endpoint endpoint, LockedAttribute locked) =>
+        endpoint.Metadata.GetOrderedMetadata<InlinePolicy>().LastOrDefault(inline => inline.Locked == locked) is { } own
+            ? (new LockPolicies { Default = own.Policy, AcceptAnyValue = _policies.Value.AcceptAnyValue }, "own")
+            : (_policies.Value, locked.Policy ?? "default");
 
     public static string Route(Endpoint endpoint) => (endpoint as RouteEndpoint)?.RoutePattern.RawText ?? endpoint.DisplayName ?? "";
 }

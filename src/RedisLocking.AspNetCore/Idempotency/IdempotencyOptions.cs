@@ -8,7 +8,7 @@ public sealed class IdempotencyOptions
     private readonly Dictionary<string, IdempotencyPolicy> _policies = new(StringComparer.Ordinal);
 
     /// <summary>The policy used when none is named.</summary>
-    /// <value>Default: a policy with its default values. Under <c>AddRedisLocks</c>, it requires no key and waits 30 s.</value>
+    /// <value>Default: a policy with its default values. Under <c>AddRedisLocks</c>, it requires no key, waits 30 s, and accepts 30 MB.</value>
     /// <exception cref="ArgumentNullException">The value is null.</exception>
     public IdempotencyPolicy DefaultPolicy
     {

@@ -104,7 +104,9 @@ internal sealed class IdempotentEndpoints
             var identity = new Lazy<EndpointIdentity>(() => Identify(endpoint), LazyThreadSafetyMode.PublicationOnly);
             return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.Route(endpoint), name), identity)
             {
-                Key = policy.Key is { } key ? new KeyTemplate(key, new EndpointBindings(endpoint, _services), policy.RequireKey) : null,
+                Key = policy.Key is { } key
+                    ? new KeyTemplate(key, new EndpointBindings(endpoint, _services), policy.RequireKey) { LeavesBadForms = RecommendedSetUp.IsIn(_services) }
+                    : null,
                 HeaderNeverSent = idempotent.ExplicitRequireKey is null && RecommendedSetUp.IsIn(_services) ? new() : null,
             };
         }

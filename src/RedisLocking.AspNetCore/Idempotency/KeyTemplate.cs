@@ -21,6 +21,9 @@ internal sealed class KeyTemplate
 
     public NameReader Reader { get; }
 
+    /// <summary>Whether a form that cannot be read counts as one without a key.</summary>
+    public bool LeavesBadForms { get; init; }
+
     public bool IsInForm => Reader.ReadsForm;
 
     /// <summary>For an optional key that no request has had.</summary>
@@ -34,7 +37,18 @@ internal sealed class KeyTemplate
     {
         if (!_isRequired && !CouldBeIn(context.Request))
             return null;
-        if (Name(await Reader.ReadAsync(context, maxBodyBytes).ConfigureAwait(false)).All is not [var key, ..])
+
+        RequestNames names;
+        try
+        {
+            names = Name(await Reader.ReadAsync(context, maxBodyBytes).ConfigureAwait(false));
+        }
+        catch (Exception failure) when (failure is UnusableRequestException or BadHttpRequestException && LeavesBadForms && IsInForm && !_isRequired)
+        {
+            return null; // The application cannot read the form either, and answers that itself.
+        }
+
+        if (names.All is not [var key, ..])
             return null;
 
         NeverFound.TryTake();

@@ -95,7 +95,7 @@ internal sealed class SetUpCheck(
             if (endpoints.Find(endpoint => IdempotentEndpoints.Effective(endpoint.Metadata) is not null) is { } idempotent)
             {
                 ProviderCreation.IfReady(services, () => _ = services.GetService<IAnswerStore>() ?? throw new InvalidOperationException(
-                    $"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.Services.AddRedisLocking(…)."));
+                    $"The endpoint '{idempotent}' is [Idempotent], which needs an {nameof(IAnswerStore)}. Register one, or call builder.AddRedisLocks()."));
             }
         }
 

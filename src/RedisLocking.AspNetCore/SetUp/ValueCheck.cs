@@ -24,7 +24,6 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
                       where template.Endpoint is RouteEndpoint || template.Endpoint.Metadata.GetMetadata<ActionsWithoutEndpoints>() is not null
                       from value in template.Reader.Values
                       select (template.Endpoint, template.IsKey, Value: value)).ToList();
-        ThrowIfNeverFilled(templates);
 
         if (values.FindAll(static one => one.Value.IsNotInModel) is [_, ..] unknown)
             logger.NotInModel(Describe(unknown));
@@ -45,22 +44,6 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         {
             if (!route.Any(TakesBody))
                 logger.OnlyShowsForm(route.Key);
-        }
-    }
-
-    // A request without the value would not be refused, so the endpoint would never take its lock.
-    private static void ThrowIfNeverFilled(List<Template> templates)
-    {
-        var unknown = from template in templates
-                      where template.Reader.Rules.RefusesNothing
-                      from value in template.Reader.Values
-                      where value.IsNotInModel
-                      select (template.Endpoint, template.IsKey, value);
-        if (Describe(unknown) is [_, ..] placeholders)
-        {
-            throw new InvalidOperationException(
-                $"These placeholders name no property of the body that their handlers get: {placeholders}. Use the names of the JSON. "
-                + "If clients do send such a value, set WhenValueIsMissing = WhenValueIsMissing.Reject in [Locked].");
         }
     }
 

@@ -7,6 +7,9 @@ internal static class BodyBytes
 {
     private const int FirstBuffer = 1024;
 
+    // A client can announce a large body without sending it.
+    private const int LargestFirstBuffer = 1024 * 1024;
+
     /// <exception cref="UnusableRequestException">The body is larger than the limit.</exception>
     public static async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken)
     {
@@ -32,7 +35,7 @@ internal static class BodyBytes
     private static async ValueTask<ArraySegment<byte>> ReadAsync(Stream body, int maxBytes, long? length, CancellationToken cancellationToken)
     {
         // One byte more than is expected, so that the end is seen without growing.
-        var buffer = new byte[(int)Math.Min(length ?? FirstBuffer, maxBytes) + 1];
+        var buffer = new byte[(int)Math.Min(length ?? FirstBuffer, Math.Min(maxBytes, LargestFirstBuffer)) + 1];
         var filled = 0;
         while (await body.ReadAsync(buffer.AsMemory(filled), cancellationToken).ConfigureAwait(false) is var read and > 0)
         {

@@ -5,7 +5,8 @@ namespace RedisLocking.EntityFrameworkCore.Diagnostics;
 /// <summary>What fencing logs about a request, in the category of its adapter. The ids are stable, because alerts may use them.</summary>
 internal static partial class FencingLog
 {
-    private const string OwnTransactions = "remove [Fenced], and use AddFence<TContext>() or GuardOwnTransactions alone";
+    private const string OwnTransactions =
+        "remove [Fenced], and use AddFence<TContext>() or GuardOwnTransactions alone. That fences only under [Locked], and not under [Idempotent]";
 
     [LoggerMessage(101, LogLevel.Warning,
         "{Request} commits a transaction of {Context} inside its fenced one. That commit only releases a savepoint, so an event or a mail that "

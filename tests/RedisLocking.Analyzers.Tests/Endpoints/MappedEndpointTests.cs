@@ -13,7 +13,7 @@ public sealed class MappedEndpointTests
     [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:amount}"|});""", "is not a value that the handler reads from the body: Order has the properties id, number, customer")]
     [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:customer.mail}"|});""", "is not a value that the handler reads from the body")]
     [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:customer..name}"|});""", "has a path with an empty step; it is written {body:user.email}")]
-    [InlineData("""app.MapPost("/orders/{id}", (string id) => id).RequireLock({|RL0002:"order:{rout:id}"|});""", "has the unknown source 'rout'; the sources are route, query, header, claim, form and body")]
+    [InlineData("""app.MapPost("/orders/{id}", (string id) => id).RequireLock({|RL0002:"order:{rout:id}"|});""", "has the unknown source 'rout'; the sources are route, query, header, cookie, claim, value, form and body")]
     [InlineData("""app.MapGroup("/a/{account}").MapPost("/b", () => 1).RequireLock({|RL0002:"a:{route:acount}"|});""", "has no value: the route '/a/{account}/b' has the parameter account")]
     [InlineData("""var a = app.MapGroup("/a/{account}").RequireAuthorization(); a.MapPost("/b", () => 1).RequireLock({|RL0002:"a:{route:acount}"|});""", "has no value: the route '/a/{account}/b' has the parameter account")]
     [InlineData("""app.MapPut("/orders/{id}", Handle).WithName("x").RequireLock({|RL0002:"order:{header:a}/{route:key}"|}); static string Handle(string id) => id;""", "has no value: the route '/orders/{id}' has the parameter id")]

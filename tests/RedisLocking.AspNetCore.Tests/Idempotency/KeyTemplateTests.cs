@@ -72,7 +72,7 @@ public sealed class KeyTemplateTests
 
     [Theory]
     [InlineData("x-requestid", "has no placeholder")]
-    [InlineData("{cookie:id}", "whose source 'cookie' is unknown")]
+    [InlineData("{session:id}", "whose source 'session' is unknown")]
     public async Task A_wrong_template_stops_the_start(string key, string mistake) =>
         (await Should.ThrowAsync<InvalidOperationException>(() => StartAsync(new IdempotentAttribute { Key = key }))).Message.ShouldContain(mistake);
 

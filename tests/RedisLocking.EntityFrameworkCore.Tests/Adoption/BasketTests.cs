@@ -69,6 +69,17 @@ public sealed class BasketTests
         site.Log.Count("has had an Idempotency-Key yet").ShouldBe(1);
     }
 
+    [Fact]
+    public async Task A_form_with_a_key_may_be_large_and_one_that_cannot_be_read_reaches_the_application()
+    {
+        await using var site = await StartAsync();
+        using var large = new FormUrlEncodedContent([new("key", "k"), new("note", new string('n', 2_000_000))]);
+        using var broken = new StringContent("--cut", Encoding.UTF8, "multipart/form-data");
+
+        (await site.PostAsync("/form", large)).ShouldBe("200 2000000");
+        (await site.PostAsync("/form", broken)).ShouldBe("200 Not a form.");
+    }
+
     private static async Task<Site> StartAsync()
     {
         var site = new Site();
@@ -95,10 +106,23 @@ public sealed class BasketTests
         app.MapPost("/command", (ISender sender) => sender.Send(new Empty()));
         app.MapPost("/favorite", (ISender sender) => sender.Send(new Favorite(3)));
         app.MapPost("/message", (IMessageLocks messages, ILockLeaseAccessor locks) => messages.RunAsync(new Favorite(3), _ => Task.FromResult(NameOf(locks))));
+        app.MapPost("/form", [Idempotent(Key = "{form:key}")] (HttpRequest request) => ReadNoteAsync(request));
         app.MapPost("/orders", [Idempotent] () => ++orders);
         app.MapPost("/items", [Locked("item:{body:name}")] (Item item, ILockLease lease) =>
             item.Name is "" ? "A name is required." : $"{lease.Name} {item.Note.Length}");
         app.MapPost("/lease", [Locked("user:{claim:sub}")] (ClaimsPrincipal user, ILockLease lease) => user.Claims.Any() ? lease.LeaseId : "Sign in first.");
+    }
+
+    private static async Task<string> ReadNoteAsync(HttpRequest request)
+    {
+        try
+        {
+            return $"{(await request.ReadFormAsync())["note"].ToString().Length}";
+        }
+        catch (InvalidDataException)
+        {
+            return "Not a form.";
+        }
     }
 
     private static string NameOf(ILockLeaseAccessor locks) => locks.Lease?.Name.Value ?? "no lock";

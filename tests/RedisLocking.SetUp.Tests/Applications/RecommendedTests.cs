@@ -51,7 +51,7 @@ public sealed class RecommendedTests
 
     [Fact]
     public Task A_missing_package_stops_the_start() =>
-        (WithRequest with { Without = "RedisLocking.MediatR" }).ShouldNotStartAsync("package RedisLocking.MediatR");
+        (WithRequest with { Without = "RedisLocking.MediatR" }).ShouldNotStartAsync("Add the package RedisLocking.MediatR.");
 
     [Theory]
     [InlineData("""public class Orders { [Locked("order:{id}")] public Task PayAsync(int id) => Work.Run(); }""", "Orders.PayAsync is [Locked]")]
@@ -73,13 +73,40 @@ public sealed class RecommendedTests
     }).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
 
     [Theory]
-    [InlineData("{body:emial}", "name no property of the body that their handlers get: {body:emial} of /")]
+    [InlineData("{body:emial}", "takes no value {body:emial}")]
+    [InlineData("{email}", "is written {body:email}")]
+    [InlineData("{form:email}", "takes no value {form:email}")]
     [InlineData("{value:basket}", """options.AddValue("basket", context => …)""")]
     public Task A_placeholder_that_never_has_a_value_stops_the_start(string placeholder, string mistake) => (Shop with
     {
         Pipeline = $$"""app.MapPost("/", [Locked("a:{{placeholder}}")] (User user) => Work.Run());""",
         Types = "public record User(string Email);",
     }).ShouldNotStartAsync(mistake);
+
+    [Theory]
+    [InlineData("a:{slgu}", "no start: ")]
+    [InlineData("a:{slug}", ApplicationRuns.RanOnce)]
+    public async Task Under_UseMvc_a_placeholder_is_compared_with_the_route_of_the_attribute(string template, string result) => (await (Shop with
+    {
+        Head = "using Microsoft.AspNetCore.Mvc;",
+        Services = ".AddControllers(options => options.EnableEndpointRouting = false)",
+        Pipeline = "app.UseMvc();",
+        Types = $$"""public class Orders : ControllerBase { [HttpPost("{slug=one}"), Locked("{{template}}")] public Task Pay() => Work.Run(); }""",
+    }).RunAsync()).Split('\n')[^1].ShouldStartWith(result);
+
+    [Fact]
+    public Task A_handler_without_parameters_is_checked_too() =>
+        (Shop with { Pipeline = """app.MapPost("/", [Locked("a:{id}")] () => Work.Run());""" }).ShouldNotStartAsync("takes no value {id}");
+
+    [Fact]
+    public async Task A_value_that_the_handler_reads_itself_needs_a_choice()
+    {
+        const string Endpoint = """app.MapPost("/", [Locked("a", "b:{form:x}")] (HttpRequest request) => Work.Run());""";
+        var chosen = Endpoint.Replace("\")]", "\", WhenValueIsMissing = WhenValueIsMissing.Proceed)]", StringComparison.Ordinal);
+
+        await (Shop with { Pipeline = Endpoint }).ShouldNotStartAsync("set WhenValueIsMissing");
+        (await (Shop with { Pipeline = chosen }).RunAsync()).ShouldEndWith(ApplicationRuns.RanOnce);
+    }
 
     [Fact]
     public Task A_request_that_names_an_unknown_function_stops_the_start() =>

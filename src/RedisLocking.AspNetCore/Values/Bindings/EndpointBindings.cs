@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -43,6 +44,18 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     private JsonSerializerOptions MinimalJson => Options<MinimalJsonOptions>().SerializerOptions;
 
+    /// <summary>Whether anything but the lock may use the value: the route, or an input of the handler.</summary>
+    /// <remarks>A placeholder that names the query, a header or the caller is meant, also if only the lock needs it.</remarks>
+    public bool MayHave(LockPlaceholder placeholder) => placeholder.Source switch
+    {
+        // A plain RequestDelegate, such as those that a framework maps in a locked group.
+        _ when !IsMvc && _inputs.Length == 0 && endpoint.Metadata.GetMetadata<MethodInfo>()?.GetParameters() is not [] => true,
+        null => LockedClass is not null || MayBeInRoute(placeholder.Path) || Takes("route", placeholder.Path) || Takes("query", placeholder.Path),
+        "form" => Takes("form", placeholder.Path),
+        "body" => _inputs.Any(static input => input.Source is "body") && FindInBody(placeholder.Path).Binding != Binding.NotInModel,
+        _ => true,
+    };
+
     public HandlerValue FindInBody(string path)
     {
         if (Array.Find(_inputs, static input => input is { Source: "body", HasCustomBinder: false }) is not { } body)
@@ -86,6 +99,18 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         var found = matches.ConvertAll(match => Guess(match.Input, match.Keys));
         return (found.Find(static one => one.Binding is { Parses: true }) ?? found[0]) with { Bound = bound };
     }
+
+    private bool Takes(string source, string key) => _inputs.Any(input => input.Find(source, key) is not null);
+
+    // Under UseMvc, only an attribute shows the route of an action.
+    private bool MayBeInRoute(string name) => (Route, endpoint.Metadata.GetMetadata<ActionDescriptor>()) switch
+    {
+        ({ } route, _) => route.GetParameter(name) is not null || route.RequiredValues.ContainsKey(name),
+        (_, { AttributeRouteInfo.Template: { } template } action) =>
+            action.RouteValues.ContainsKey(name)
+            || template.Replace("*", "", StringComparison.Ordinal).Contains('{' + name, StringComparison.OrdinalIgnoreCase),
+        _ => true,
+    };
 
     private static Type TypeOf(HandlerInput input) => Nullable.GetUnderlyingType(input.Type) ?? input.Type;
 

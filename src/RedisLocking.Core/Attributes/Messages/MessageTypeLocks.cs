@@ -38,7 +38,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     public void ReportSuccessWithout(LockPlaceholder missing)
     {
         if (settings.Rules.AcceptsAny && Interlocked.Exchange(ref _hasReportedMissing, 1) == 0)
-            logger?.SucceededWithoutValue(settings.Type.Name, missing.Text);
+            logger?.SucceededWithoutValue(settings.Type.FullName!, missing.Text);
     }
 
     /// <summary>The start checks only the requests of MediatR, and only in a host.</summary>

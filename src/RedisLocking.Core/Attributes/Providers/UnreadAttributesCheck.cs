@@ -19,7 +19,7 @@ internal sealed class UnreadAttributesCheck(
         services.AddSingleton<IHostedService>(static provider => new UnreadAttributesCheck(provider, [], OnEndpoints(provider)));
 
     public static void AddForRequests(IServiceCollection services) =>
-        services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, OnRequests(services), []));
+        services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, OnRequests(services, provider), []));
 
     public static void AddForServices(IServiceCollection services) =>
         services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, [], LockedServices.Find(services, MetadataOfEndpoints(provider))));
@@ -60,13 +60,16 @@ internal sealed class UnreadAttributesCheck(
         from one in MetadataOfEndpoints(services)
         where one.Item is LockedAttribute or IFencedWork
         let name = one.Item is IFencedWork ? AttributeWithoutReader.Fenced : AttributeWithoutReader.Locked
-        select AttributeWithoutReader.OnEndpoint(name, one.Endpoint).InPackage("RedisLocking.AspNetCore");
+        select AttributeWithoutReader.OnEndpoint(name, one.Endpoint, Remedy(services, AttributeWithoutReader.AddEndpoints, "RedisLocking.AspNetCore"));
 
-    private static IEnumerable<AttributeWithoutReader> OnRequests(IServiceCollection registrations) =>
+    private static IEnumerable<AttributeWithoutReader> OnRequests(IServiceCollection registrations, IServiceProvider services) =>
         from registration in registrations
         let handler = registration.ServiceType
         where handler is { IsConstructedGenericType: true, Namespace: "MediatR", Name: "IRequestHandler`1" or "IRequestHandler`2" or "IStreamRequestHandler`2" }
         let request = handler.GenericTypeArguments[0]
         where request.HasLock()
-        select AttributeWithoutReader.OnRequest(request).InPackage("RedisLocking.MediatR");
+        select AttributeWithoutReader.OnRequest(request, Remedy(services, AttributeWithoutReader.AddRequests, "RedisLocking.MediatR"));
+
+    private static string Remedy(IServiceProvider services, string call, string package) =>
+        RecommendedSetUp.IsIn(services) ? $"Add the package {package}." : $"{call} It is in the package {package}.";
 }

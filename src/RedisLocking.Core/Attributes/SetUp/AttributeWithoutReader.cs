@@ -14,11 +14,15 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
     public const string Idempotent = "Idempotent";
     public const string Fenced = "Fenced";
 
-    public static AttributeWithoutReader OnEndpoint(string name, object? endpoint) => new(
-        AttributePlaces.Endpoints, name, $"The endpoint '{endpoint}' is [{name}], but nothing is registered that reads the attribute. Call builder.Services.AddEndpointLocking().");
+    public const string AddEndpoints = "Call builder.Services.AddEndpointLocking().";
+    public const string AddRequests = "Call builder.Services.AddMediatRLocking().";
 
-    public static AttributeWithoutReader OnRequest(Type request) => new(
-        AttributePlaces.MediatRRequests, NameOn(request), $"The request {request.FullName} is [{NameOn(request)}], but the pipeline of MediatR takes no locks. Call builder.Services.AddMediatRLocking().");
+    public static AttributeWithoutReader OnEndpoint(string name, object? endpoint, string remedy = AddEndpoints) =>
+        new(AttributePlaces.Endpoints, name, $"The endpoint '{endpoint}' is [{name}], but nothing is registered that reads the attribute. {remedy}");
+
+    public static AttributeWithoutReader OnRequest(Type request, string remedy = AddRequests) => new(
+        AttributePlaces.MediatRRequests, NameOn(request),
+        $"The request {request.FullName} is [{NameOn(request)}], but the pipeline of MediatR takes no locks. {remedy}");
 
     /// <summary>The attribute to report for a type that asks for a lock.</summary>
     public static string NameOn(Type type) => type.IsFenced() ? Fenced : Locked;
@@ -29,8 +33,6 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
         if (attributes.Distinct().Select(attribute => attribute.FindRefusal(services)).OfType<string>().ToList() is { Count: > 0 } refusals)
             throw new InvalidOperationException(string.Join(Environment.NewLine, refusals));
     }
-
-    public AttributeWithoutReader InPackage(string package) => this with { Problem = $"{Problem} It is in the package {package}." };
 
     /// <summary>Returns the text of the refusal, or null if the application reads the attribute. If it only seems to, a warning is logged.</summary>
     public string? FindRefusal(IServiceProvider services)
