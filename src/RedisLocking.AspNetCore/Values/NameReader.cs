@@ -125,6 +125,10 @@ internal sealed class NameReader
         {
             return Read(context, body, unreadable: other);
         }
+        catch (BadHttpRequestException) when (_isBodyChecked && Rules.RefusesNothing)
+        {
+            // The binder gets the same exception.
+        }
 
         return Read(context, body);
     }

@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.EntityFrameworkCore.Answers;
 using RedisLocking.EntityFrameworkCore.Requests;
 using RedisLocking.EntityFrameworkCore.SetUp;
@@ -22,7 +23,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     void IFencedWork.CheckSetUp(IServiceProvider services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        RegistrationIn(services).Check(services);
+        RegistrationIn(services)?.Check(services);
     }
 
     void IFencedWork.CheckAnswerStore(IServiceProvider services, IAnswerStore answers)
@@ -42,12 +43,13 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(work);
         var registration = RegistrationIn(services);
-        return registration.IsOff(services)
+        return registration is null || registration.IsOff(services)
             ? work(new NoTransaction(services))
             : TransactionRunner.RunAsync(FencingRegistration<TContext>.ContextIn(services), registration.Options.IdleLimit, work, cancellationToken);
     }
 
-    private static FencingRegistration<TContext> RegistrationIn(IServiceProvider services) =>
-        services.GetService<FencingRegistration<TContext>>()
-        ?? throw new InvalidOperationException($"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>().");
+    // Null in a test that has no host, and so has not called AddFence.
+    private static FencingRegistration<TContext>? RegistrationIn(IServiceProvider services) =>
+        services.GetService<FencingRegistration<TContext>>() ?? (TestHost.SkipsHost(services) ? null : throw new InvalidOperationException(
+            $"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>()."));
 }

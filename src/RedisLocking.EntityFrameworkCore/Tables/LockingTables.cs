@@ -20,7 +20,7 @@ internal sealed class LockingTables
     {
         Provider = DatabaseProvider.Named(context.Database.ProviderName);
         var remedy = $"Add a migration to {context.GetType().Name} and apply it. If it is empty, call modelBuilder.AddLockingTables() in OnModelCreating. "
-            + "EnsureCreated adds no table to a database that has any.";
+            + "EnsureCreated adds no table to a database that has any. Without migrations, run the SQL scripts in the package RedisLocking.Fencing.";
         Fences = SqlTable.OfFences(NameOf(context, FenceEntity), Provider.Dialect, remedy);
         Fence = new SqlFence(Fences);
         Answers = SqlTable.OfAnswers(NameOf(context, AnswerEntity), Provider.Dialect, remedy);

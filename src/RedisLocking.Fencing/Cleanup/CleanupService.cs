@@ -16,12 +16,15 @@ internal sealed partial class CleanupService(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(_options.Interval, time ?? TimeProvider.System);
+
+        // Without an exception, because a host whose start has failed would report it as the crash of a service.
+        await using var stopping = stoppingToken.Register(timer.Dispose).ConfigureAwait(false);
         do
         {
-            foreach (var step in steps)
+            foreach (var step in steps.TakeWhile(_ => !stoppingToken.IsCancellationRequested))
                 await RunAsync(step, stoppingToken).ConfigureAwait(false);
         }
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false));
+        while (await timer.WaitForNextTickAsync(CancellationToken.None).ConfigureAwait(false));
     }
 
     [LoggerMessage(1, LogLevel.Debug, "Removed {Count} old fences or answers")]
@@ -46,8 +49,8 @@ internal sealed partial class CleanupService(
         catch (Exception failure)
         {
             // Some drivers report a cancellation as an error of their own. No error may stop the host.
-            stoppingToken.ThrowIfCancellationRequested();
-            Failed(_log, _options.Interval, failure);
+            if (!stoppingToken.IsCancellationRequested)
+                Failed(_log, _options.Interval, failure);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Requests;
 
@@ -36,8 +37,19 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
 
         if (supplies)
             return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services));
+        if (AttributeWithoutReader.OnRequest(typeof(TLocking).GenericTypeArguments[0]).FindRefusal(services) is not { } refusal)
+            return null;
 
-        AttributeWithoutReader.Refuse(services, AttributeWithoutReader.OnRequest(typeof(TLocking).GenericTypeArguments[0]));
-        return null;
+        // A test without a host cannot have called AddRedisLocks.
+        return TestHost.SkipsHost(services)
+            ? ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services), Options.Create(AsRecommended()))
+            : throw new InvalidOperationException(refusal);
+    }
+
+    private LockPolicies AsRecommended()
+    {
+        var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
+        policies.AcceptAnyValue = true;
+        return policies;
     }
 }

@@ -1,8 +1,10 @@
+using MediatR;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Hosting;
+using RedisLocking.Testing;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
 
@@ -64,6 +66,22 @@ public sealed class OwnTestsTests : IDisposable
         (await client.GetStringAsync("/")).ShouldBe("0");
     }
 
+    [Fact]
+    public async Task A_fixture_without_a_host_gets_the_locks_of_its_requests_with_that_line()
+    {
+        using var locks = new TestLocks();
+        var services = new ServiceCollection().AddTransient<IRequestHandler<Sign, int>, SignHandler>().AddTransient<ISender>(scope => new Mediator(scope));
+        Add(services, Database.InMemory);
+        await using var provider = services.AddTestLocking(locks).BuildServiceProvider();
+        await using var scope = provider.CreateAsyncScope();
+        var sender = scope.ServiceProvider.GetRequiredService<ISender>();
+        using var held = locks.Hold("author:ada");
+
+        (await sender.Send(new Sign("bob"))).ShouldBe(1);
+        (await sender.Send(new Sign(""))).ShouldBe(2);
+        await Should.ThrowAsync<LockConflictException>(() => sender.Send(new Sign("ada")));
+    }
+
     [Theory]
     [InlineData(Database.InMemory, "does not support the provider")]
     [InlineData(Database.ReplacedOptions, "no other registration may replace its options")]
@@ -111,6 +129,15 @@ public sealed class OwnTestsTests : IDisposable
         services.AddDbContext<Blog>(options => (database is Database.InMemory ? options.UseInMemoryDatabase(name) : options.UseSqlite(_connection)).AmongMany());
         if (database is Database.ReplacedOptions)
             services.AddSingleton(new DbContextOptionsBuilder<Blog>().UseSqlite(_connection).AmongMany().Options);
+    }
+
+    [Locked("author:{Name}", "user:{claim:sub}")]
+    [Fenced<Blog>]
+    private sealed record Sign(string Name) : IRequest<int>;
+
+    private sealed class SignHandler(Blog db) : IRequestHandler<Sign, int>
+    {
+        public Task<int> Handle(Sign request, CancellationToken cancellationToken) => AddAsync(request.Name, db);
     }
 
     private sealed class Factory(Action<IServiceCollection> add) : WebApplicationFactory<Blog>

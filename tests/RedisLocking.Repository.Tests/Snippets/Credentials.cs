@@ -3,6 +3,7 @@ using Amazon;
 using Amazon.Runtime.Credentials;
 using Amazon.Runtime.Signing;
 using Azure.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using StackExchange.Redis;
 

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using RedisLocking.Core.Attributes.Policies;
+using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.Core.Attributes.Messages;
@@ -121,9 +122,13 @@ internal sealed record LockedMessage
 
     private Func<string?> ReaderOf(LockPlaceholder placeholder, IServiceProvider? services)
     {
+        var caller = services?.GetService(typeof(HttpCaller)) as HttpCaller;
+        if (caller is null && services is not null && TestHost.SkipsHost(services))
+            return static () => null;
+
         try
         {
-            return (services?.GetService(typeof(HttpCaller)) as HttpCaller)?.ReaderOf(placeholder) ?? throw new LockedMessageException(
+            return caller?.ReaderOf(placeholder) ?? throw new LockedMessageException(
                 Type, $"{placeholder} is a value of the HTTP request; add the package RedisLocking.AspNetCore, and call builder.AddRedisLocks()");
         }
         catch (FormatException unknown)

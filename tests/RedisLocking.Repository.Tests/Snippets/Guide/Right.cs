@@ -1,7 +1,7 @@
 using System.Data.Common;
 using MediatR;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Testing;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 

@@ -2,7 +2,6 @@ using System.Data.Common;
 using MediatR;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using RedisLocking.Testing;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
