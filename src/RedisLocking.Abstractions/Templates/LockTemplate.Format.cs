@@ -73,7 +73,11 @@ public sealed partial class LockTemplate
     private string Fill(ReadOnlySpan<string?> values, Func<LockPlaceholder, string, string> modify)
     {
         if (values.Length != _placeholders.Length)
-            throw new ArgumentException($"The lock template '{Text}' has {_placeholders.Length} placeholders; {values.Length} values were given.", nameof(values));
+        {
+            throw new ArgumentException(
+                $"The lock template '{Text}' has {_placeholders.Length} placeholders; {values.Length} values were given.", nameof(values));
+        }
+
         if (_placeholders.Length == 0)
             return _start;
 

@@ -24,7 +24,8 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
 
     public Task KeyReusedAsync(HttpContext context) => AnswerAsync(context, new(
         LockRejectionReason.KeyReused, StatusCodes.Status422UnprocessableEntity,
-        "The Idempotency-Key was used for another request", "Send a new Idempotency-Key with each new request, and the same one only if you repeat a request."));
+        "The Idempotency-Key was used for another request",
+        "Send a new Idempotency-Key with each new request, and the same one only if you repeat a request."));
 
     public Task AnswerGoneAsync(HttpContext context) => AnswerAsync(context, new(
         LockRejectionReason.AnswerGone, StatusCodes.Status410Gone,

@@ -36,7 +36,8 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
             GuardOwnTransactions = added.GuardOwnTransactions || earlier is { Settings.GuardOwnTransactions: true },
             IsRecommended = added.IsRecommended || earlier is { Settings.IsRecommended: true },
         };
-        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new FencingOptionsExtension(settings, isInTest || earlier is { IsInTest: true }));
+        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(
+            new FencingOptionsExtension(settings, isInTest || earlier is { IsInTest: true }));
     }
 
     public void ApplyServices(IServiceCollection services)

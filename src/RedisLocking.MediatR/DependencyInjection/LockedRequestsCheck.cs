@@ -49,7 +49,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
     {
         request.CheckCaller(services);
         if (RecommendedSetUp.IsIn(services) && LockedMessage.WrapsNoMessage(request.Type))
-            throw new LockedMessageException(request.Type, "Inner of its [Locked] names a collection or a single value; name the property with one request");
+            throw new LockedMessageException(request.Type, "Inner of its [Locked] names a collection or a single value; name a property with a request");
         if (request.Fenced is not null && services.GetService<MissingBehaviors>()?.KnowsScopeOf(request.Type) is not true)
             throw RegisteredRequest.WithoutScope(request.Type);
         request.Fenced?.CheckSetUp(services);

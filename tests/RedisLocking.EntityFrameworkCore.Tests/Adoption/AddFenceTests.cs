@@ -34,7 +34,8 @@ public sealed class AddFenceTests
 
     [Fact]
     public void The_next_migration_creates_them() => ScriptOf<Blog>("SQLite", context => string.Join(' ', context.GetService<IMigrationsModelDiffer>()
-        .GetDifferences(source: null, context.GetService<IDesignTimeModel>().Model.GetRelationalModel()).OfType<CreateTableOperation>().Select(one => one.Name)))
+        .GetDifferences(source: null, context.GetService<IDesignTimeModel>().Model.GetRelationalModel())
+        .OfType<CreateTableOperation>().Select(one => one.Name)))
         .Split(' ').ShouldBe(["Authors", SqlFence.DefaultTable, SqlAnswerStore.DefaultTable], ignoreOrder: true);
 
     [Fact]

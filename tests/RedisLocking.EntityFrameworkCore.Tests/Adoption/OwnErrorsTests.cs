@@ -21,7 +21,7 @@ public sealed class OwnErrorsTests
         await site.StartAsync(AddCommands, MapUsers);
 
         using (site.Locks.Hold("user:ada"))
-            (await site.PostAsync("/users", new SignUp("Ada"))).ShouldSatisfyAllConditions(one => one.ShouldStartWith("409"), one => one.ShouldContain(Conflict));
+            (await site.PostAsync("/users", new SignUp("Ada"))).ShouldMatch($"^409 .*{Conflict}");
         using (site.Locks.Fail())
             (await site.PostAsync("/users", new SignUp("Ada"))).ShouldStartWith("503");
         site.Log.Count("is answered with 503").ShouldBe(1);

@@ -126,7 +126,8 @@ public sealed class OwnTestsTests : IDisposable
     {
         var name = Guid.NewGuid().ToString();
         _connection.Open();
-        services.AddDbContext<Blog>(options => (database is Database.InMemory ? options.UseInMemoryDatabase(name) : options.UseSqlite(_connection)).AmongMany());
+        services.AddDbContext<Blog>(options =>
+            (database is Database.InMemory ? options.UseInMemoryDatabase(name) : options.UseSqlite(_connection)).AmongMany());
         if (database is Database.ReplacedOptions)
             services.AddSingleton(new DbContextOptionsBuilder<Blog>().UseSqlite(_connection).AmongMany().Options);
     }

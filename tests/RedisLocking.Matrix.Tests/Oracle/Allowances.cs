@@ -46,7 +46,8 @@ internal static class Allowances
         _ => null,
     };
 
-    private static bool OldCallsRefuse(RequestCell request, params Spelling[] refused) => !request.Application.IsRecommended && refused.Contains(request.Spelling);
+    private static bool OldCallsRefuse(RequestCell request, params Spelling[] refused) =>
+        !request.Application.IsRecommended && refused.Contains(request.Spelling);
 
     private static bool IsNeverRefused(RequestCell request) =>
         request.Endpoint.RefusesNothing && !HidesArguments(request) && request.Application is not { Binding: Binding.OwnBinder, Hosting: Hosting.MinimalApi };

@@ -22,7 +22,8 @@ internal sealed class UnreadAttributesCheck(
         services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, OnRequests(services, provider), []));
 
     public static void AddForServices(IServiceCollection services) =>
-        services.AddSingleton<IHostedService>(provider => new UnreadAttributesCheck(provider, [], LockedServices.Find(services, MetadataOfEndpoints(provider))));
+        services.AddSingleton<IHostedService>(
+            provider => new UnreadAttributesCheck(provider, [], LockedServices.Find(services, MetadataOfEndpoints(provider))));
 
     public Task StartingAsync(CancellationToken cancellationToken) => RefuseAsync(beforeStart);
 
