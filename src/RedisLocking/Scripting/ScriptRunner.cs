@@ -14,10 +14,6 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <summary>Without this flag, the client sends scripts to a replica while it knows no primary, and a replica may return outdated data.</summary>
     public const CommandFlags OnPrimary = CommandFlags.DemandMaster;
 
-    private const string DisposedClient =
-        "the application has disposed the Redis client that it gave to RedisLocking, which keeps its first client. "
-        + "Do not replace that client, or set ConnectionString, with which RedisLocking has a client of its own";
-
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>An attempt would probably get no answer within this time, and it would be unknown whether it has run.</summary>
@@ -88,10 +84,6 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             {
                 connection.Cluster.Learn(isCluster: true);
                 continue;
-            }
-            catch (ObjectDisposedException error) when (!connection.IsOurs && error.ObjectName == connection.Current?.ToString())
-            {
-                throw new StoreFailure(DisposedClient, mayHaveRun: true, error) { IsLasting = true };
             }
             catch (Exception error)
             {

@@ -38,6 +38,11 @@ internal static partial class ServerErrors
     // The client's message for a node that it still treats as a replica, although another node has just named it as the owner of the slot.
     private const string ForPrimaries = "Command cannot be issued to a ";
 
+    // Our own client is disposed only after it has been replaced, so the next call works.
+    private const string DisposedClient =
+        "the Redis client has been disposed. If it is the application's, do not replace it, because RedisLocking keeps the first one that it got. "
+        + "Or set ConnectionString, with which RedisLocking has a client of its own";
+
     /// <summary>Why a call has no answer at its deadline.</summary>
     public static string NoAnswer => PoolProbe.Starvation ?? "Redis did not answer in time";
 
@@ -99,6 +104,7 @@ internal static partial class ServerErrors
         },
         RedisCommandException => new StoreFailure(Explain(error), mayHaveRun: false, error) { IsLasting = !IsPassing(error) },
         TimeoutException => new StoreFailure(NoAnswer, mayHaveRun: true, error),
+        ObjectDisposedException { Source: "StackExchange.Redis" } => new StoreFailure(DisposedClient, mayHaveRun: true, error),
         _ => new StoreFailure($"the connection to Redis broke before the answer ({error.Message})", mayHaveRun: true, error),
     };
 
