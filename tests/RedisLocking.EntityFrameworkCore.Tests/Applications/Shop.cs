@@ -18,7 +18,11 @@ public static class Shop
         builder.Logging.ClearProviders();
         builder.Services.AddDbContextPool<ShopDb>(database.Configure);
         builder.Services.AddControllers().AddApplicationPart(typeof(Shop).Assembly).AddJsonOptions(json => json.JsonSerializerOptions.Converters.Add(new JsonStringEnumConverter()));
-        builder.Services.AddMediatR(mediator => mediator.RegisterServicesFromAssemblyContaining<Buy>().AddBehavior<Validator>());
+        builder.Services.AddMediatR(mediator =>
+        {
+            mediator.TypeEvaluator = type => type.Namespace != typeof(Adoption.Site).Namespace; // Those requests belong to other applications.
+            mediator.RegisterServicesFromAssemblyContaining<Buy>().AddBehavior<Validator>();
+        });
         builder.Services.AddInMemoryLocking().AddEndpointLocking().AddMediatRLocking().AddFencing<ShopDb>();
         builder.Services.AddTransient<IPipelineBehavior<Buy, int>, TransactionBehavior>();
 
