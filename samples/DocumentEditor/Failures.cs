@@ -17,7 +17,8 @@ public sealed class FailureMiddleware(RequestDelegate next, ILogger<FailureMiddl
         }
         catch (Exception failure) when (!context.Response.HasStarted && ProblemOf(failure) is { } problem)
         {
-            logger.LogWarning("{Method} {Path} is answered with {Status}: {Failure}", context.Request.Method, context.Request.Path, problem.StatusCode, failure.Message);
+            logger.LogWarning(
+                "{Method} {Path} is answered with {Status}: {Failure}", context.Request.Method, context.Request.Path, problem.StatusCode, failure.Message);
             await problem.ExecuteAsync(context);
         }
     }

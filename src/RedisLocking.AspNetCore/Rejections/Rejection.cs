@@ -7,7 +7,8 @@ namespace RedisLocking.AspNetCore.Rejections;
 /// <summary>What a refused client is told.</summary>
 internal sealed record Rejection(LockRejectionReason Reason, int StatusCode, string? Title, string Detail, TimeSpan? RetryAfter = null)
 {
-    private static readonly TimeSpan UsualHint = new LockPolicy().RetryAfter;
+    /// <summary>When to try again, if no policy says it.</summary>
+    public static readonly TimeSpan UsualHint = new LockPolicy().RetryAfter;
 
     public static Rejection Conflict(LockingOptions options, TimeSpan retryAfter) => new(
         LockRejectionReason.Conflict, options.RejectionStatusCode,

@@ -16,8 +16,6 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
     // Twice the largest answer that can be kept.
     private const int MaxAnswerMiB = 32;
 
-    private static readonly TimeSpan UsualHint = new LockPolicy().RetryAfter;
-
     public Task RunAsync(HttpContext context, FencedEndpoint endpoint)
     {
         var feature = endpoint.Lock is null ? null : context.Features.Get<ILockLeaseFeature>();
@@ -48,7 +46,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             if (pending is not null)
                 pending.HoldBack(failure as LockUnavailableException); // Its middleware answers, and stores nothing.
             else
-                await rejections.UnavailableAsync(context, endpoint.Lock?.Policy.RetryAfter ?? UsualHint).ConfigureAwait(false);
+                await rejections.UnavailableAsync(context, endpoint.Lock?.Policy.RetryAfter ?? Rejection.UsualHint).ConfigureAwait(false);
             return;
         }
         catch (OperationCanceledException) when (pending is null && (abort.IsAborted || context.HasClientHungUp()))

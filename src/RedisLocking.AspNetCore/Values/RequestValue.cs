@@ -32,9 +32,8 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
     /// <exception cref="FormatException">The source is unknown, or the route does not have the parameter.</exception>
     public static RequestValue Of(LockTemplate template, LockPlaceholder placeholder, EndpointBindings bindings)
     {
-        // A fallback or a dynamic route gives every action a second endpoint, whose route is not known before a request.
         var (route, path) = (bindings.Route, placeholder.Path);
-        var isInRoute = route is null || route.GetParameter(path) is not null || route.RequiredValues.ContainsKey(path);
+        var isInRoute = bindings.IsInRoute(path);
         return placeholder.Source switch
         {
             null when bindings.LockedClass is { } request => new FromProperty(placeholder, request),

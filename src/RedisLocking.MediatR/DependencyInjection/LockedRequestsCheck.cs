@@ -26,7 +26,8 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
         var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
         var types = LoadedTypes.ThatMayLock().ToList();
         var mistakes = types
-            .Select(type => RegisteredRequest.FindMistake(type, policies, IsRegistered, CheckSetUp) ?? Refusal(RegisteredRequest.FindUnread(type, IsRegistered)))
+            .Select(type => RegisteredRequest.FindMistake(type, policies, IsRegistered, CheckSetUp)
+                ?? Refusal(RegisteredRequest.FindUnread(type, IsRegistered)))
             .OfType<InvalidOperationException>()
             .ToList();
         if (registered is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))

@@ -33,7 +33,8 @@ public sealed partial class FinishedShopTests(PackedClone clone)
     {
         var ours = GettingStarted.Split("```xml\n")[1].Split("```")[0];
         var mapping = $"""<packageSourceMapping><packageSource key="nuget"><package pattern="*" /></packageSource>{ours}</packageSourceMapping>""";
-        await File.WriteAllTextAsync(path, (await File.ReadAllTextAsync(path)).Replace("</configuration>", $"{mapping}</configuration>", StringComparison.Ordinal));
+        var config = await File.ReadAllTextAsync(path);
+        await File.WriteAllTextAsync(path, config.Replace("</configuration>", $"{mapping}</configuration>", StringComparison.Ordinal));
     }
 
     private async Task CreateShopAsync(string folder)
@@ -48,7 +49,8 @@ public sealed partial class FinishedShopTests(PackedClone clone)
     // The shop has a floating version by now, after which our packages must still install.
     private async Task CreateTestsAsync(string folder)
     {
-        var usings = Namespace().Matches(Testing.Split("The file needs `using` for ")[1].Split('\n')[0]).Select(name => $"using {name.Groups["name"].Value};\n");
+        var usings = Namespace().Matches(Testing.Split("The file needs `using` for ")[1].Split('\n')[0])
+            .Select(name => $"using {name.Groups["name"].Value};\n");
         var tests = DocumentCode.Find("testing.md", Testing).Single(code => code.Region == "testing-host").Text;
         await File.WriteAllTextAsync(Path.Combine(folder, "RegistrationTests.cs"), string.Concat(usings) + tests);
         await File.WriteAllTextAsync(Path.Combine(folder, "Shop.Tests.csproj"),

@@ -56,6 +56,9 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         _ => true,
     };
 
+    /// <summary>A fallback or a dynamic route gives every action a second endpoint, whose route is not known before a request.</summary>
+    public bool IsInRoute(string name) => Route is null || Route.GetParameter(name) is not null || Route.RequiredValues.ContainsKey(name);
+
     public HandlerValue FindInBody(string path)
     {
         if (Array.Find(_inputs, static input => input is { Source: "body", HasCustomBinder: false }) is not { } body)
@@ -103,14 +106,11 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     private bool Takes(string source, string key) => _inputs.Any(input => input.Find(source, key) is not null);
 
     // Under UseMvc, only an attribute shows the route of an action.
-    private bool MayBeInRoute(string name) => (Route, endpoint.Metadata.GetMetadata<ActionDescriptor>()) switch
-    {
-        ({ } route, _) => route.GetParameter(name) is not null || route.RequiredValues.ContainsKey(name),
-        (_, { AttributeRouteInfo.Template: { } template } action) =>
-            action.RouteValues.ContainsKey(name)
-            || template.Replace("*", "", StringComparison.Ordinal).Contains('{' + name, StringComparison.OrdinalIgnoreCase),
-        _ => true,
-    };
+    private bool MayBeInRoute(string name) =>
+        Route is null && endpoint.Metadata.GetMetadata<ActionDescriptor>() is { AttributeRouteInfo.Template: { } template } action
+            ? action.RouteValues.ContainsKey(name)
+                || template.Replace("*", "", StringComparison.Ordinal).Contains('{' + name, StringComparison.OrdinalIgnoreCase)
+            : IsInRoute(name);
 
     private static Type TypeOf(HandlerInput input) => Nullable.GetUnderlyingType(input.Type) ?? input.Type;
 
