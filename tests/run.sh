@@ -6,7 +6,7 @@
 # tests/run.sh list                each part, its time, and the programs that are missing for it
 # tests/run.sh install [PART]...   installs the missing programs. No other command does
 #
-# tests/run.sh databases|servers|native|clients|alerts|kubernetes|lint|models|faults|simulate [OPTION]...
+# tests/run.sh databases|servers|native|clients|alerts|kubernetes|pods|lint|models|faults|simulate [OPTION]...
 #
 # "tests/run.sh COMMAND --help" describes a command. Each is a file in tests/Support/parts. The tests start their own servers on free
 # loopback ports and never touch another one.
@@ -31,7 +31,7 @@ cd "$(dirname "$0")/.." || exit 1
 case $1 in
   list | install | faults | simulate) enter_command "$@" ;;
   system | campaign) run_and_summarize suite "$@" ;;
-  ci | databases | servers | native | clients | alerts | kubernetes | lint | models) run_and_summarize "$@" ;;
+  ci | databases | servers | native | clients | alerts | kubernetes | pods | lint | models) run_and_summarize "$@" ;;
   help | --help) if [ $# -gt 1 ] && [ "$2" != --help ]; then exec tests/run.sh "$2" --help; else print_header tests/run.sh; fi ;;
   *) usage "'$1' is no command." tests/run.sh ;;
 esac

@@ -28,6 +28,24 @@ jobs:
       # It runs as root, because it installs packages and one test needs root.
       - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" .ci/run
 
+  # .ci/run has only the first part of this command.
+  pods:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    env:
+      PODS_NODE: kind
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+          # The upgrade begins with the image of the last release.
+          fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: tests/run.sh install pods
+      - run: tests/run.sh pods
+
   # .ci/run starts no SQL Server, so these tests have a job of their own.
   sqlserver:
     runs-on: ubuntu-24.04

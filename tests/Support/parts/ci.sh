@@ -10,7 +10,7 @@
 #   Category=Kubernetes          the command kubernetes
 #
 # It also runs all tests of the locks and of the versioned values on the oldest supported StackExchange.Redis, the tests of the packages on a fresh
-# clone, the models, the newest Redis and Valkey, the native file of the tool, the clients and the linters.
+# clone, the models, the newest Redis and Valkey, the native file of the tool, the clients, the chart in pods and the linters.
 
 export REDIS_TEST_SOURCE=redis-server
 unset REDIS_TEST_IMAGE
@@ -42,3 +42,4 @@ JOBS
 run_command clients --no-build
 run_command alerts --no-build
 run_command kubernetes replication --no-build
+run_command pods chart

@@ -62,9 +62,10 @@ cp -r tests/System/clients/programs "$CLIENTS_INSTALLATION"
 (cd "$CLIENTS_INSTALLATION" && install_python_client) || stop "The client for Python could not be packed and installed."
 (cd "$CLIENTS_INSTALLATION" && install_typescript_client) || stop "The client for TypeScript could not be compiled, packed and installed."
 
-check_program "ruff" . "$python_tools/ruff" check src/python tests/System/clients
-check_program "ruff format" . "$python_tools/ruff" format --diff src/python tests/System/clients
-check_program "mypy" . "$python_tools/mypy" --strict src/python/redislocking tests/System/clients
+python_tests=(tests/System/clients tests/System/pods/clients)
+check_program "ruff" . "$python_tools/ruff" check src/python "${python_tests[@]}"
+check_program "ruff format" . "$python_tools/ruff" format --diff src/python "${python_tests[@]}"
+check_program "mypy" . "$python_tools/mypy" --strict src/python/redislocking "${python_tests[@]}"
 check_program "tsc" src/typescript "$node_tools/tsc" --noEmit
 check_program "eslint" src/typescript "$node_tools/eslint" --max-warnings 0
 check_program "eslint, the programs" "$CLIENTS_INSTALLATION" "$node_tools/eslint" --max-warnings 0 \

@@ -10,6 +10,11 @@
 debian_packages() {
   case $1 in
     redis-server | postgresql | npm | unzip | curl | busybox | openssl | python3 | shellcheck | git | spin) echo "$1" ;;
+    containerd | runc | iptables | conntrack) echo "$1" ;;
+    dockerd) echo docker.io ;;
+    cni-plugins) echo containernetworking-plugins ;;
+    ip) echo iproute2 ;;
+    system-python) echo python3 ;;
     node) echo nodejs ;;
     luacheck) echo lua-check ;;
     script) echo bsdutils ;;
@@ -39,8 +44,8 @@ install_as_root() {
     case $package in
       # Ubuntu lacks this package, which must not fail the others.
       chromium-headless-shell) apt_install "$package" ;;
-      # It recommends a graphical front end.
-      spin) apt_install --no-install-recommends "$package" ;;
+      # They recommend a graphical front end, and changes of the whole machine.
+      spin | docker.io) apt_install --no-install-recommends "$package" ;;
       *) usual+=("$package") ;;
     esac
   done

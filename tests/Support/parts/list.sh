@@ -8,13 +8,14 @@ describe() {
   case $1 in
     system) echo '15 min|processes, topologies, databases, browser, chart, packages, the oldest supported client' ;;
     campaign) echo '10 min|short campaigns of faults and volume, and the models' ;;
-    ci) echo '45 min|the build, every tier, and all commands but faults and simulate, two at a time' ;;
+    ci) echo '55 min|the build, every tier, and all commands but faults and simulate, two at a time' ;;
     databases) echo '6 min|the fences and the crash matrix on MongoDB and MySQL' ;;
     servers) echo '1 min|each feature on the newest Redis and Valkey; other suites and servers on request' ;;
     native) echo '2 min|redislock as one native file' ;;
     clients) echo '2 min|the clients for Python and TypeScript' ;;
     alerts) echo '2 min|the alerts of the chart in a real Prometheus' ;;
     kubernetes) echo '2 min|the chart on a real API server, and its replicated Redis' ;;
+    pods) echo '20 min|the images, the chart in real pods, and docker-compose.yml; 8 min if the images are built' ;;
     lint) echo '10 s|shellcheck on the scripts of the tests, actionlint on the workflow' ;;
     faults) echo '60 min|a long fault campaign over all topologies' ;;
     simulate) echo 'varies|the simulation with a million seeds, or with planted bugs' ;;
@@ -57,7 +58,7 @@ print_part() {
 [ $# -eq 0 ] || usage "'$1' is no option."
 
 echo "Commands, with their time on two cores after the build:"
-for part in system campaign ci databases servers native clients alerts kubernetes lint models faults simulate; do print_part $part; done
+for part in system campaign ci databases servers native clients alerts kubernetes pods lint models faults simulate; do print_part $part; done
 
 printf '\nParts of system, campaign and ci. The time of a project is for all of its tiers:\n'
 for part in $(parts_of ci); do

@@ -3,11 +3,14 @@
 
 ci_servers=(conda:redis=8 conda:valkey=9)
 
+# The programs of which the command pods makes its base images, if it cannot pull them.
+stand_ins='busybox curl redis-server postgresql nginx system-python'
+
 # Fails for an unknown part.
 needs_of() {
   local part
   case $1 in
-    ci) for part in $(parts_of ci) databases servers native clients alerts kubernetes lint; do needs_of "$part"; done ;;
+    ci) for part in $(parts_of ci) databases servers native clients alerts kubernetes pods lint; do needs_of "$part"; done ;;
     system | campaign) for part in $(parts_of "$1"); do needs_of "$part"; done ;;
     models) echo spin gcc ;;
     lint) echo shellcheck actionlint ;;
@@ -24,10 +27,23 @@ needs_of() {
     clients) echo dotnet redis-server node npm openssl python-tools nginx ;;
     alerts) needs_of Chart.Tests && echo prometheus ;;
     kubernetes) needs_of scripts && needs_of cluster && needs_of replication ;;
+    pods) echo git kubernetes-client kubernetes-helm docker-compose && needs_of_node "$(pods_node)" ;;
     scripts) echo shellcheck ;;
     cluster) echo openssl python3 kubernetes-server kubernetes-client kubernetes-helm etcd ;;
     replication) needs_of Chart.Tests && echo kubernetes-helm ;;
     *) grep -qxF -- "$1" <<<"$(all_parts)" && echo dotnet redis-server "$(needs_of_project "${1%:*}")" ;;
+  esac
+}
+
+# Prints on which kind of node the command pods runs.
+pods_node() {
+  if [ -n "${PODS_NODE:-}" ]; then echo "$PODS_NODE"; elif docker info >/dev/null 2>&1; then echo kind; else echo own; fi
+}
+
+needs_of_node() {
+  case $1 in
+    kind) echo docker kind ;;
+    own) echo dotnet dockerd containerd runc cni-plugins iptables ip conntrack openssl kubernetes-server etcd coredns "$stand_ins" ;;
   esac
 }
 
@@ -60,6 +76,9 @@ conda_source() {
     kubernetes-client) echo "servers/$1" kubectl "$1=1.34.3" ;;
     kubernetes-helm) echo "servers/$1" helm "$1=4.2.0" ;;
     etcd) echo servers/etcd etcd etcd=3.4.16 ;;
+    coredns) echo servers/coredns coredns coredns=1 ;;
+    kind) echo tools/kind kind kubernetes-kind ;;
+    docker-compose) echo tools/docker-compose docker-compose docker-compose=2 ;;
     # Valkey's package has a program of this name too.
     conda:*) echo "servers/${server//=/-}" redis-server "${server/=/-server=}" ;;
     *) return 1 ;;
@@ -92,6 +111,9 @@ is_present() {
     postgresql) has_program initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
     mariadb) PATH=$PATH:/usr/sbin has_program mariadbd mysqld ;;
     chromium) has_program chromium-headless-shell chromium chromium-browser google-chrome ;;
+    dockerd | runc | iptables | ip | conntrack) PATH=$PATH:/usr/sbin has_program "$1" ;;
+    cni-plugins) [ -x /usr/lib/cni/bridge ] ;;
+    system-python) [ -x /usr/bin/python3 ] ;;
     c-compiler) has_program gcc clang ;;
     *)
       if source=$(conda_source "$1"); then

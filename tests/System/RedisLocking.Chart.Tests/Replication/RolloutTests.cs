@@ -2,25 +2,9 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Replication;
 
-/// <summary>Pods are replaced in the order that tests/System/kubernetes/replication.sh sees in a real StatefulSet.</summary>
+/// <summary>The number of pods changes. tests/System/pods has the rolling update of a real StatefulSet.</summary>
 public sealed class RolloutTests(ChartTools tools) : RunningChart(tools)
 {
-    [Fact]
-    public async Task A_rolling_update_loses_nothing()
-    {
-        await InstallAsync();
-
-        foreach (var pod in Pods.Reverse())
-        {
-            await pod.StopAsync();
-            await pod.StartAsync(Replicated);
-            await Client.StoreAndTakeAsync();
-            await UntilReadyAsync(Pods);
-        }
-
-        await Client.ShouldHaveLostNothingAsync();
-    }
-
     [Fact]
     public async Task A_single_redis_hands_its_locks_and_values_to_the_replicated_one_and_does_not_take_them_back()
     {

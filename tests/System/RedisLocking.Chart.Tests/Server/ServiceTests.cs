@@ -7,7 +7,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Chart.Tests.Server;
 
-/// <summary>The service itself starts with what the chart gives it, answers its probes, and passes <c>helm test</c>.</summary>
+/// <summary>The service starts with what the chart gives it. tests/System/pods runs the default installation.</summary>
 public sealed class ServiceTests(ChartTools tools) : IDisposable
 {
     private readonly string _mounts = Directory.CreateTempSubdirectory("redis-locking-mounts-").FullName;
@@ -15,26 +15,6 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
     public static TheoryData<string> Started => ["external sentinel", "everything off", "memory", "everything on"];
 
     public void Dispose() => Directory.Delete(_mounts, recursive: true);
-
-    [Fact]
-    public async Task An_installation_without_values_answers_its_probes_and_passes_its_test()
-    {
-        var chart = await tools.RenderAsync();
-        var redisAddress = "locks-redis-locking-redis:6379";
-        await using var redis = await RedisServer.StartAsync(new RedisServerOptions { Password = chart.The("Secret", "locks-redis-locking-redis").Data["redis-password"] });
-        await using var service = await StartAsync(chart, [], text => text.Replace(redisAddress, redis.Endpoint));
-
-        using var http = new HttpClient { BaseAddress = service.Address };
-        foreach (var probe in new[] { "startupProbe", "livenessProbe", "readinessProbe" })
-        {
-            using var answer = await http.GetAsync(Server(chart).Json[probe]!["httpGet"].Text("path"));
-            answer.StatusCode.ShouldBe(HttpStatusCode.OK, probe);
-        }
-        (await ServiceProcess.CheckHealthAsync(service.Address.Port)).ShouldBe(0);
-        var test = await RunTestAsync(chart, service.Address);
-        test.ExitCode.ShouldBe(0, test.Output + test.Errors);
-        test.Output.ShouldContain("The locks work.");
-    }
 
     [Theory]
     [MemberData(nameof(Started))]

@@ -1,0 +1,14 @@
+# shellcheck shell=bash
+# What must happen before the node starts, because it has no network. The command sources this with its parts in "$@".
+
+[ "$(id -u)" -eq 0 ] && [ -d /sys/fs/cgroup/memory ] || stop "This needs either a Docker daemon for kind, or root and cgroup v1."
+
+# restore PROJECT OPTION...
+restore() {
+  dotnet restore "$@" --packages artifacts/pods/nuget --artifacts-path "${results:?}/restored" --verbosity quiet --disable-build-servers ||
+    stop "The packages of $1 could not be restored."
+}
+
+restore src/RedisLocking.Server --use-current-runtime -p:PublishReadyToRun=true
+if is_among upgrade "$@"; then restore "$results/released-source/src/RedisLocking.Server" --use-current-runtime -p:PublishReadyToRun=true; fi
+if is_among compose "$@"; then restore samples/UserRegistration && restore samples/PointsService; fi
