@@ -123,10 +123,9 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _wake = new WakeChannel(_messages, clock, _host.Wheel, _keys.WakeChannels + ids.Random, grant => GiveBack(grant, PermitKind.IsOne(grant.LeaseId) ? _permits : mutexes));
         if (_messages != _connection)
             _connection.WhenChanged(_wake.Echo.Forget);
-        _services = new ContentionServices(_host, ids, _wake, _sweeper, options.LocalPassBudget)
+        _services = new ContentionServices(_host, ids, _wake, _sweeper, options)
         {
             Acks = _acks,
-            MaxOutage = options.MaxOutage,
             Stripes = setup.Stripes,
             Deadlocks = new DeadlockDetector([new ReportStore(runner, options.OperationDeadline)], _host, ids.Random),
             Detacher = new LeaseDetacher(_host, _sweeper, _acks, options.RestartHoldOff, Attach),

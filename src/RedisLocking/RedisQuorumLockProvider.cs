@@ -80,9 +80,8 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         _admission = new ServerRejoin(_servers, clock, _options.HoldOff);
         _firstUse = new FirstUse(_servers, clock, _options.HoldOff, logger);
         var reports = _servers.OrderBy(server => server.Name, StringComparer.Ordinal).Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
-        _services = new ContentionServices(_host, ids, _freed, _sweeper, _options.LocalPassBudget)
+        _services = new ContentionServices(_host, ids, _freed, _sweeper, _options)
         {
-            MaxOutage = _options.MaxOutage,
             Stripes = setup.Stripes,
             Deadlocks = new DeadlockDetector([.. reports], _host, ids.Random),
         };

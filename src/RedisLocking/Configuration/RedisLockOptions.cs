@@ -79,10 +79,21 @@ public sealed class RedisLockOptions
 
     /// <summary>
     /// How long a lock may pass from waiter to waiter inside this process, without a round trip, while another process
-    /// waits for it. After this time, a waiting process gets its turn.
+    /// waits for it. After this time, a waiting process gets its turn, unless <see cref="MaxTurn"/> allows more.
     /// </summary>
     /// <value>0 (strict order between processes) to 10 s. Default: 2 ms.</value>
-    public TimeSpan LocalPassBudget { get; set; } = TimeSpan.FromMilliseconds(2);
+    public TimeSpan LocalPassBudget { get; set => (field, IsBudgetChosen) = (value, true); } = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>
+    /// How long this process may keep a lock to serve the callers that were waiting when it got the lock, while another process waits. It
+    /// does so for at most 16 round trips, and still hears from Redis within each <see cref="LocalPassBudget"/>. This makes a busy lock
+    /// faster if its work takes about as long as a round trip.
+    /// </summary>
+    /// <value>
+    /// 0 to 10 s. Default: null, which means 25 ms with <c>AddRedisLocks</c> unless <see cref="LocalPassBudget"/> is set, and otherwise 0.
+    /// Ignored if <see cref="LocalPassBudget"/> is 0.
+    /// </value>
+    public TimeSpan? MaxTurn { get; set; }
 
     /// <summary>How deadlocks are found and prevented.</summary>
     /// <value>By default, a caller that holds locks searches for a deadlock after it has waited for 1 s.</value>
@@ -131,6 +142,9 @@ public sealed class RedisLockOptions
 
     /// <summary>How long replicas may take to acknowledge a grant. Tests set it so that they do not depend on the speed of a machine.</summary>
     internal TimeSpan ReplicaTimeout { get; set; } = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Whether the user has set <see cref="LocalPassBudget"/>, and so may rely on it as the length of a turn.</summary>
+    internal bool IsBudgetChosen { get; set; }
 
     internal ClientCredentials Credentials => new(PasswordFile, ConfigureClient);
 

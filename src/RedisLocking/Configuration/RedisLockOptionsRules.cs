@@ -27,6 +27,8 @@ internal static class RedisLockOptionsRules
             broken.Add($"{nameof(options.MaxOutage)} is {options.MaxOutage}; it must be 0 or more.");
         if (options.LocalPassBudget < TimeSpan.Zero || options.LocalPassBudget > MaxPassBudget)
             broken.Add($"{nameof(options.LocalPassBudget)} is {options.LocalPassBudget}; it must be between 0 and 10 s.");
+        if (options.MaxTurn < TimeSpan.Zero || options.MaxTurn > MaxPassBudget)
+            broken.Add($"{nameof(options.MaxTurn)} is {options.MaxTurn}; it must be between 0 and 10 s.");
         if (string.IsNullOrEmpty(options.KeyPrefix) || options.KeyPrefix.Length > LongestPrefix || options.KeyPrefix.Any(c => c is '{' or '}' || char.IsControl(c)))
             broken.Add($"{nameof(options.KeyPrefix)} must be 1 to 128 characters without braces and control characters.");
         if (options.ConnectionString is { } connection && WhyUnusable(connection) is { } why)

@@ -18,15 +18,17 @@ internal sealed class ContentionServices
     /// <param name="ids">Creates the provider's lease ids.</param>
     /// <param name="wake">The channel for messages about grants.</param>
     /// <param name="sweeper">Removes ids from Redis that no longer have a holder.</param>
-    /// <param name="localPassBudget">How long a lock may pass from waiter to waiter inside the process.</param>
-    public ContentionServices(LeaseHost host, LeaseIds ids, IWakeChannel wake, Sweeper sweeper, TimeSpan localPassBudget)
+    /// <param name="options">The options of the provider.</param>
+    public ContentionServices(LeaseHost host, LeaseIds ids, IWakeChannel wake, Sweeper sweeper, RedisLockOptions options)
     {
         _sweeper = sweeper;
         MinHolds = new MinHoldReleases(sweeper);
         Host = host;
         Ids = ids;
         Wake = wake;
-        LocalPassBudget = localPassBudget;
+        LocalPassBudget = options.LocalPassBudget;
+        MaxTurn = options.LocalPassBudget > TimeSpan.Zero ? options.MaxTurn ?? TimeSpan.Zero : TimeSpan.Zero;
+        MaxOutage = options.MaxOutage;
     }
 
     public LeaseHost Host { get; }
@@ -37,10 +39,12 @@ internal sealed class ContentionServices
 
     public TimeSpan LocalPassBudget { get; }
 
+    public TimeSpan MaxTurn { get; }
+
     public MinHoldReleases MinHolds { get; }
 
     /// <inheritdoc cref="RedisLockOptions.MaxOutage"/>
-    public required TimeSpan MaxOutage { get; init; }
+    public TimeSpan MaxOutage { get; }
 
     /// <summary>The number of parts of a <see cref="LockTable"/>, each of which has its own gate. It must be a power of two.</summary>
     public required int Stripes { get; init; }

@@ -131,7 +131,7 @@ internal partial class LockCoordinator : IHoldOwner
 
         // Ends the budget, so that the hold gets its full TTL before the next holder starts.
         if (passes && hold.IsShortAt(now))
-            _passUntil = now;
+            _turn.EndBudget();
         step = passes ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : Step.Nothing;
         return passes;
     }
@@ -142,7 +142,7 @@ internal partial class LockCoordinator : IHoldOwner
     /// </summary>
     private bool CanPass_NeedsGate(Hold hold, TimeSpan now) =>
         _stage == Stage.Held && Waiters.First is { } next && hold.HasTermsOf(next.Terms) && !hold.IsOverAt(now) && !hold.IsPinned
-        && _kind.LocalPassBudget > TimeSpan.Zero && (!_othersWait || now < _passUntil);
+        && _kind.LocalPassBudget > TimeSpan.Zero && (!_othersWait || _turn.MayPassAt(now));
 
     private Step StartHold_NeedsGate(string id, TimeSpan sent, long token, int tokens, string? how)
     {
@@ -154,6 +154,7 @@ internal partial class LockCoordinator : IHoldOwner
         _hold = hold;
         _hold.Tokens = new HoldTokens(token, tokens);
         _grants.Begin();
+        _turn.RoundTrip = Now - sent;
         _othersWait = false;
         _holderUntil = TimeSpan.Zero;
         if (_kind.Acks is null)
@@ -172,18 +173,11 @@ internal partial class LockCoordinator : IHoldOwner
     protected virtual Step StartTurn_NeedsGate(Hold hold, string? how)
     {
         var now = Now;
-        _passUntil = now + _kind.LocalPassBudget;
+        _turn.Begin(_kind, Waiters.Count, now);
         var step = GiveToNext_NeedsGate(hold, how, now);
 
         // A grant that no caller has got refuses no caller. They ask again when it is gone.
-        if (step.What != Step.Kind.Give)
-            return step;
-        var refused = TakeOverdue_NeedsGate(failure: null);
-
-        // If the holds are short, fetch tokens for the next callers while the first one holds the lock.
-        if (Waiters.Count > 0 && _grants.PassedOnInLastTurn && hold.Tokens.Left == 0 && !hold.IsPinned)
-            step = step with { Tokens = ExpectTokens_NeedsGate(hold) };
-        return Refuse_NeedsGate(step, refused, failure: null);
+        return step.What == Step.Kind.Give ? Refuse_NeedsGate(step, TakeOverdue_NeedsGate(failure: null), failure: null) : step;
     }
 
     private Step GiveToNext_NeedsGate(Hold hold, string? how, TimeSpan now)
@@ -191,7 +185,7 @@ internal partial class LockCoordinator : IHoldOwner
         if (Waiters.First is not { } next || !hold.HasTermsOf(next.Terms))
             return GiveBack_NeedsGate(hold);
 
-        if (hold.Tokens.Left == 0 || (_grants.Any && now >= _passUntil))
+        if (hold.Tokens.Left == 0 || (_grants.Any && !_turn.HasBudgetAt(now)))
         {
             // The call also tells whether another process waits. Only then must this process give up the lock.
             MoveTo_NeedsGate(Stage.ToppingUp);
@@ -199,12 +193,17 @@ internal partial class LockCoordinator : IHoldOwner
         }
 
         Waiters.Remove(next);
-        return Give_NeedsGate(hold, next, hold.Tokens.Take(), how, now);
+        var step = Give_NeedsGate(hold, next, hold.Tokens.Take(), how, now);
+
+        // If the holds are short, tokens for the next callers are fetched while the first one holds the lock.
+        var fetches = _turn.NeedsAnswerAt(now) || (how != LockResults.Local && _grants.PassedOnInLastTurn && hold.Tokens.Left == 0);
+        return fetches && Waiters.Count > 0 && !hold.Tokens.AreExpected && !hold.IsPinned ? step with { Tokens = ExpectTokens_NeedsGate(hold) } : step;
     }
 
     protected Step Give_NeedsGate(Hold hold, Waiter waiter, FencingToken token, string? how, TimeSpan now)
     {
         MoveTo_NeedsGate(Stage.Held);
+        _turn.CountGrant();
         return Step.Give(hold, NewLease_NeedsGate(hold, token, now), waiter, how, TakeOpenRelease_NeedsGate());
     }
 
@@ -241,7 +240,11 @@ internal partial class LockCoordinator : IHoldOwner
         {
             hold.Extended(sent);
             hold.Tokens = new HoldTokens(reply.Token, reply.Count);
-            _passUntil = _othersWait ? _passUntil : now + _kind.LocalPassBudget;
+            _turn.Confirm(_kind, reply.OthersWait, Waiters.Count, sent, now);
+        }
+        else
+        {
+            _turn.End();
         }
 
         if (_stage != Stage.ToppingUp)
@@ -249,7 +252,7 @@ internal partial class LockCoordinator : IHoldOwner
 
         // The answer may be older than the TTL, for example after a pause of this process.
         var isHeld = reply.IsHeld && !hold.IsOverAt(now);
-        var step = isHeld && (!_othersWait || now < _passUntil) ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
+        var step = isHeld && _turn.HasBudgetAt(now) ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
 
         // If the hold is over, the lock may be free. The next attempt then decides the waits that have ended.
         if (!isHeld && failure is null)

@@ -36,8 +36,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     /// <summary>The end of another holder's lease, as far as it is known.</summary>
     private TimeSpan _holderUntil;
 
-    /// <summary>Until when the held lock may pass inside the process although other processes wait.</summary>
-    private TimeSpan _passUntil;
+    private Turn _turn;
     private bool _othersWait;
     private bool _hadBlockedCaller;
 
@@ -80,6 +79,8 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     protected LockKind LockKind => _kind;
 
     protected LockTable.Stripe Stripe => _stripe;
+
+    protected ref Turn Turn => ref _turn;
 
     protected TimeSpan Now => Host.Clock.Now;
 

@@ -80,6 +80,9 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <summary>How long a lock may pass from waiter to waiter in this process while other processes wait.</summary>
     public TimeSpan LocalPassBudget => services.LocalPassBudget;
 
+    /// <inheritdoc cref="RedisLockOptions.MaxTurn"/>
+    public TimeSpan MaxTurn => services.MaxTurn;
+
     /// <summary>
     /// Whether a caller with a wait goes on after a failure. A store that was never reached is more likely a mistake in the settings
     /// than an outage.

@@ -10,13 +10,12 @@ namespace RedisLocking.Contention;
 /// waiters belong to the queue, which decides about them.
 /// </summary>
 /// <remarks>
-/// The hold passes between local waiters for the budget, which begins again whenever a call for tokens finds that no other process
-/// waits. No call is made only to find that out, so a hold that outlasts the budget goes back to Redis at once.
+/// The hold passes between local waiters for its <see cref="Turn"/>, which begins again whenever a call for tokens finds that no other
+/// process waits. No call is made only to find that out, so a hold that outlasts its turn goes back to Redis at once.
 /// </remarks>
 internal sealed class PermitCoordinator : LockCoordinator
 {
     private PermitQueue _queue;
-    private TimeSpan _turnEnds;
     private string? _how;
 
     public PermitCoordinator(PermitQueue queue, WaiterGroup group, LockTable.Stripe stripe, LockKeys keys)
@@ -56,6 +55,12 @@ internal sealed class PermitCoordinator : LockCoordinator
     /// <summary>Whether a lease of its hold would begin with at least half of the TTL.</summary>
     public bool HasTimeLeftAt(TimeSpan now) => Hold_NeedsGate() is { } hold && !hold.IsOverAt(now) && !hold.IsShortAt(now);
 
+    /// <summary>Whether its hold may go to a waiter without another answer of Redis.</summary>
+    public bool IsConfirmedAt(TimeSpan now) => _how != LockResults.Local || Turn.HasBudgetAt(now);
+
+    /// <inheritdoc cref="Turn.NeedsAnswerAt"/>
+    public bool NeedsAnswerAt(TimeSpan now) => !LockKind.IsReader && Turn.NeedsAnswerAt(now);
+
     public Step Begin_NeedsGate(bool inFront) => JoinQueue_NeedsGate(inFront);
 
     /// <summary>Its released hold passes on. The queue that requested it may be gone by now.</summary>
@@ -67,12 +72,12 @@ internal sealed class PermitCoordinator : LockCoordinator
         MoveTo_NeedsGate(Stage.ToppingUp);
     }
 
-    public void BeginBudget_NeedsGate(TimeSpan now) => _turnEnds = now + LockKind.LocalPassBudget;
+    public void Confirm_NeedsGate(bool othersWait, int waiters, TimeSpan sent, TimeSpan now) => Turn.Confirm(LockKind, othersWait, waiters, sent, now);
 
-    public Step Give_NeedsGate(Waiter waiter, FencingToken token, TimeSpan now)
+    public Step Give_NeedsGate(Waiter waiter, FencingToken token, int waiters, TimeSpan now)
     {
         if (_how != LockResults.Local)
-            BeginBudget_NeedsGate(now);
+            Turn.Begin(LockKind, waiters, now);
         return Give_NeedsGate(Hold_NeedsGate()!, waiter, token, _how, now);
     }
 
@@ -115,8 +120,8 @@ internal sealed class PermitCoordinator : LockCoordinator
         if (reply.IsHeld)
             hold.Extended(sent);
         else
-            _turnEnds = TimeSpan.MinValue;
-        return Refuse_NeedsGate(Step.Nothing, _queue.OnFetched_NeedsGate(this, reply, failure, Now), failure);
+            Turn.End();
+        return Refuse_NeedsGate(Step.Nothing, _queue.OnFetched_NeedsGate(this, reply, failure, sent, Now), failure);
     }
 
     protected override void OnTurnEnding_NeedsGate()
@@ -130,5 +135,5 @@ internal sealed class PermitCoordinator : LockCoordinator
     protected override List<Waiter>? TakeFailed_NeedsGate(StoreFailure failure) =>
         Group is null ? null : _queue.OnFailed_NeedsGate(this, failure, WaitsOut_NeedsGate(failure));
 
-    private bool MayPassAt(TimeSpan now) => now < _turnEnds && CurrentStage == Stage.Held && HasTimeLeftAt(now) && !Hold_NeedsGate()!.IsPinned;
+    private bool MayPassAt(TimeSpan now) => Turn.MayPassAt(now) && CurrentStage == Stage.Held && HasTimeLeftAt(now) && !Hold_NeedsGate()!.IsPinned;
 }

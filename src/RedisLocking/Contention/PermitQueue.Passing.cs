@@ -10,10 +10,13 @@ namespace RedisLocking.Contention;
 /// </summary>
 internal sealed partial class PermitQueue
 {
-    /// <summary>The coordinators that have been idle in their turn. The oldest of them fetches the tokens, so that all can use them.</summary>
+    /// <summary>The coordinators that have needed an answer in their turn. The oldest of them fetches the tokens, so that all can use them.</summary>
     private HashSet<PermitCoordinator>? _passing;
     private PermitTokens _tokens;
     private int _idle;
+
+    /// <summary>Whether a hold that is in use will need an answer before it can pass on.</summary>
+    private bool _needsAnswer;
 
     /// <summary>Redis has granted the lock to a place.</summary>
     public Step OnGranted_NeedsGate(PermitCoordinator coordinator, bool hasWaited, TimeSpan now)
@@ -50,13 +53,13 @@ internal sealed partial class PermitQueue
     }
 
     /// <summary>The call for tokens has ended. Returns the waiters that end without a lease.</summary>
-    public List<Waiter>? OnFetched_NeedsGate(PermitCoordinator source, ExtendReply reply, StoreFailure? failure, TimeSpan now)
+    public List<Waiter>? OnFetched_NeedsGate(PermitCoordinator source, ExtendReply reply, StoreFailure? failure, TimeSpan sent, TimeSpan now)
     {
         _tokens.OnFetched(reply.Token, reply.Count);
         foreach (var coordinator in _passing!)
         {
-            if (reply is { IsHeld: true, OthersWait: false })
-                coordinator.BeginBudget_NeedsGate(now);
+            if (reply.IsHeld)
+                coordinator.Confirm_NeedsGate(reply.OthersWait, _waiters, sent, now);
             if (coordinator is not { IsIdle: true, Group: { } group })
                 continue;
 
@@ -77,7 +80,7 @@ internal sealed partial class PermitQueue
 
     private Step GiveOrKeep_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, TimeSpan now)
     {
-        if (_tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
+        if (coordinator.IsConfirmedAt(now) && _tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
             return Give_NeedsGate(coordinator, group, token, now);
 
         coordinator.BecomeIdle_NeedsGate(group);
@@ -90,17 +93,27 @@ internal sealed partial class PermitQueue
 
     private Step Give_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, long token, TimeSpan now)
     {
-        var waiter = group.Waiters.First!;
+        var (waiter, waiters) = (group.Waiters.First!, group.Waiters.Count);
         Remove_NeedsGate(group, waiter);
-        return coordinator.Give_NeedsGate(waiter, new FencingToken(token), now);
+        var step = coordinator.Give_NeedsGate(waiter, new FencingToken(token), waiters, now);
+        if (waiters > 1 && coordinator.NeedsAnswerAt(now))
+        {
+            _needsAnswer = true;
+            (_passing ??= []).Add(coordinator);
+        }
+
+        return step;
     }
 
     private void FetchIfNeeded_NeedsGate()
     {
-        if (_idle == 0 || _tokens.AreExpected)
+        var isNeeded = _idle > 0 || (_needsAnswer && _waiters > 0);
+        _needsAnswer = false;
+        if (!isNeeded || _tokens.AreExpected)
             return;
         _passing!.RemoveWhere(static coordinator => !coordinator.MayFetch);
-        var source = _passing.MinBy(static coordinator => coordinator.FirstToken)!;
+        if (_passing.MinBy(static coordinator => coordinator.FirstToken) is not { } source)
+            return;
         var wanted = _tokens.Expect(source.FirstToken, _arrivals, _waiters, source.IsExclusive);
         Add_NeedsGate(source, Step.FetchTokens(source.Hold_NeedsGate()!, wanted));
     }

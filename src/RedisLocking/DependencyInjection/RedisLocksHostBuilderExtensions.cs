@@ -12,6 +12,8 @@ public static class RedisLocksHostBuilderExtensions
 {
     private const string Section = "RedisLocking";
 
+    private static readonly TimeSpan MaxTurn = TimeSpan.FromMilliseconds(25);
+
     /// <summary>
     /// Registers <see cref="ILockProvider"/>, and makes <c>[Locked]</c> and <c>[Idempotent]</c> work on endpoints and MediatR requests, if
     /// their packages are installed. The application's own validation still answers a request with a missing or odd value. An attribute
@@ -62,11 +64,16 @@ public static class RedisLocksHostBuilderExtensions
     private static void Configure(OptionsBuilder<RedisLockOptions> builder, string? connectionName, Action<RedisLockOptions>? configure) => builder
         .Configure<IConfiguration>((options, configuration) =>
         {
+            // The binder sets every property, also one that the section lacks.
+            var isBudgetChosen = options.IsBudgetChosen || configuration[$"{Section}:{nameof(options.LocalPassBudget)}"] is not null;
             configuration.GetSection(Section).Bind(options);
+            options.IsBudgetChosen = isBudgetChosen;
             configure?.Invoke(options);
         })
         .PostConfigure<IConfiguration>((options, configuration) =>
         {
+            if (!options.IsBudgetChosen)
+                options.MaxTurn ??= MaxTurn;
             if (options is { ConnectionString: null, Quorum.Count: 0 } && connectionName is not null
                 && configuration.GetConnectionString(connectionName) is { } text && !string.IsNullOrWhiteSpace(text))
             {

@@ -27,10 +27,13 @@ internal sealed class RedisClient : IAsyncDisposable
     }
 
     /// <summary>A provider on this connection, which baselines use too.</summary>
-    public RedisLockProvider Provide(string keyPrefix, TimeProvider? time = null, DeadlockOptions? deadlocks = null, bool releaseInBackground = false) => new(
-        Connection,
-        new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, Deadlocks = deadlocks ?? new(), ReleaseInBackground = releaseInBackground },
-        time);
+    public RedisLockProvider Provide(string keyPrefix, TimeProvider? time = null, Action<RedisLockOptions>? configure = null)
+    {
+        // The turns are those of AddRedisLocks.
+        var options = new RedisLockOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline, MaxTurn = TimeSpan.FromMilliseconds(25) };
+        configure?.Invoke(options);
+        return new RedisLockProvider(Connection, options, time);
+    }
 
     public RedisVersionedStore OpenStore(string keyPrefix) => new(Connection, new RedisStoreOptions { KeyPrefix = keyPrefix, OperationDeadline = Deadline });
 

@@ -4,7 +4,7 @@ using RedisLocking.Benchmarks.Harness;
 namespace RedisLocking.Benchmarks.Participants;
 
 /// <summary>All participants that can wait for a lock, on one connection.</summary>
-internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, RawLock raw, string keyPrefix) : IDisposable
+internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, RawLock raw, string keyPrefix) : IAsyncDisposable
 {
     public const int Permits = 5;
 
@@ -17,6 +17,7 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
 
     private readonly RedLockParticipant _redLock = new(redis.Connection, keyPrefix, hasShortPauses: false);
     private readonly RedLockParticipant _eagerRedLock = new(redis.Connection, keyPrefix, hasShortPauses: true);
+    private readonly RedisLockProvider _shortTurns = redis.Provide(keyPrefix, configure: options => options.MaxTurn = TimeSpan.Zero);
 
     public static async Task<ParticipantSet> OpenAsync(RedisClient redis, ILockProvider locks, string keyPrefix) =>
         new(redis, locks, await RawLock.LoadAsync(redis), keyPrefix);
@@ -24,6 +25,7 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
     public IWaitingParticipant Get(string title, LockKind kind = LockKind.Mutex) => (title, kind) switch
     {
         (RedisLockingParticipant.Title, _) => new RedisLockingParticipant(locks, kind),
+        (RedisLockingParticipant.ShortTurnsTitle, _) => new RedisLockingParticipant(_shortTurns, kind),
         (DistributedLockParticipant.Title, _) => new DistributedLockParticipant(redis.Database, keyPrefix, kind, hasShortPauses: false),
         (DistributedLockParticipant.ShortPausesTitle, _) => new DistributedLockParticipant(redis.Database, keyPrefix, kind, hasShortPauses: true),
         (RedLockParticipant.Title, LockKind.Mutex) => _redLock,
@@ -32,9 +34,10 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
         _ => throw new NotSupportedException($"No participant '{title}' has the kind {kind}."),
     };
 
-    public void Dispose()
+    public ValueTask DisposeAsync()
     {
         _redLock.Dispose();
         _eagerRedLock.Dispose();
+        return _shortTurns.DisposeAsync();
     }
 }

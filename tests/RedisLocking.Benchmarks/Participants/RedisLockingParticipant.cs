@@ -7,6 +7,7 @@ namespace RedisLocking.Benchmarks.Participants;
 internal sealed class RedisLockingParticipant(ILockProvider locks, LockKind kind = LockKind.Mutex) : IWaitingParticipant
 {
     public const string Title = "RedisLocking";
+    public const string ShortTurnsTitle = "RedisLocking, MaxTurn = 0";
 
     public string Name { get; init; } = Title;
 

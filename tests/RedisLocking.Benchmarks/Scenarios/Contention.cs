@@ -10,10 +10,12 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// <param name="Waits">From call to return, or to the end of the turn.</param>
 /// <param name="LongestWait">The longest of them.</param>
 /// <param name="LongestWriterWait">The longest one for a write lock.</param>
+/// <param name="LongestWaitOfLast">The longest one in the last process.</param>
 /// <param name="Commands">What the server ran for each acquisition, inside of scripts too.</param>
 /// <param name="Holds">When the lock was held. Empty without work under the lock.</param>
 internal sealed record ContentionResult(
-    double PerSecond, LatencyHistogram Waits, TimeSpan LongestWait, TimeSpan LongestWriterWait, double Commands, IReadOnlyList<RecordedHold> Holds);
+    double PerSecond, LatencyHistogram Waits, TimeSpan LongestWait, TimeSpan LongestWriterWait, TimeSpan LongestWaitOfLast, double Commands,
+    IReadOnlyList<RecordedHold> Holds);
 
 /// <summary>Turns in which waiters, spread over processes, take one lock as fast as they get it.</summary>
 /// <param name="workers">The processes.</param>
@@ -25,14 +27,13 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
 
     /// <param name="participant">Whose lock is taken.</param>
     /// <param name="kinds">Each acquisition takes one of these, at random.</param>
-    /// <param name="waiters">How many there are in all.</param>
-    /// <param name="processes">How many processes they are spread over.</param>
+    /// <param name="waiters">How many each process has.</param>
     /// <param name="work">How long each lease is held.</param>
-    public async Task<ContentionResult> RunAsync(string participant, IReadOnlyList<LockKind> kinds, int waiters, int processes, TimeSpan work = default)
+    public async Task<ContentionResult> RunAsync(string participant, IReadOnlyList<LockKind> kinds, IReadOnlyList<int> waiters, TimeSpan work = default)
     {
         var before = await ServerCommands.ReadAsync(redis);
-        var request = new ContendRequest($"contended:{_sequence++}", participant, kinds, waiters / processes, work, SharedStart.Soon(), turn);
-        var replies = await workers.AskAllAsync<ContendReply>(_ => request, processes, turn);
+        var request = new ContendRequest($"contended:{_sequence++}", participant, kinds, Waiters: 0, work, SharedStart.Soon(), turn);
+        var replies = await workers.AskAllAsync<ContendReply>(process => request with { Waiters = waiters[process] }, waiters.Count, turn);
         var commands = (await ServerCommands.ReadAsync(redis)).Since(before);
 
         RecordedHold[] holds = [.. replies.SelectMany(reply => reply.Holds)];
@@ -43,6 +44,7 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
             new LatencyHistogram(replies.Select(reply => reply.Waits)),
             Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.LongestWait)),
             Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.LongestWriterWait)),
+            Stopwatch.GetElapsedTime(0, replies[^1].LongestWait),
             (double)commands.All / grants,
             holds);
     }

@@ -12,6 +12,8 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
     private const int Processes = BenchmarkRun.SharedProcesses;
 
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(1);
+    private static readonly string[] Closest =
+        [RedisLockingParticipant.Title, RedisLockingParticipant.ShortTurnsTitle, DistributedLockParticipant.ShortPausesTitle];
 
     public static ContentionScenario Mutex { get; } = new("mutex", "waiters take one mutex in turn", [LockKind.Mutex], ParticipantSet.WithMutexes);
 
@@ -25,48 +27,51 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
 
     public string Summary => summary;
 
-    public TimeSpan Takes => TimeSpan.FromSeconds(this == Mutex ? 120 : 55);
+    public TimeSpan Takes => TimeSpan.FromSeconds(this == Mutex ? 190 : 75);
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
         var turn = run.Turn(seconds: 1, quickSeconds: 0.3);
         var near = new Contention(await run.ConnectSharedWorkersAsync(run.Endpoint), redis, turn);
-        yield return await MeasureAsync(run, "1 process", participants, participant => near.RunAsync(participant, kinds, Waiters, processes: 1));
-        yield return await MeasureAsync(run, $"{Processes} processes", participants, participant => near.RunAsync(participant, kinds, Waiters, Processes));
+        string[] all = [participants[0], RedisLockingParticipant.ShortTurnsTitle, .. participants.Skip(1)];
+        int[] spread = [.. Enumerable.Repeat(Waiters / Processes, Processes)];
+        yield return await MeasureAsync(run, "1 process", all, near, [Waiters]);
+        yield return await MeasureAsync(run, $"{Processes} processes", all, near, spread);
 
         // The worst case for a queue: each grant goes to another process, while a peer's holder takes the lock again at once.
         if (this == Mutex)
-        {
-            yield return await MeasureAsync(
-                run,
-                $"{Processes} processes, 1 waiter each",
-                [RedisLockingParticipant.Title, DistributedLockParticipant.ShortPausesTitle],
-                participant => near.RunAsync(participant, kinds, waiters: Processes, Processes));
-        }
+            yield return await MeasureAsync(run, $"{Processes} processes, 1 waiter each", Closest, near, [.. Enumerable.Repeat(1, Processes)]);
 
         if (run.Network is null)
             yield break;
         var far = new Contention(await run.ConnectSharedWorkersAsync(run.Network.Endpoint), redis, turn);
-        yield return await MeasureAsync(
-            run, $"{Processes} processes, network, work", participants, participant => far.RunAsync(participant, kinds, Waiters, Processes, Work));
+        yield return await MeasureAsync(run, $"{Processes} processes, network, work", all, far, spread, Work);
+        if (this != Mutex)
+            yield break;
+        yield return await MeasureAsync(run, $"{Processes} processes, network, 10 ms of work", Closest, far, spread, 10 * Work);
+        yield return await MeasureAsync(run, "16 waiters against 1, network, work", Closest, far, [16, 1], Work);
     }
 
-    private async Task<Measurement> MeasureAsync(BenchmarkRun run, string title, IReadOnlyList<string> compared, Func<string, Task<ContentionResult>> takeTurn)
+    private async Task<Measurement> MeasureAsync(
+        BenchmarkRun run, string title, string[] compared, Contention contention, int[] waiters, TimeSpan work = default)
     {
-        var rounds = await run.AlternateAsync([.. compared.Select(participant => (Func<Task<ContentionResult>>)(() => takeTurn(participant)))]);
+        var rounds = await run.AlternateAsync(
+            [.. compared.Select(participant => (Func<Task<ContentionResult>>)(() => contention.RunAsync(participant, kinds, waiters, work)))]);
         var measurement = new Measurement(Name, title, "grants/s");
         foreach (var (participant, results) in compared.Zip(rounds))
-            measurement.Add(participant, results.Select(result => result.PerSecond), [.. Details(results)]);
+            measurement.Add(participant, results.Select(result => result.PerSecond), [.. Details(results, waiters)]);
         return measurement;
     }
 
-    private IEnumerable<(string Name, double Value)> Details(IReadOnlyList<ContentionResult> results)
+    private IEnumerable<(string Name, double Value)> Details(IReadOnlyList<ContentionResult> results, int[] waiters)
     {
         yield return ("p50 ms", results.Median(result => result.Waits.Microseconds(0.5)) / 1000);
         yield return ("longest ms", results.Max(result => result.LongestWait).TotalMilliseconds);
         if (kinds.Contains(LockKind.Write))
             yield return ("of a writer", results.Max(result => result.LongestWriterWait).TotalMilliseconds);
+        if (waiters is [> 1, 1])
+            yield return ("of the one", results.Max(result => result.LongestWaitOfLast).TotalMilliseconds);
         yield return ("commands", results.Median(result => result.Commands));
         if (results.SelectMany(result => result.Holds).ToArray() is { Length: > 0 } holds)
             yield return ("work ms", holds.Median(hold => Stopwatch.GetElapsedTime(hold.From, hold.Until).TotalMilliseconds));

@@ -23,7 +23,7 @@ internal sealed class PairScenario : IScenario
     {
         await using var redis = await run.ConnectAsync();
         await using var locks = redis.Provide(run.KeyPrefix);
-        using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
+        await using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
         using var redLockAdapter = new DistributedLockFactory(locks);
         (string Title, IParticipant[] Participants)[] cases =
         [
@@ -47,8 +47,8 @@ internal sealed class PairScenario : IScenario
     {
         await using var redis = await RedisClient.OpenAsync(network.Endpoint);
         await using var locks = redis.Provide(run.KeyPrefix);
-        await using var inBackground = redis.Provide(run.KeyPrefix, releaseInBackground: true);
-        using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
+        await using var inBackground = redis.Provide(run.KeyPrefix, configure: options => options.ReleaseInBackground = true);
+        await using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
         IParticipant[] participants =
         [
             new RedisLockingParticipant(inBackground) { Name = "ReleaseInBackground" },

@@ -34,10 +34,11 @@ internal sealed class QuorumScenario : IScenario
         }
 
         await using var processes = await run.StartWorkersAsync(Processes, quorum: alive.Endpoints);
+        int[] waiters = [.. Enumerable.Repeat(64 / Processes, Processes)];
         var contention = new Contention(processes, redis, run.Turn(seconds: 0.8, quickSeconds: 0.3));
         var rounds = await run.AlternateAsync(
-            () => contention.RunAsync(RedisLockingParticipant.Title, [LockKind.Mutex], waiters: 64, Processes),
-            () => contention.RunAsync(RawParticipant.Title, [LockKind.Mutex], waiters: 64, Processes));
+            () => contention.RunAsync(RedisLockingParticipant.Title, [LockKind.Mutex], waiters),
+            () => contention.RunAsync(RawParticipant.Title, [LockKind.Mutex], waiters));
         yield return new Measurement(Name, "64 waiters, 8 processes", "grants/s")
             .Add("five servers", rounds[0].Select(turn => turn.PerSecond), Waits(rounds[0]))
             .Add("raw commands on one server", rounds[1].Select(turn => turn.PerSecond), Waits(rounds[1]));

@@ -26,7 +26,7 @@ internal sealed class RefuseScenario : IScenario
     {
         await using var redis = await run.ConnectAsync();
         await using var locks = redis.Provide(run.KeyPrefix);
-        using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
+        await using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
         IWaitingParticipant[] participants = [.. Compared.Select(title => set.Get(title))];
         await using var others = await run.StartWorkersAsync(participants.Length);
 

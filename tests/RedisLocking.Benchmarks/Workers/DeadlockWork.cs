@@ -20,7 +20,7 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
 
     public async Task<WorkerReply> RunAsync(CancellationToken ended)
     {
-        await using var locks = redis.Provide(keyPrefix, deadlocks: request.Options);
+        await using var locks = redis.Provide(keyPrefix, configure: options => options.Deadlocks = request.Options);
         await SharedStart.WaitAsync(request.StartAt, ended);
         await Task.WhenAll(Enumerable.Range(0, request.Tasks).Select(_ => Task.Run(
             async () =>

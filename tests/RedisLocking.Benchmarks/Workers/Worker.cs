@@ -54,7 +54,8 @@ internal sealed class Worker : IAsyncDisposable
         if (_held is not null)
             await _held.DisposeAsync();
         _held = null;
-        _participants?.Dispose();
+        if (_participants is not null)
+            await _participants.DisposeAsync();
         if (_locks is IAsyncDisposable locks)
             await locks.DisposeAsync();
         if (_redis is not null)

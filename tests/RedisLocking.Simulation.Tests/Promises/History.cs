@@ -104,6 +104,18 @@ internal sealed class History(Run run)
         }
     }
 
+    /// <summary>Since when Redis has shown without a break that another process waits for the lock. Null if it does not show that now.</summary>
+    public TimeSpan? OthersWaitSince(string key, Process process)
+    {
+        // A mutex has the mark. It may lack that for a while, if its holder has found it free after a lease had expired.
+        var isMutex = run.Scenario.Permits is null;
+        var shown = isMutex ? key : key + LockKeys.QueueSuffix;
+        return _changes.Where(change => change.Key == shown).Reverse()
+            .TakeWhile(change => change.Entry is { } entry && change.Server.TimeOf(entry.Ends) > run.Now
+                && (isMutex ? entry.Text!.EndsWith('+') : entry.Members.Any(place => run.ProcessOf(place.Name) != process)))
+            .Min(change => (TimeSpan?)change.At);
+    }
+
     /// <summary>The ids that hold a lock or a session on a server, or wait there.</summary>
     public static IEnumerable<string> IdsIn(Server server, string? key) => server.Keys.Snapshot()
         .Where(pair => key is null || pair.Key == key)

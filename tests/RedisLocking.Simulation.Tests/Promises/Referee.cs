@@ -9,6 +9,7 @@ internal sealed class Referee(Run run)
     private readonly Holders _holders = new(run);
     private readonly Tokens _tokens = new(run);
     private readonly Waits _waits = new(run);
+    private readonly Turns _turns = new(run);
     private readonly Conflicts _conflicts = new(run);
     private readonly IdleWatch _idle = new(run);
     private readonly MinHoldWatch _minHolds = new(run);
@@ -100,6 +101,7 @@ internal sealed class Referee(Run run)
         OpenTenures.Add(tenure);
         _tokens.OnGranted(tenure);
         _holders.OnGranted(tenure);
+        _turns.OnGranted(tenure);
         return tenure;
 
         static string Describe(RedisLease part) => $"{part.Hold.Id}, with token {part.FencingToken}";

@@ -157,6 +157,7 @@ internal sealed class Process
             ReleaseInBackground = scenario.ReleasesInBackground,
             OperationDeadline = scenario.OperationDeadline,
             LocalPassBudget = scenario.LocalPassBudget,
+            MaxTurn = IsOlder ? null : scenario.MaxTurn,
             MaxOutage = scenario.MaxOutage,
             Deadlocks = { Detect = false },
         };

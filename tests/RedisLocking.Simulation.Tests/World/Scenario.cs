@@ -36,6 +36,7 @@ internal sealed class Scenario
         ReleasesInBackground = upgrades || dice.Chance(HasExchanges ? 0.6 : 0.25);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
         LocalPassBudget = TimeSpan.FromMilliseconds(Load == Load.Backlog ? 0.005 : PassesPermits ? 500 : dice.OneOf(0, 2, 2, 500));
+        MaxTurn = TimeSpan.FromMilliseconds((seed % 8) switch { 3 => 25, 7 => 600, _ => 0 });
         MaxOutage = TimeSpan.FromSeconds(dice.OneOf(0, 3, 30));
         Latency = TimeSpan.FromMilliseconds(Load switch { Load.Herd => 20, Load.Backlog => 0.002, _ => dice.OneOf(0.2, 2, 20) });
         ServerSpeed = dice.OneOf(0.99, 1, 1.01);
@@ -104,6 +105,8 @@ internal sealed class Scenario
     public TimeSpan OperationDeadline { get; }
 
     public TimeSpan LocalPassBudget { get; }
+
+    public TimeSpan MaxTurn { get; }
 
     public TimeSpan MaxOutage { get; }
 

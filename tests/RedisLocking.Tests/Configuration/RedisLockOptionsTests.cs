@@ -15,6 +15,8 @@ public sealed class RedisLockOptionsTests
         { "OperationDeadline", options => options.OperationDeadline = TimeSpan.FromMilliseconds(9) },
         { "OperationDeadline", options => options.OperationDeadline = TimeSpan.FromMinutes(2) },
         { "MaxOutage", options => options.MaxOutage = TimeSpan.FromSeconds(-1) },
+        { "MaxTurn", options => options.MaxTurn = TimeSpan.FromTicks(-1) },
+        { "MaxTurn", options => options.MaxTurn = TimeSpan.FromSeconds(11) },
         { "ReplicaAcks", options => options.ReplicaAcks = -1 },
         { "RestartHoldOff", options => (options.RestartHoldOff, options.Ttl) = (TimeSpan.FromMilliseconds(999), TimeSpan.FromMilliseconds(500)) },
         { "RestartHoldOff", options => options.RestartHoldOff = TimeSpan.FromHours(25) },

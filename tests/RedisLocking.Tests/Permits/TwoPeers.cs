@@ -40,6 +40,7 @@ public abstract class TwoPeers(RedisServerFixture redis) : IAsyncLifetime
     /// <param name="options">The options of the lease.</param>
     private protected static IDistributedLock LockOf(Peer peer, string kind, int permits = 1, LeaseOptions? options = null) => kind switch
     {
+        "mutex" => peer.Locks.Mutex("smtp", options),
         "read" => peer.Locks.ReadLock("smtp", options),
         "write" => peer.Locks.WriteLock("smtp", options),
         _ => peer.Locks.Semaphore("smtp", permits, options),

@@ -1,0 +1,98 @@
+using RedisLocking.Leases;
+using RedisLocking.Tests.Permits;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.Waiting;
+
+/// <summary>With <see cref="RedisLockOptions.MaxTurn"/>, a process serves the callers that were waiting, although another process waits.</summary>
+[Tier.Redis]
+public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
+{
+    private const int Callers = 4;
+
+    public static MatrixTheoryData<string, (double MaxTurn, double RoundTrip, double Work, int Served)> Turns => new(
+        ["mutex", "semaphore", "write"],
+        [
+            (25, 1.5, 3, Callers), // Those that came later wait for the next turn.
+            (7, 1.5, 3, 3),
+            (25, 0.25, 3, 2), // 16 round trips are over.
+            (25, 1.5, 30, 1),
+            (0, 1.5, 3, 1),
+        ]);
+
+    [Theory]
+    [MemberData(nameof(Turns), DisableDiscoveryEnumeration = true)]
+    public async Task A_turn_ends_with_its_callers_its_round_trips_or_its_limit(string kind, (double MaxTurn, double RoundTrip, double Work, int Served) turn)
+    {
+        await using var busy = await OpenAsync(turn.MaxTurn);
+        var callers = await BeginTurnAsync(busy, kind, turn.RoundTrip);
+        var other = UseAsync(WaitAsync(Elsewhere, kind));
+        await Elsewhere.UntilJoinedAsync(kind: kind);
+        callers.Add(WaitAsync(busy, kind));
+
+        List<Hold> holds = [];
+        foreach (var caller in callers)
+        {
+            await using var lease = (RedisLease)await caller;
+            holds.Add(lease.Hold);
+            Time.Advance(TimeSpan.FromMilliseconds(turn.Work));
+        }
+
+        await other;
+        holds.Count(hold => hold == holds[0]).ShouldBe(turn.Served);
+    }
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("semaphore")]
+    public async Task The_hold_is_confirmed_while_a_caller_works(string kind)
+    {
+        await using var busy = await OpenAsync(maxTurn: 25);
+        var callers = await BeginTurnAsync(busy, kind, roundTrip: 3);
+
+        var token = (await callers[0]).FencingToken.Value;
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("GET", $"{Prefix}:token")).Number > token, "a call has reserved more tokens");
+
+        foreach (var caller in callers)
+            await UseAsync(caller);
+    }
+
+    [Theory]
+    [InlineData("mutex")]
+    [InlineData("semaphore")]
+    public async Task A_lock_that_Redis_has_lost_does_not_pass_on_after_the_budget(string kind)
+    {
+        await using var busy = await OpenAsync(maxTurn: 25);
+        var callers = await BeginTurnAsync(busy, kind, roundTrip: 1);
+        var first = (RedisLease)await callers[0];
+
+        // The clock stands, so the place that the semaphore keeps in the queue learns of the free lock only from the other process.
+        await Server.UntilQueuedAsync(Key, places: kind == "mutex" ? 0 : 1);
+        await Server.CliAsync("DEL", Key);
+        Time.Advance(new RedisLockOptions().LocalPassBudget);
+
+        await first.DisposeAsync();
+        await UseAsync(WaitAsync(Elsewhere, kind));
+
+        foreach (var caller in callers.Skip(1))
+        {
+            await using var lease = (RedisLease)await caller;
+            lease.Hold.ShouldNotBe(first.Hold);
+        }
+    }
+
+    private Task<Peer> OpenAsync(double maxTurn) => Peer.OpenAsync(Server, Prefix, options => options.MaxTurn = TimeSpan.FromMilliseconds(maxTurn), Time);
+
+    /// <summary>Returns when the first caller has the lock. All have come before Redis answered.</summary>
+    private async Task<List<Task<ILockLease>>> BeginTurnAsync(Peer peer, string kind, double roundTrip)
+    {
+        var calls = peer.Network.ScriptCalls;
+        peer.Network.HoldReplies();
+        List<Task<ILockLease>> callers = [.. Enumerable.Range(0, Callers).Select(_ => WaitAsync(peer, kind))];
+        await Eventually.BecomesTrueAsync(() => peer.Network.ScriptCalls > calls, "the first caller has asked");
+        Time.Advance(TimeSpan.FromMilliseconds(roundTrip));
+        peer.Network.PassReplies();
+        await callers[0];
+        return callers;
+    }
+}
