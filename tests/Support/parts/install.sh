@@ -83,7 +83,11 @@ mapfile -t needs < <(all_needs "$@")
 read -ra missing < <(missing_for "$@")
 advice=()
 
+node=$(pods_node)
 install_debian_packages
+
+# Where Debian starts the Docker daemon that it has installed, the command pods needs other programs.
+[ "$(pods_node)" = "$node" ] || exec tests/run.sh install "$@"
 for need in "${missing[@]}"; do
   if source=$(conda_source "$need"); then
     read -ra words <<<"$source"

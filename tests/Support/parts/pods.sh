@@ -29,7 +29,7 @@ if is_among upgrade "$@"; then
   git archive "${releases[-1]}" | tar --extract --directory "$results/released-source" ||
     stop "The clone lacks the commit ${releases[-1]}. Run: git fetch --unshallow"
 fi
-if [ "$node" = own ]; then . $pods/own/prepare.sh; fi
+if [ "$node" = own ]; then . tests/System/pods/own/prepare.sh; fi
 for need in $(all_needs pods); do
   if conda_source "$need" >/dev/null; then PATH=$(conda_bin "$need"):$PATH; fi
 done

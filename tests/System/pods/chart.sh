@@ -3,7 +3,7 @@
 
 : "${chart:?}" "${releases:?}" "${clients_image:?}"
 
-image=redis-locking-test-server
+image='redis-locking-test-server'
 servers=deployment/locks-redis-locking redis=statefulset/locks-redis-locking-redis
 waiting=(--timeout 5m)
 
@@ -14,14 +14,14 @@ build_service() {
 
 # Prints "REPOSITORY:TAG" of each image that the chart has besides the service.
 images_of_chart() {
-  helm template $chart --set image.repository=$image | sed -nE 's/^ *image: "?([^"]+)"?$/\1/p' | grep -v $image | sort -u
+  helm template "$chart" --set image.repository=$image | sed -nE 's/^ *image: "?([^"]+)"?$/\1/p' | grep -v $image | sort -u
 }
 
 prepare_namespace() {
   local images
   mapfile -t images < <(images_of_chart)
   provide_base_images "${images[@]}"
-  give_to_node $clients_image
+  give_to_node "$clients_image"
   kubectl create namespace locks
   kubectl label namespace locks pod-security.kubernetes.io/enforce=restricted
   kubectl config set-context --current --namespace locks
@@ -96,7 +96,7 @@ delete_primary() {
   [[ $(primary) == locks-redis-locking-redis-? && $(primary) != "$old" ]]
 }
 
-upgrade_chart() { helm upgrade locks $chart --reuse-values "$@"; }
+upgrade_chart() { helm upgrade locks "$chart" --reuse-values "$@"; }
 
 install_release() {
   unpack_releases
@@ -113,7 +113,7 @@ prepare_cluster() {
 }
 
 check_chart() {
-  prepare "The chart installs, and passes its test" install_chart $chart today
+  prepare "The chart installs, and passes its test" install_chart "$chart" today
   check "A rollout of the service fails no request" survives strict kubectl rollout restart $servers
   check "A deleted server fails no request" survives strict delete_server
   check "The locks survive a deleted Redis" survives outage kubectl delete pod locks-redis-locking-redis-0

@@ -48,4 +48,5 @@ class Connection:
         content: Any = {}
         with contextlib.suppress(ValueError):
             content = json.loads(text)
-        return Answer(response.status, content, content.get("type", "").split(":")[-1] if response.status >= 400 else "")
+        problem = content.get("type", "").split(":")[-1] if response.status >= 400 else ""
+        return Answer(response.status, content, problem)

@@ -11,9 +11,10 @@ import uuid
 from collections.abc import Callable, Iterator
 from functools import partial
 
+from redislocking import LockClient, LockConflictError, LockUnavailableError
+
 from connection import Answer, Connection
 from observation import count, failure, fault, observe, stopping
-from redislocking import LockClient, LockConflictError, LockUnavailableError
 
 TTL, WAIT = 600, 50
 library = LockClient(sys.argv[1])
