@@ -11,6 +11,8 @@ spec:
       image: redis-locking-test-clients:test
       imagePullPolicy: Never
       command: [sleep, "3600"]
+      # Without a request, every other process of the node would go first.
+      resources: { requests: { cpu: 100m } }
       env:
         - name: REDISLOCK_API_KEY
           valueFrom: { secretKeyRef: { name: locks-redis-locking-api-keys, key: admin-key } }

@@ -29,6 +29,8 @@ enter_cgroups() {
     echo "$own" >>"$state/cgroups"
     mkdir "$own"
     if [ -e "$own/cpuset.cpus" ]; then cp "$folder$parent"/cpuset.{cpus,mems} "$own"; fi
+    # The default is the weight of one process, with which a busy machine would starve the whole node.
+    if [ -e "$own/cpu.shares" ]; then echo 16384 >"$own/cpu.shares"; fi
     echo $$ >"$own/cgroup.procs"
   done <<<"$(hierarchies)"
 }
