@@ -146,6 +146,11 @@ public sealed class RedisLockOptions
     /// <summary>Whether the user has set <see cref="LocalPassBudget"/>, and so may rely on it as the length of a turn.</summary>
     internal bool IsBudgetChosen { get; set; }
 
+    /// <summary>What applies if neither <see cref="MaxTurn"/> nor <see cref="LocalPassBudget"/> is set.</summary>
+    internal TimeSpan DefaultMaxTurn { get; set; }
+
+    internal TimeSpan EffectiveMaxTurn => LocalPassBudget == TimeSpan.Zero ? TimeSpan.Zero : MaxTurn ?? (IsBudgetChosen ? TimeSpan.Zero : DefaultMaxTurn);
+
     internal ClientCredentials Credentials => new(PasswordFile, ConfigureClient);
 
     internal TimeSpan HoldOff => RestartHoldOff ?? TimeSpan.FromMinutes(1);

@@ -27,7 +27,7 @@ internal sealed class ContentionServices
         Ids = ids;
         Wake = wake;
         LocalPassBudget = options.LocalPassBudget;
-        MaxTurn = options.LocalPassBudget > TimeSpan.Zero ? options.MaxTurn ?? TimeSpan.Zero : TimeSpan.Zero;
+        MaxTurn = options.EffectiveMaxTurn;
         MaxOutage = options.MaxOutage;
     }
 

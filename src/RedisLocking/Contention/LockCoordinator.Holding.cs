@@ -219,6 +219,10 @@ internal partial class LockCoordinator : IHoldOwner
     {
         // If the budget has ended a block that was not used up, the holds are long, and a larger block would be wasted too.
         var wanted = hold.Tokens.Left > 0 ? Math.Min(TokensWanted(), (2 * hold.Tokens.Used) + 1) : TokensWanted();
+
+        // Beside the work it is not known yet whether the block is too large, and the answer replaces it.
+        if (_stage == Stage.Held)
+            wanted = Math.Max(wanted, hold.Tokens.Left);
         hold.Tokens.Expect(wanted);
         return wanted;
     }

@@ -12,8 +12,6 @@ public static class RedisLocksHostBuilderExtensions
 {
     private const string Section = "RedisLocking";
 
-    private static readonly TimeSpan MaxTurn = TimeSpan.FromMilliseconds(25);
-
     /// <summary>
     /// Registers <see cref="ILockProvider"/>, and makes <c>[Locked]</c> and <c>[Idempotent]</c> work on endpoints and MediatR requests, if
     /// their packages are installed. The application's own validation still answers a request with a missing or odd value. An attribute
@@ -68,12 +66,11 @@ public static class RedisLocksHostBuilderExtensions
             var isBudgetChosen = options.IsBudgetChosen || configuration[$"{Section}:{nameof(options.LocalPassBudget)}"] is not null;
             configuration.GetSection(Section).Bind(options);
             options.IsBudgetChosen = isBudgetChosen;
+            options.DefaultMaxTurn = TimeSpan.FromMilliseconds(25);
             configure?.Invoke(options);
         })
         .PostConfigure<IConfiguration>((options, configuration) =>
         {
-            if (!options.IsBudgetChosen)
-                options.MaxTurn ??= MaxTurn;
             if (options is { ConnectionString: null, Quorum.Count: 0 } && connectionName is not null
                 && configuration.GetConnectionString(connectionName) is { } text && !string.IsNullOrWhiteSpace(text))
             {

@@ -11,9 +11,9 @@ public sealed class DefaultTurnTests
     [Theory]
     [InlineData(null, null, 25)]
     [InlineData("Ttl", "00:00:10", 25)]
-    [InlineData("LocalPassBudget", "00:00:00.002", null)]
+    [InlineData("LocalPassBudget", "00:00:00.002", 0)]
     [InlineData("MaxTurn", "00:00:00", 0)]
-    public void AddRedisLocks_has_them_unless_the_configuration_chooses(string? option, string? value, int? milliseconds) =>
+    public void AddRedisLocks_has_them_unless_the_configuration_chooses(string? option, string? value, int milliseconds) =>
         MaxTurnOf(builder =>
         {
             if (option is not null)
@@ -26,19 +26,20 @@ public sealed class DefaultTurnTests
     {
         static void Choose(RedisLockOptions options) => options.LocalPassBudget = new RedisLockOptions().LocalPassBudget;
 
-        MaxTurnOf(builder => builder.AddRedisLocks(configure: Choose)).ShouldBeNull();
-        MaxTurnOf(builder => builder.AddRedisLocks().Services.Configure<RedisLockOptions>(Choose)).ShouldBeNull();
+        MaxTurnOf(builder => builder.AddRedisLocks(configure: Choose)).ShouldBe(0);
+        MaxTurnOf(builder => builder.AddRedisLocks().Services.Configure<RedisLockOptions>(Choose)).ShouldBe(0);
+        MaxTurnOf(builder => builder.AddRedisLocks().Services.PostConfigure<RedisLockOptions>(Choose)).ShouldBe(0);
     }
 
     [Fact]
-    public void AddRedisLocking_does_not_have_them() => MaxTurnOf(builder => builder.Services.AddRedisLocking("localhost")).ShouldBeNull();
+    public void AddRedisLocking_does_not_have_them() => MaxTurnOf(builder => builder.Services.AddRedisLocking("localhost")).ShouldBe(0);
 
-    private static double? MaxTurnOf(Action<IHostApplicationBuilder> setUp)
+    private static double MaxTurnOf(Action<IHostApplicationBuilder> setUp)
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Configuration["ConnectionStrings:Redis"] = "localhost";
         setUp(builder);
         using var host = builder.Build();
-        return host.Services.GetRequiredService<IOptions<RedisLockOptions>>().Value.MaxTurn?.TotalMilliseconds;
+        return host.Services.GetRequiredService<IOptions<RedisLockOptions>>().Value.EffectiveMaxTurn.TotalMilliseconds;
     }
 }

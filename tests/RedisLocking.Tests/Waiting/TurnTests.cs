@@ -57,6 +57,28 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
             await UseAsync(caller);
     }
 
+    [Fact]
+    public async Task The_call_beside_the_work_leaves_a_token_for_each_caller()
+    {
+        await using var busy = await OpenAsync(maxTurn: 25);
+        var holder = await WaitAsync(Elsewhere, "mutex");
+        var callers = Enumerable.Range(0, 20).Select(_ => WaitAsync(busy, "mutex")).ToList();
+        await busy.UntilJoinedAsync();
+        var calls = busy.Network.ScriptCalls;
+        busy.Network.HoldRequests();
+        await holder.DisposeAsync();
+        await Eventually.BecomesTrueAsync(() => busy.Network.ScriptCalls > calls, "the process asks for its grant");
+        Time.Advance(TimeSpan.FromMilliseconds(3));
+        busy.Network.PassRequests();
+
+        var lease = (RedisLease)await callers[0];
+        await Eventually.BecomesTrueAsync(() => lease.Hold.Tokens.First > lease.FencingToken.Value, "the call has replaced the tokens of the grant");
+
+        lease.Hold.Tokens.Left.ShouldBeGreaterThanOrEqualTo(callers.Count - 1);
+        foreach (var caller in callers)
+            await UseAsync(caller);
+    }
+
     [Theory]
     [InlineData("mutex")]
     [InlineData("semaphore")]

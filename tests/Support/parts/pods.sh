@@ -29,6 +29,7 @@ if is_among upgrade "$@"; then
   git archive "${releases[-1]}" | tar --extract --directory "$results/released-source" ||
     stop "The clone lacks the commit ${releases[-1]}. Run: git fetch --unshallow"
 fi
+printf '\n== Pods and containers, with PODS_NODE=%s. The node starts within minutes, and each image may take as long\n' "$node"
 if [ "$node" = own ]; then . tests/System/pods/own/prepare.sh; fi
 for need in $(all_needs pods); do
   if conda_source "$need" >/dev/null; then PATH=$(conda_bin "$need"):$PATH; fi

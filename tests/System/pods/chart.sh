@@ -78,7 +78,7 @@ survives() {
 }
 
 delete_server() {
-  kubectl delete "$(kubectl get pods --selector app.kubernetes.io/component=server --output name | head -n 1)"
+  kubectl delete pod "$(kubectl get pods --selector app.kubernetes.io/component=server --output 'jsonpath={.items[0].metadata.name}')"
 }
 
 primary() {

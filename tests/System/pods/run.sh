@@ -21,9 +21,11 @@ at_a_time=1
 
 # Runs a check that the later ones need: prepare TITLE COMMAND...
 prepare() {
+  local earlier
   check "$@"
+  earlier=$failed
   finish_oldest_check
-  [ $failed -eq 0 ] || { report pods && exit "$stopped"; }
+  [ $failed -eq "$earlier" ] || { report pods && exit "$stopped"; }
 }
 
 prepare "The image of the clients is built" build_clients

@@ -10,7 +10,8 @@ state=$(mktemp --directory --tmpdir redis-locking-pods-XXXXXX) || exit 1
 remove_node() {
   local status=$?
   trap '' TERM
-  { kill -KILL -- "-$run"; wait "$run"; } 2>/dev/null
+  # The process is named too, because it may not have made its group yet.
+  { kill -KILL -- "$run" "-$run"; wait "$run"; } 2>/dev/null
   bash "$scripts/remove.sh" "$state" || { echo "The node in $state could not be removed." >&2 && exit 1; }
   rm -rf --one-file-system "$state"
   exit $status

@@ -5,10 +5,10 @@ if [ "$(id -u)" -ne 0 ] || [ ! -d /sys/fs/cgroup/memory ]; then stop "This needs
 
 # restore PROJECT OPTION...
 restore() {
-  dotnet restore "$@" --packages artifacts/pods/nuget --artifacts-path "${results:?}/restored" --verbosity quiet --disable-build-servers ||
+  dotnet restore "$@" --packages artifacts/pods/nuget --artifacts-path artifacts/pods/restored --verbosity quiet --disable-build-servers ||
     stop "The packages of $1 could not be restored."
 }
 
 restore src/RedisLocking.Server --use-current-runtime -p:PublishReadyToRun=true
-if is_among upgrade "$@"; then restore "$results/released-source/src/RedisLocking.Server" --use-current-runtime -p:PublishReadyToRun=true; fi
+if is_among upgrade "$@"; then restore "${results:?}/released-source/src/RedisLocking.Server" --use-current-runtime -p:PublishReadyToRun=true; fi
 if is_among compose "$@"; then restore samples/UserRegistration && restore samples/PointsService; fi
