@@ -56,6 +56,10 @@ internal static class CampaignWorker
     {
         var settings = new RedisLockOptions { ReleaseInBackground = options.ReleasesInBackground };
 
+        // Processes with long and with short turns share the locks.
+        if (options.Seed % 2 == 0)
+            settings.MaxTurn = TimeSpan.FromMilliseconds(25);
+
         // Held off for as long as a lease lasts and no longer: what is too short shows.
         if (options.IsHeldOff)
             (settings.RestartHoldOff, settings.Ttl) = (options.Ttl, options.Ttl);
