@@ -12,8 +12,8 @@ namespace RedisLocking.Contention;
 /// Represents this process for one lock. It has the queue of the local waiters, and calls Redis on their behalf. (If several
 /// callers can hold the lock at once, each hold has its own coordinator: see <see cref="PermitQueue"/>.) This file has the attempts and the ends of waits,
 /// <c>LockCoordinator.Stages.cs</c> the stages, <c>LockCoordinator.Asking.cs</c> and <c>LockCoordinator.Staying.cs</c> the place in the queue in Redis,
-/// <c>LockCoordinator.Holding.cs</c> the held lock, <c>LockCoordinator.Outages.cs</c> failed calls, <c>LockCoordinator.Joint.cs</c>
-/// attempts for several locks, <c>LockCoordinator.Leaving.cs</c> the end without a waiter, and
+/// <c>LockCoordinator.Holding.cs</c> the held lock, <c>LockCoordinator.Tokens.cs</c> its tokens, <c>LockCoordinator.Outages.cs</c> failed calls,
+/// <c>LockCoordinator.Joint.cs</c> attempts for several locks, <c>LockCoordinator.Leaving.cs</c> the end without a waiter, and
 /// <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
 /// </summary>
 /// <remarks>
@@ -255,9 +255,6 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         Do(step);
         return true;
     }
-
-    // Only an estimate, so an attempt reads it without the gate. A PermitQueue fetches its tokens itself.
-    private ushort TokensWanted() => IsShared ? _grants.TokensWanted(here: Math.Max(_waiters.Count, 1 + (_waiters.First?.Followers ?? 0))) : (ushort)1;
 
     private TimeSpan? HolderExpiresIn_NeedsGate(TimeSpan now) => (_hold?.Until ?? _holderUntil) is var until && until > now ? until - now : null;
 
