@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using RedisLocking.AspNetCore.Diagnostics;
 using RedisLocking.AspNetCore.Values;
 using RedisLocking.Core.Attributes.Policies;
 

@@ -50,4 +50,7 @@ internal enum FenceSteps
 
     /// <summary>The command may move the connection to another fence table, so the next one checks the claims again.</summary>
     ForgetPlace = 1 << 18,
+
+    /// <summary>Reports a second read under a reader's lock.</summary>
+    NoteRead = 1 << 19,
 }

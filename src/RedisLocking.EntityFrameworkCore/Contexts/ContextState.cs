@@ -189,16 +189,17 @@ internal sealed class ContextState
         var scope = request.Transactions as ScopeContexts;
         var hasUnsaved = fence.NoteEnd(request, isOfScope: scope?.Owns(Context, request) is true, hasTransaction: open is not null);
         scope?.NoteEnd(request);
-        var transaction = open?.Owner?.Kept;
+        var (transaction, wasSaved) = (open?.Owner?.Kept, Interlocked.Exchange(ref _isSaved, false));
         if (transaction is not null)
             request.KeepIn(transaction);
 
-        if (Interlocked.Exchange(ref _isSaved, false) && (!hasUnsaved || request.HasThrown))
-            _ = ReleaseSavedAsync();
-
         // The changes of a handler that has thrown are rarely saved, and its caller may try again in another scope.
-        if (!hasUnsaved || request.HasThrown)
+        if (!hasUnsaved || request.Failure is not null)
+        {
+            if (wasSaved)
+                _ = ReleaseSavedAsync();
             return;
+        }
 
         if (_unsaved?.Kept is not { HasEnded: false } kept)
             _unsaved = new Unsaved(kept = scope!.KeepForSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl), scope);

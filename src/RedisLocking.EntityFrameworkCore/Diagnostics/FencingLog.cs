@@ -72,4 +72,35 @@ internal static partial class FencingLog
 
     [LoggerMessage(114, LogLevel.Information, "{Context} runs without its fence, because the test has given it a provider or options that cannot be fenced")]
     public static partial void NotFencedInTest(ILogger logger, string context);
+
+    [LoggerMessage(115, LogLevel.Warning,
+        "A statement of the fence has failed in {Request}, so the error does not come from its own SQL. {Context} needs the permission to write the "
+        + "fence table even for a read, and the database must be able to encode the name of the lock. The statement waits for the open transaction of "
+        + "an earlier holder, which IdleLimit ends, and on SQLite for any writer. Above READ COMMITTED, a later holder makes it fail with error 40001")]
+    public static partial void StatementFailed(ILogger logger, string request, string context);
+
+    [LoggerMessage(116, LogLevel.Warning,
+        "{Request} reads with {Context} for the second time under a reader's lock. That lock is not fenced, so a paused writer can commit between the "
+        + "two reads. If they must agree, read in a transaction at REPEATABLE READ or SNAPSHOT")]
+    public static partial void SecondRead(ILogger logger, string request, string context);
+
+    [LoggerMessage(117, LogLevel.Warning,
+        "{Request} sends a command through {Context} while another context reads the rows that a write returns. The fence commits that write only "
+        + "after its last row, so the command does not see it, or waits for it. Call ToListAsync() before the loop")]
+    public static partial void BesideStreamedWrite(ILogger logger, string request, string context);
+
+    [LoggerMessage(118, LogLevel.Warning,
+        "{Request} has failed, because SET TRANSACTION came after the query that the fence sends in GetDbTransaction() of {Context}. Pass the "
+        + "isolation level to BeginTransaction")]
+    public static partial void SettingCameLate(ILogger logger, string request, string context);
+
+    [LoggerMessage(119, LogLevel.Warning,
+        "{Request} got no connection for the claim that {Context} commits outside of its TransactionScope. If other code has used that scope, the "
+        + "claim needs a second connection. Send a query of the context before the scope begins, or enlarge the pool")]
+    public static partial void NoConnectionForClaim(ILogger logger, string request, string context);
+
+    [LoggerMessage(121, LogLevel.Warning,
+        "{Assembly} uses the class {Connection}, so it may open connections besides that of {Context}. The fence does not cover their SQL. Only if "
+        + "such SQL runs under a lock, send it through the context's connection and GetDbTransaction(), or guard its transaction with SqlFence")]
+    public static partial void OtherConnections(ILogger logger, string assembly, string connection, string context);
 }

@@ -5,6 +5,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Contexts;
+using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.OwnTransactions;
 using RedisLocking.Sql;
 
@@ -30,56 +31,12 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         return result;
     }
 
-    // A connection joins a TransactionScope when it opens. So it is opened once before, outside of the scope, for a claim that commits by itself.
-    // EF does not close it again if an earlier user of a pooled context has left it open.
-    public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
-    {
-        if (StateOf(eventData.Context, connection) is not { Fence: { } fence } state)
-            return result;
+    public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result) =>
+        Wait(BeforeOpenAsync(StateOf(eventData.Context, connection), blocks: true, CancellationToken.None), result);
 
-        if (IsClaimDue(fence))
-        {
-            using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
-            state.Connection.Open();
-            try
-            {
-                fence.ClaimEarlyAsync(CancellationToken.None).GetAwaiter().GetResult();
-            }
-            finally
-            {
-                state.Connection.Close();
-                connection.Close();
-            }
-        }
-
-        fence.Opens.IsThroughEF = true;
-        return result;
-    }
-
-    public async ValueTask<InterceptionResult> ConnectionOpeningAsync(
-        DbConnection connection, ConnectionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default)
-    {
-        if (StateOf(eventData.Context, connection) is not { Fence: { } fence } state)
-            return result;
-
-        if (IsClaimDue(fence))
-        {
-            using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
-            await state.Connection.OpenAsync(cancellationToken).ConfigureAwait(false);
-            try
-            {
-                await fence.ClaimEarlyAsync(cancellationToken).ConfigureAwait(false);
-            }
-            finally
-            {
-                await state.Connection.CloseAsync().ConfigureAwait(false);
-                await connection.CloseAsync().ConfigureAwait(false);
-            }
-        }
-
-        fence.Opens.IsThroughEF = true;
-        return result;
-    }
+    public ValueTask<InterceptionResult> ConnectionOpeningAsync(
+        DbConnection connection, ConnectionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
+        ThenAsync(BeforeOpenAsync(StateOf(eventData.Context, connection), blocks: false, cancellationToken), result);
 
     public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) =>
         ConnectionOpenedAsync(connection, eventData).GetAwaiter().GetResult();
@@ -108,8 +65,47 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
     private static ContextState? StateOf(DbContext? context, DbConnection connection) =>
         context is not null && ContextState.Of(context) is { Fence: not null } state && state.Connection.DbConnection == connection ? state : null;
 
-    private static bool IsClaimDue(ContextFence fence) =>
-        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.CanClaimBefore(scope);
+    private static async Task BeforeOpenAsync(ContextState? state, bool blocks, CancellationToken cancellationToken)
+    {
+        if (state is not { Fence: { } fence })
+            return;
+
+        if (RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.CanClaimBefore(scope))
+            await ClaimOutsideOfScopeAsync(state, blocks, cancellationToken).ConfigureAwait(false);
+        fence.Opens.IsThroughEF = true;
+    }
+
+    // A connection joins a TransactionScope when it opens. So it is opened once before, outside of the scope, for a claim that commits by itself.
+    // EF does not close it again if an earlier user of a pooled context has left it open.
+    private static async Task ClaimOutsideOfScopeAsync(ContextState state, bool blocks, CancellationToken cancellationToken)
+    {
+        using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+        var connection = state.Connection;
+        try
+        {
+            await (blocks ? Task.FromResult(Open()) : connection.OpenAsync(cancellationToken)).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure.Message.Contains("pool", StringComparison.Ordinal))
+        {
+            // No driver has a code for an exhausted pool.
+            RunningRequest.Innermost?.WarnOnce(FencingLog.NoConnectionForClaim, state.Context.GetType().Name);
+            throw;
+        }
+
+        try
+        {
+            await state.Fence!.ClaimEarlyAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await (blocks ? Task.FromResult(Close()) : connection.CloseAsync()).ConfigureAwait(false);
+            await connection.DbConnection.CloseAsync().ConfigureAwait(false);
+        }
+
+        // An interceptor of the application may have only the synchronous hooks.
+        bool Open() => connection.Open();
+        bool Close() => connection.Close();
+    }
 
     private static async Task AfterOpenAsync(ContextState state, CancellationToken cancellationToken)
     {

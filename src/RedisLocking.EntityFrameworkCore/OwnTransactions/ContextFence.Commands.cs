@@ -2,7 +2,6 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
-using RedisLocking.EntityFrameworkCore.Diagnostics;
 using RedisLocking.EntityFrameworkCore.Guards;
 using RedisLocking.Sql;
 
@@ -34,17 +33,18 @@ internal sealed partial class ContextFence
             : transaction.Local is null ? TransactionKind.OfScope
             : isHandedOut ? TransactionKind.HandedOut
             : TransactionKind.OfContext;
+        facts = facts with { HasSnapshot = !facts.HasLocks && kind != TransactionKind.None && transaction!.HasSnapshot };
         return (facts with { IsCovered = FencedHandlers.Covers(Context), Effect = EffectOf(command, facts), Transaction = kind }, locks);
     }
 
     /// <summary>Carries out the steps that concern this fence.</summary>
     public async Task BeforeCommandAsync(DbCommand command, SqlEffect effect, FenceSteps steps, List<HeldLock> locks, CancellationToken cancellationToken)
     {
-        Warn(steps);
+        if (steps.HasFlag(FenceSteps.WarnOfOldEntities) && RunningRequest.Innermost is { } request)
+            _tracked.WarnOfOldEntities(request);
         var transaction = steps.HasFlag(FenceSteps.Depend) ? _ofCommand?.Guarded ?? _transaction : null;
         transaction?.Locks.UnionWith(locks);
-        if (steps.HasFlag(FenceSteps.NoteWrite))
-            WarnOfSecondCommit(locks, transaction);
+        _warnings.CheckCommand(locks, transaction, steps);
         if (steps.HasFlag(FenceSteps.ClaimAgain))
             await ClaimAgainAsync(locks, effect, cancellationToken).ConfigureAwait(false);
         if (steps.HasFlag(FenceSteps.Reopen))
@@ -60,7 +60,7 @@ internal sealed partial class ContextFence
         {
             transaction?.Effect = effect;
             locks.ForEach(held => held.WrittenIn = transaction);
-            WarnOfUnclaimedReads(locks);
+            _warnings.CheckWrite(locks);
         }
 
         if (effect is not (< SqlEffect.Read or SqlEffect.Write))
@@ -93,7 +93,7 @@ internal sealed partial class ContextFence
         {
             var session = hidden.Guarded.SessionOn(connection.DbConnection);
             if (hidden.IsRaw && !hasFailed && !await IsStillOpenAsync(session, CancellationToken.None).ConfigureAwait(false))
-                RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, Context.GetType().Name);
+                _warnings.ReportUnguardedSql();
         }
         finally
         {
@@ -109,21 +109,6 @@ internal sealed partial class ContextFence
         _ => _claims.Rows.EffectOf(command.CommandText),
     };
 
-    private void Warn(FenceSteps steps)
-    {
-        if (steps.HasFlag(FenceSteps.WarnOfManyHolders))
-            RunningRequest.Innermost?.WarnOnce(FencingLog.ManyHolders, Context.GetType().Name);
-        if (steps.HasFlag(FenceSteps.WarnOfUnguardedSql))
-            RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, Context.GetType().Name);
-        if (steps.HasFlag(FenceSteps.WarnOfOldEntities) && RunningRequest.Innermost is { } request)
-            _tracked.WarnOfOldEntities(request);
-    }
-
-    // A pause between two commits can leave the first without the second.
-    private void WarnOfSecondCommit(List<HeldLock> locks, GuardedTransaction? transaction) =>
-        locks.Find(held => held.WrittenIn is { HasCommitted: true } earlier && earlier != transaction)
-            ?.Request.WarnOnce(FencingLog.SecondCommit, Context.GetType().Name);
-
     private Task ClaimAgainAsync(List<HeldLock> locks, SqlEffect effect, CancellationToken cancellationToken)
     {
         _claims.Forget();
@@ -138,7 +123,7 @@ internal sealed partial class ContextFence
             .ConfigureAwait(false);
         if ((_ofCommand = await CommandTransaction.BeginAsync(command, cancellationToken).ConfigureAwait(false)) is not { } hidden)
         {
-            Warn(FenceSteps.WarnOfUnguardedSql);
+            _warnings.ReportUnguardedSql();
             await ClaimAgainAsync(locks, effect, cancellationToken).ConfigureAwait(false);
             return null;
         }
@@ -159,6 +144,7 @@ internal sealed partial class ContextFence
 
         if (isHeld && carriesCommit)
             hidden.AppendCommit();
+        hidden.Guarded.IsStreamed = !carriesCommit && !steps.HasFlag(FenceSteps.LimitIdleTime);
         hidden.IsRaw = steps.HasFlag(FenceSteps.WatchForCommit) && !carriesCommit;
         return _ofCommand?.Guarded;
     }

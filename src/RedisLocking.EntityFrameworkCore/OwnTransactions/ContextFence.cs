@@ -21,6 +21,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
 {
     private readonly LockClaims _claims = new(connection, idleLimit);
     private readonly TrackedUnderLocks _tracked = new(connection.Context);
+    private readonly LimitWarnings _warnings = new(connection.Context.GetType().Name);
     private GuardedTransaction? _transaction;
     private bool _hasSessionChanged;
 
@@ -116,6 +117,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
     public bool NoteEnd(RunningRequest request, bool isOfScope, bool hasTransaction)
     {
         WarnOfOpenConnection(request);
+        _warnings.CheckEnd(request);
         List<HeldLock> locks = [.. HeldLock.Of(request)];
         var hasUnsaved = isOfScope && locks.Count > 0 && !request.IsFenced && _tracked.NoteEnd(locks);
         if (hasUnsaved || hasTransaction || _transaction is { Local: null, IsOpen: true })
@@ -156,7 +158,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
             _claims.Forget();
         await _claims.HoldAsync(transaction.Locks, transaction, transaction.Effect, isCommitNext: true, cancellationToken).ConfigureAwait(false);
         if (transaction.Effect.Writes())
-            WarnOfUnclaimedReads(transaction.Locks);
+            _warnings.CheckWrite(transaction.Locks);
     }
 
     /// <summary>Holds the rows again, because the rollback gives up those that were taken after the savepoint.</summary>
@@ -182,6 +184,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         (_transaction, _ofCommand, opens.IsExpected) = (null, null, false);
         _claims.Forget();
         _tracked.Clear();
+        _warnings.Forget();
     }
 
     private GuardedTransaction? Current()
@@ -219,7 +222,4 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         _hasSessionChanged = true;
         _claims.Forget();
     }
-
-    private void WarnOfUnclaimedReads(IEnumerable<HeldLock> locks) =>
-        locks.FirstOrDefault(held => held.HasReadUnclaimed)?.Request.WarnOnce(FencingLog.ReadUnclaimed, Context.GetType().Name);
 }

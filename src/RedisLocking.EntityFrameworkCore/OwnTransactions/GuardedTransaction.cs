@@ -30,6 +30,9 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Whether it is the transaction of a single command, which EF does not know.</summary>
     public bool IsHidden { get; init; }
 
+    /// <summary>Whether it is hidden, and stays open while the application reads the rows that its write returns.</summary>
+    public bool IsStreamed { get; set; }
+
     /// <summary>Whether the database has said that the transaction can use the fence table.</summary>
     public bool IsUsable { get; set; }
 
@@ -47,6 +50,11 @@ internal sealed class GuardedTransaction(object identity)
 
     public bool IsOpen =>
         Local is null ? ScopeTransaction.StatusOf((Transaction)identity) == TransactionStatus.Active : !_hasEnded && LocalTransaction.Find(Local) is not null;
+
+    /// <summary>Ask only while it is open. SqlClient would otherwise let the next rollback throw.</summary>
+    public bool HasSnapshot => Local is null
+        ? ((Transaction)identity).IsolationLevel is IsolationLevel.RepeatableRead or IsolationLevel.Serializable or IsolationLevel.Snapshot
+        : Local.IsolationLevel >= System.Data.IsolationLevel.RepeatableRead;
 
     public static GuardedTransaction Of(object identity)
     {

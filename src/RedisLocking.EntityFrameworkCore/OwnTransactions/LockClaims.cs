@@ -97,6 +97,11 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
         {
             return NoteObstacle(done, check, lacksTable: false); // The command of the application reads, or reports the error itself.
         }
+        catch (DbException) when (connection.DbConnection.State == ConnectionState.Open)
+        {
+            done.FirstOrDefault()?.Request.WarnOnce(FencingLog.StatementFailed, connection.Context.GetType().Name);
+            throw;
+        }
         catch (InvalidOperationException failure) when (check.Effect != SqlEffect.Write && Rows.LacksTable(failure))
         {
             return NoteObstacle(done, check, lacksTable: true);

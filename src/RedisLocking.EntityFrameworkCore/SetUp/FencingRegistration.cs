@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Attributes.SetUp;
 using RedisLocking.EntityFrameworkCore.Configuration;
 using RedisLocking.EntityFrameworkCore.Contexts;
@@ -17,7 +18,7 @@ namespace RedisLocking.EntityFrameworkCore.SetUp;
 internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Options)
     where TContext : DbContext
 {
-    private int _hasReportedOff;
+    private readonly FirstReport _off = new();
 
     public static TContext ContextIn(IServiceProvider scope) =>
         scope.GetService<TContext>()
@@ -42,7 +43,7 @@ internal sealed record FencingRegistration<TContext>(DbContextFencingOptions Opt
             var logger = (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("RedisLocking.Fencing");
             if (IsOff(scope.ServiceProvider))
             {
-                if (Interlocked.Exchange(ref _hasReportedOff, 1) == 0)
+                if (_off.TryTake())
                     FencingLog.NotFencedInTest(logger, typeof(TContext).Name);
                 return;
             }

@@ -1,5 +1,7 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
@@ -10,6 +12,8 @@ internal sealed class OwnTransactionsCheck<TContext>(FencingRegistration<TContex
     public Task StartAsync(CancellationToken cancellationToken)
     {
         registration.Check(services);
+        if (!registration.IsInTest(services) && services.GetService<ILoggerFactory>()?.CreateLogger(OtherConnections.Category) is { } logger)
+            OtherConnections.Report(logger, typeof(TContext), OtherConnections.AssembliesAround(typeof(TContext)));
         return Task.CompletedTask;
     }
 

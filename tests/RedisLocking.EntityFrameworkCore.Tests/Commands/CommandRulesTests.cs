@@ -16,7 +16,7 @@ public sealed class CommandRulesTests
         .. from source in Enum.GetValues<CommandSource>().Distinct()
            from effect in Enum.GetValues<SqlEffect>()
            from transaction in Enum.GetValues<TransactionKind>()
-           from bits in Enumerable.Range(0, 256)
+           from bits in Enumerable.Range(0, 512)
            let facts = new CommandFacts(source, HasRawSql: (bits & 1) != 0)
            {
                IsGuarded = (bits & 2) != 0,
@@ -26,6 +26,7 @@ public sealed class CommandRulesTests
                HasLocks = (bits & 32) != 0,
                TransactionHasLocks = (bits & 64) != 0,
                HasWriterBeside = (bits & 128) != 0,
+               HasSnapshot = (bits & 256) != 0,
                Effect = effect,
                Transaction = transaction,
            }
@@ -113,6 +114,15 @@ public sealed class CommandRulesTests
         Check(
             facts => facts is { IsCovered: false, HasLease: true, HasLocks: false } && facts.Effect.Writes(),
             steps => steps.HasFlag(FenceSteps.WarnOfManyHolders));
+    }
+
+    [Fact]
+    public void Only_an_unfenced_read_that_can_see_a_later_commit_is_counted()
+    {
+        Check(facts => facts is { IsCovered: false, HasLease: true, HasLocks: false, HasSnapshot: false, Effect: SqlEffect.Read }, Counts);
+        Check(facts => facts.HasLocks || facts.HasSnapshot || facts.Effect.Writes(), steps => !Counts(steps));
+
+        static bool Counts(FenceSteps steps) => steps.HasFlag(FenceSteps.NoteRead);
     }
 
     [Fact]

@@ -10,8 +10,8 @@ namespace RedisLocking.Core.Attributes.Messages;
 internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger, IServiceProvider? root)
 {
     private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _ofInner = new();
+    private readonly FirstReport _missingValue = new();
     private bool _isSetUpChecked;
-    private int _hasReportedMissing;
 
     public LockedMessage Settings => settings;
 
@@ -37,7 +37,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     /// <summary>Warns once, because with a wrong placeholder no message would ever take the lock.</summary>
     public void ReportSuccessWithout(LockPlaceholder missing)
     {
-        if (settings.Rules.AcceptsAny && Interlocked.Exchange(ref _hasReportedMissing, 1) == 0)
+        if (settings.Rules.AcceptsAny && _missingValue.TryTake())
             logger?.SucceededWithoutValue(settings.Type.FullName!, missing.Text);
     }
 

@@ -100,7 +100,12 @@ internal sealed class RunningMessage : RunningRequest
             Token = _stop.Token;
         }
 
-        return attempt.Refused is { } name ? attempt.Deadlock ?? new LockConflictException(name, Policy!.Wait, Policy.RetryAfter) : null;
+        if (attempt.Refused is not { } name)
+            return null;
+
+        if (Policy!.Wait != TimeSpan.Zero && Transactions?.Lenders.FirstOrDefault(static lender => lender.HasFreeLease) is { } kept)
+            WarnOnce(TransactionLog.WaitedWithKeptLock, kept.IsForSave ? "its unsaved changes" : "its transaction");
+        return attempt.Deadlock ?? new LockConflictException(name, Policy.Wait, Policy.RetryAfter);
     }
 
     // A fenced message that proceeds without a value has no lease, and still commits all or nothing.

@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Core.Attributes.SetUp;
 
-/// <summary>What an assembly does with the types of the namespace <c>RedisLocking</c>, as its metadata shows.</summary>
+/// <summary>What an assembly does with the types of the namespace <c>RedisLocking</c> and with the drivers of databases, as its metadata shows.</summary>
 internal sealed class AssemblyUses
 {
     private static readonly ConditionalWeakTable<Assembly, AssemblyUses?> Known = [];
@@ -19,7 +19,12 @@ internal sealed class AssemblyUses
             .Where(type => metadata.StringComparer.Equals(metadata.GetTypeReference(type).Namespace, "RedisLocking"))
             .ToDictionary(EntityHandle (type) => type, type => metadata.GetString(metadata.GetTypeReference(type).Name));
         _read = _named.Count == 0 ? [] : [.. OwnersOfGetters(metadata).Concat(TypeArguments(metadata)).Where(_named.ContainsKey).Select(type => _named[type])];
+        Connection = metadata.TypeReferences.Select(type => metadata.GetString(metadata.GetTypeReference(type).Name))
+            .FirstOrDefault(name => name is "NpgsqlConnection" or "MySqlConnection" or "SqliteConnection" or "SqlConnection" or "DbProviderFactory");
     }
+
+    /// <summary>A class that it names and with which it can open a connection. Null if there is none.</summary>
+    public string? Connection { get; }
 
     /// <summary>Returns null under native AOT, which keeps no such metadata.</summary>
     public static unsafe AssemblyUses? Of(Assembly assembly) =>

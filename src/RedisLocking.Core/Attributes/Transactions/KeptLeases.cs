@@ -21,14 +21,10 @@ internal sealed class KeptLeases
     /// <summary>Whether the leases wait for a save, and not for a transaction.</summary>
     public bool IsForSave => _limit is not null;
 
-    public bool IsLent
-    {
-        get
-        {
-            lock (_gate)
-                return _kept.Exists(static kept => !kept.IsFree);
-        }
-    }
+    public bool IsLent => Any(static kept => !kept.IsFree);
+
+    /// <summary>Whether it has a lease that no request uses any more.</summary>
+    public bool HasFreeLease => Any(static kept => kept.IsFree);
 
     /// <summary>Gets the leases at the end, unless it has ended too. A save can come after a transaction, and a transaction after a save.</summary>
     public KeptLeases? Heir { get; set; }
@@ -103,6 +99,12 @@ internal sealed class KeptLeases
 
         _limit?.Dispose();
         return Heir?.Inherit(all) is true ? Task.CompletedTask : Task.WhenAll(all.Select(static kept => kept.LeaveAsync().AsTask()));
+    }
+
+    private bool Any(Predicate<Kept> matches)
+    {
+        lock (_gate)
+            return _kept.Exists(matches);
     }
 
     private bool Inherit(Kept[] leases)

@@ -45,8 +45,8 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>The transaction of the <see cref="TransactionScope"/> in which the request has begun.</summary>
     public Transaction? AmbientAtStart { get; } = ApplicationTransactions.Ambient;
 
-    /// <summary>Whether the handler has thrown. Ask when the request ends.</summary>
-    public bool HasThrown { get; private set; } = true;
+    /// <summary>What the handler has thrown. Ask when the request ends.</summary>
+    public Exception? Failure { get; private set; }
 
     // The single leases, for the accessor. Empty if there is only one.
     private IReadOnlyList<ILockLease> Parts { get; set; } = [];
@@ -58,7 +58,11 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         {
             using (Enter())
                 await handler().ConfigureAwait(false);
-            HasThrown = false;
+        }
+        catch (Exception failure)
+        {
+            Failure = failure;
+            throw;
         }
         finally
         {

@@ -12,4 +12,9 @@ internal static partial class TransactionLog
 
     [LoggerMessage(108, LogLevel.Error, "Work that waited for a commit has failed. The request is committed, and the work is not repeated")]
     public static partial void WorkAfterCommitFailed(this ILogger logger, Exception failure);
+
+    [LoggerMessage(120, LogLevel.Warning,
+        "{Request} has waited in vain for its lock, while {Transaction} kept the lock of an earlier request. Two transactions that send such requests "
+        + "in opposite order wait for each other. Send them in one order, or name all locks on the request around them")]
+    public static partial void WaitedWithKeptLock(ILogger logger, string request, string transaction);
 }

@@ -1,6 +1,6 @@
-namespace RedisLocking.AspNetCore.Diagnostics;
+namespace RedisLocking.Core.Attributes.Policies;
 
-/// <summary>Lets one mistake of an endpoint be logged once, and not for each request.</summary>
+/// <summary>Lets one mistake of the application be logged once, and not for each request.</summary>
 internal sealed class FirstReport
 {
     private int _isTaken;

@@ -1,0 +1,153 @@
+using System.Transactions;
+using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql;
+using IsolationLevel = System.Data.IsolationLevel;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>Each limit of the fence is reported once, and the remedy that its warning names ends it.</summary>
+[Tier.System]
+public sealed class LimitWarningTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
+{
+    [Fact]
+    public async Task A_context_that_may_not_write_the_fence_table_is_reported()
+    {
+        await TestDatabase.ScalarAsync(Db, $"CREATE ROLE reader{Id}; GRANT SELECT ON products TO reader{Id}");
+        Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c role=reader{Id}" });
+
+        for (var request = 0; request < 2; request++)
+            (await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Products.CountAsync()))).SqlState.ShouldBe("42501");
+
+        Log.CountEvent(115).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_name_that_the_database_cannot_encode_is_reported()
+    {
+        var western = await Databases.NewAsync(Provider.PostgreSql);
+        var name = new NpgsqlConnectionStringBuilder(western.ConnectionString).Database;
+        await TestDatabase.ScalarAsync(Db, $"CREATE DATABASE {name} ENCODING 'WIN1252' LOCALE 'C' TEMPLATE template0");
+        await Own(western.NewShop()).Database.EnsureCreatedAsync();
+        Start(database: western);
+
+        await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Products.CountAsync(), new Rename("Иван")));
+
+        Log.CountEvent(115).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_claim_that_waits_for_the_transaction_of_an_earlier_holder_is_reported()
+    {
+        Start();
+        Db.Database.SetCommandTimeout(1);
+        var earlier = Own(Database.NewShop());
+        await earlier.Database.BeginTransactionAsync();
+        await earlier.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
+
+        await Should.ThrowAsync<Exception>(() => LockedAsync(() => Db.Products.CountAsync()));
+
+        Log.CountEvent(115).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_refusal_that_is_an_error_of_serialization_is_reported()
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
+            await Db.Products.CountAsync();
+            await BuyElsewhereAsync(Later);
+            (await Should.ThrowAsync<PostgresException>(() => transaction.CommitAsync())).SqlState.ShouldBe("40001");
+        });
+
+        Log.CountEvent(115).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task An_error_in_the_SQL_of_the_application_is_not_blamed_on_the_fence()
+    {
+        Start();
+
+        await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Database.ExecuteSqlAsync($"UPDATE products SET stock = stock / 0")));
+
+        Log.Count("fence").ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(1, null, 0)]
+    [InlineData(2, null, 1)]
+    [InlineData(2, IsolationLevel.ReadCommitted, 1)]
+    [InlineData(2, IsolationLevel.RepeatableRead, 0)]
+    public async Task Reads_under_a_read_lock_that_can_see_different_data_are_reported(int reads, IsolationLevel? level, int warnings)
+    {
+        Start();
+
+        for (var request = 0; request < 2; request++)
+            await LockedAsync(ReadAsync, new Look(Id));
+
+        Log.CountEvent(116).ShouldBe(warnings);
+
+        async Task ReadAsync()
+        {
+            await using var transaction = level is { } isolation ? await Db.Database.BeginTransactionAsync(isolation) : null;
+            for (var read = 0; read < reads; read++)
+                await Db.Products.CountAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Reads_under_a_permit_or_in_a_serializable_scope_are_not_reported()
+    {
+        Start();
+
+        await LockedAsync(ReadTwiceAsync, new Mail(Id));
+        using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+            await LockedAsync(ReadTwiceAsync, new Look(Id));
+
+        Log.CountEvent(116).ShouldBe(0);
+
+        async Task ReadTwiceAsync() => (await Db.Products.CountAsync()).ShouldBe(await Db.Products.CountAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_isolation_level_that_is_set_after_the_query_of_the_fence_is_reported(bool isLate)
+    {
+        Start();
+
+        var failure = await Record.ExceptionAsync(() => LockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync(isLate ? IsolationLevel.ReadCommitted : IsolationLevel.Serializable);
+            await using var command = transaction.GetDbTransaction().Connection!.CreateCommand();
+            command.CommandText = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE";
+            await command.ExecuteNonQueryAsync();
+        }));
+
+        (failure is not null, Log.CountEvent(118)).ShouldBe((isLate, isLate ? 1 : 0));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_claim_that_gets_no_second_connection_is_reported(bool queriesFirst)
+    {
+        var small = Database with { ConnectionString = $"{Database.ConnectionString};Maximum Pool Size=1;Timeout={(queriesFirst ? 60 : 5)}" };
+        Start(database: small);
+
+        var failure = await Record.ExceptionAsync(() => LockedAsync(async () =>
+        {
+            await (queriesFirst ? Db.Products.CountAsync() : Task.CompletedTask);
+            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+            await Own(small.NewShop()).Products.CountAsync();
+            await Db.Products.CountAsync();
+        }));
+
+        (failure is null, Log.CountEvent(119)).ShouldBe((queriesFirst, queriesFirst ? 0 : 1));
+    }
+
+    [Locked("name:{Name}")]
+    private sealed record Rename(string Name);
+}

@@ -1,0 +1,58 @@
+using System.Data.Common;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
+
+/// <summary>The limits that <see cref="LimitWarningTests"/> cannot show on PostgreSQL, or that need no server.</summary>
+[Tier.Unit]
+public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
+{
+    [Fact]
+    public async Task A_reader_that_waits_for_a_writer_is_reported()
+    {
+        Start();
+        Db.Database.SetCommandTimeout(1);
+        await Own(Database.NewShop()).Database.BeginTransactionAsync();
+
+        await Should.ThrowAsync<DbException>(() => LockedAsync(() => Db.Products.CountAsync()));
+
+        Log.CountEvent(115).ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_command_inside_the_loop_over_a_write_is_reported(bool isStreamed)
+    {
+        Start();
+
+        await LockedAsync(async () =>
+        {
+            var sold = Db.Products.FromSql($"UPDATE products SET stock = stock - 1 WHERE id = {Id} RETURNING *").AsNoTracking().AsAsyncEnumerable();
+            await foreach (var product in isStreamed ? sold : (await sold.ToListAsync()).ToAsyncEnumerable())
+                await NewContext().Products.CountAsync();
+        });
+
+        Log.CountEvent(117).ShouldBe(isStreamed ? 1 : 0);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_wait_that_fails_while_the_transaction_keeps_another_lock_is_reported(bool hasTransaction)
+    {
+        Start();
+        await using var rival = await Locks.Mutex($"order:{Id}").AcquireAsync(TimeSpan.Zero);
+        await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
+        await LockedAsync(() => BuyAsync(Db));
+
+        var waiting = LockedAsync(() => Task.CompletedTask, new Ship(Id));
+        Time.Advance(TimeSpan.FromSeconds(2));
+
+        await Should.ThrowAsync<LockConflictException>(waiting.WithPatience());
+        Log.CountEvent(120).ShouldBe(hasTransaction ? 1 : 0);
+    }
+
+    [Locked("order:{Id}", WaitMilliseconds = 1_000)]
+    private sealed record Ship(int Id);
+}
