@@ -90,6 +90,13 @@ fails_with() {
   [[ $refusal == *"$1"* ]] || { echo "The refusal does not say '$1': $refusal" && return 1; }
 }
 
+create_restricted_namespace() {
+  kubectl create namespace locks
+  kubectl label namespace locks pod-security.kubernetes.io/enforce=restricted
+}
+
+refuses_plain_pod() { eventually fails_with "violates PodSecurity" kubectl run plain --image none --dry-run=server; }
+
 # Makes the upgrade with the code that its refusal prints: confirm TEXT OPTION...
 confirm() {
   fails_with "$1" upgrade "${@:2}"

@@ -53,6 +53,5 @@ start_cluster() {
   start_process kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false --kube-api-qps 200 \
     --controllers deployment,replicaset,statefulset,serviceaccount,garbagecollector,disruption,persistentvolume-binder
   start_process kube-scheduler --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false
-  kubectl create namespace locks >/dev/null
-  kubectl label namespace locks pod-security.kubernetes.io/enforce=restricted >/dev/null
+  create_restricted_namespace >/dev/null
 }

@@ -3,10 +3,6 @@
 
 : "${release?}" "${chart:?}" "${releases:?}"
 
-refuses_plain_pod() {
-  eventually fails_with "violates PodSecurity" kubectl run plain --image none --dry-run=server
-}
-
 has_known_fields() {
   helm template "$release" "$chart" --no-hooks "$@" | kubectl create --dry-run=server --validate=strict --filename -
 }

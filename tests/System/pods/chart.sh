@@ -22,10 +22,9 @@ prepare_namespace() {
   mapfile -t images < <(images_of_chart)
   provide_base_images "${images[@]}"
   give_to_node "$clients_image"
-  kubectl create namespace locks
-  kubectl label namespace locks pod-security.kubernetes.io/enforce=restricted
+  create_restricted_namespace
   kubectl config set-context --current --namespace locks
-  eventually fails_with "violates PodSecurity" kubectl run plain --image none --dry-run=server
+  refuses_plain_pod
 }
 
 passes_test() {

@@ -15,13 +15,9 @@ start_compose() {
   compose up --no-build --wait --wait-timeout 300 || { compose logs --tail 5 && return 1; }
 }
 
-restart() {
-  compose restart "$@"
-  compose up --no-build --wait --wait-timeout 120
-}
-
-kill_and_start() {
-  compose kill "$@"
+# interrupt restart|kill SERVICE
+interrupt() {
+  compose "$@"
   compose up --no-build --wait --wait-timeout 120
 }
 
@@ -52,8 +48,8 @@ check_compose() {
   prepare "The compose file builds and starts" start_compose
   check "Duplicate registrations through nginx store one user" registers_once strict sleep 5
   check "nginx has sent them to both servers" both_servers_have_answered
-  check "They store one user while a server is killed" registers_once outage kill_and_start api-1
-  check "They store one user while Redis restarts" registers_once outage restart redis
-  check "The locks of the service survive its restart" in_network "locks.py http://locks:8080 outage" restart locks
-  check "The locks of the service survive a restart of Redis" in_network "locks.py http://locks:8080 outage" restart redis
+  check "They store one user while a server is killed" registers_once outage interrupt kill api-1
+  check "They store one user while Redis restarts" registers_once outage interrupt restart redis
+  check "The locks of the service survive its restart" in_network "locks.py http://locks:8080 outage" interrupt restart locks
+  check "The locks of the service survive a restart of Redis" in_network "locks.py http://locks:8080 outage" interrupt restart redis
 }

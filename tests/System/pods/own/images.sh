@@ -11,10 +11,10 @@ provide_base_images() {
 
 give_to_node() { docker save "$@" | ctr images import -; }
 
-# Changes when an image would: with the files that a build sees, with the stand-ins, or with the SDK.
+# Changes when an image would: with the files that a build sees, with the stand-ins, or with the SDK. A release has its commit in its name.
 fingerprint() {
   {
-    git ls-files -z --cached --others --exclude-standard -- . ':!tests' ':!docs' ':!charts' ':!*.md' | xargs -0 sha256sum 2>&1
+    [[ $1 == released-* ]] || git ls-files -z --cached --others --exclude-standard -- . ':!tests' ':!docs' ':!charts' ':!*.md' | xargs -0 sha256sum 2>&1
     cat tests/System/pods/own/stand-in.sh
     dotnet --list-sdks
   } | sha256sum | cut -c 1-16
@@ -23,7 +23,7 @@ fingerprint() {
 # Runs the command that builds the images, unless an earlier run has built the same: build_once NAME IMAGES COMMAND...
 build_once() {
   local file images image
-  file=artifacts/pods/$1.$(fingerprint).tar
+  file=artifacts/pods/$1.$(fingerprint "$1").tar
   read -ra images <<<"$2"
   if [ -f "$file" ]; then docker load --input "$file" && return; fi
 
