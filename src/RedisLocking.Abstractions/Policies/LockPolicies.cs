@@ -71,7 +71,7 @@ public sealed class LockPolicies
             policy = Override(nameof(LockedAttribute.MinHoldMilliseconds), "between 0 and 86,400,000 (24 h)", minHold, () => policy with { MinHold = minHold });
         if (attribute.OwnWhenValueIsMissing is { } whenMissing)
             policy = policy with { WhenValueIsMissing = whenMissing };
-        if (AcceptAnyValue && policy.OwnWhenValueIsMissing is null)
+        if (AcceptAnyValue && !policy.MissingValueChoice.IsMade)
             policy = policy with { WhenValueIsMissing = WhenValueIsMissing.Proceed };
         return attribute.OwnMode is null && attribute.OwnPermits is null ? policy : WithKind(policy, attribute);
     }

@@ -112,8 +112,8 @@ public sealed record LockPolicy
     /// <exception cref="ArgumentOutOfRangeException">The value is not a member of the enumeration.</exception>
     public WhenValueIsMissing WhenValueIsMissing
     {
-        get => OwnWhenValueIsMissing ?? WhenValueIsMissing.Reject;
-        init => OwnWhenValueIsMissing = Known(value, nameof(WhenValueIsMissing));
+        get;
+        init => (field, MissingValueChoice) = (Known(value, nameof(WhenValueIsMissing)), new Choice(IsMade: true));
     }
 
     /// <summary>What happens if the lease is lost while the request runs.</summary>
@@ -128,7 +128,7 @@ public sealed record LockPolicy
     /// <summary><see cref="Ttl"/>, <see cref="MaxHold"/>, <see cref="MinHold"/> and <see cref="ReleaseInBackground"/> as options of a lease.</summary>
     public LeaseOptions Lease { get; private init; } = new();
 
-    internal WhenValueIsMissing? OwnWhenValueIsMissing { get; private init; }
+    internal Choice MissingValueChoice { get; private init; }
 
     private void ThrowIfBothKinds()
     {
@@ -139,4 +139,12 @@ public sealed record LockPolicy
     private static T Known<T>(T value, string option)
         where T : struct, Enum =>
         Enum.IsDefined(value) ? value : throw new ArgumentOutOfRangeException(option, value, $"{option} must be one of {string.Join(", ", Enum.GetNames<T>())}.");
+
+    /// <summary>Whether an option was set. All choices are equal, so that policies with the same values are equal.</summary>
+    internal readonly record struct Choice(bool IsMade)
+    {
+        public bool Equals(Choice other) => true;
+
+        public override int GetHashCode() => 0;
+    }
 }

@@ -24,6 +24,15 @@ public sealed class LockPoliciesTests
     }
 
     [Fact]
+    public void A_policy_that_names_its_default_equals_one_that_does_not()
+    {
+        var named = new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Reject };
+
+        (named, named.GetHashCode()).ShouldBe((new LockPolicy(), new LockPolicy().GetHashCode()));
+        named.ShouldNotBe(new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Proceed });
+    }
+
+    [Fact]
     public void Get_UnknownName_ListsThoseThatThereAre()
     {
         Should.Throw<ArgumentException>(() => _policies.Get("PATIENT")).Message
