@@ -44,9 +44,6 @@ internal readonly record struct CommandFacts(CommandSource Source, bool HasRawSq
     /// <summary>Whether its claim would wait for another context of the scope, because the database has one writer.</summary>
     public bool HasWriterBeside { get; init; }
 
-    /// <summary>Whether all reads of its transaction see the same data.</summary>
-    public bool HasSnapshot { get; init; }
-
     public SqlEffect Effect { get; init; }
 
     public TransactionKind Transaction { get; init; }

@@ -25,7 +25,7 @@ internal static class CommandRules
 
     private static FenceSteps Warnings(CommandFacts command) => !command.HasLocks
         ? When(command.HasLease && command.Effect.Writes(), FenceSteps.WarnOfManyHolders)
-            | When(command is { HasLease: true, HasSnapshot: false, Effect: SqlEffect.Read or SqlEffect.RawQuery }, FenceSteps.NoteRead)
+            | When(command is { HasLease: true, Effect: SqlEffect.Read or SqlEffect.RawQuery }, FenceSteps.NoteRead)
         : When(command is { Effect: >= SqlEffect.First } or { Effect: SqlEffect.Standalone, Transaction: TransactionKind.None }, FenceSteps.WarnOfUnguardedSql)
             | When(command.Source is CommandSource.SaveChanges, FenceSteps.WarnOfOldEntities)
             | When(command.Effect is SqlEffect.Write or SqlEffect.RawWrite, FenceSteps.NoteWrite);

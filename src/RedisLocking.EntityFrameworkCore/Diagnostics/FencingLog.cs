@@ -73,15 +73,12 @@ internal static partial class FencingLog
     [LoggerMessage(114, LogLevel.Information, "{Context} runs without its fence, because the test has given it a provider or options that cannot be fenced")]
     public static partial void NotFencedInTest(ILogger logger, string context);
 
-    [LoggerMessage(115, LogLevel.Warning,
-        "A statement of the fence has failed in {Request}, so the error does not come from its own SQL. {Context} needs the permission to write the "
-        + "fence table even for a read, and the database must be able to encode the name of the lock. The statement waits for the open transaction of "
-        + "an earlier holder, which IdleLimit ends, and on SQLite for any writer. Above READ COMMITTED, a later holder makes it fail with error 40001")]
-    public static partial void StatementFailed(ILogger logger, string request, string context);
+    [LoggerMessage(115, LogLevel.Warning, "A statement on the fence table has failed in {Request}. {Remedy}")]
+    public static partial void StatementFailed(ILogger logger, string request, string remedy);
 
     [LoggerMessage(116, LogLevel.Warning,
         "{Request} reads with {Context} for the second time under a reader's lock. That lock is not fenced, so a paused writer can commit between the "
-        + "two reads. If they must agree, read in a transaction at REPEATABLE READ or SNAPSHOT")]
+        + "two reads. If they must agree, pass RepeatableRead or Snapshot to BeginTransaction, and read in that one transaction")]
     public static partial void SecondRead(ILogger logger, string request, string context);
 
     [LoggerMessage(117, LogLevel.Warning,
@@ -95,12 +92,13 @@ internal static partial class FencingLog
     public static partial void SettingCameLate(ILogger logger, string request, string context);
 
     [LoggerMessage(119, LogLevel.Warning,
-        "{Request} got no connection for the claim that {Context} commits outside of its TransactionScope. If other code has used that scope, the "
-        + "claim needs a second connection. Send a query of the context before the scope begins, or enlarge the pool")]
+        "{Request} got no connection for the claim that {Context} commits outside of its TransactionScope. Enlarge the pool. If other code "
+        + "has used that scope first, the request needs two connections. A query of the context before the scope prevents that")]
     public static partial void NoConnectionForClaim(ILogger logger, string request, string context);
 
     [LoggerMessage(121, LogLevel.Warning,
-        "{Assembly} uses the class {Connection}, so it may open connections besides that of {Context}. The fence does not cover their SQL. Only if "
-        + "such SQL runs under a lock, send it through the context's connection and GetDbTransaction(), or guard its transaction with SqlFence")]
-    public static partial void OtherConnections(ILogger logger, string assembly, string connection, string context);
+        "{Assembly} uses {Opener}, so it may open connections besides that of {Context}. The fence does not cover their SQL. If such SQL runs under "
+        + "a lock, send it through the context's connection and GetDbTransaction(), or guard its transaction with SqlFence. After that check, set the "
+        + "log level of this category to None")]
+    public static partial void OtherConnections(ILogger logger, string assembly, string opener, string context);
 }

@@ -33,7 +33,6 @@ internal sealed partial class ContextFence
             : transaction.Local is null ? TransactionKind.OfScope
             : isHandedOut ? TransactionKind.HandedOut
             : TransactionKind.OfContext;
-        facts = facts with { HasSnapshot = !facts.HasLocks && kind != TransactionKind.None && transaction!.HasSnapshot };
         return (facts with { IsCovered = FencedHandlers.Covers(Context), Effect = EffectOf(command, facts), Transaction = kind }, locks);
     }
 
@@ -45,6 +44,8 @@ internal sealed partial class ContextFence
         var transaction = steps.HasFlag(FenceSteps.Depend) ? _ofCommand?.Guarded ?? _transaction : null;
         transaction?.Locks.UnionWith(locks);
         _warnings.CheckCommand(locks, transaction, steps);
+        if (steps.HasFlag(FenceSteps.NoteRead))
+            _warnings.CheckRead(_transaction);
         if (steps.HasFlag(FenceSteps.ClaimAgain))
             await ClaimAgainAsync(locks, effect, cancellationToken).ConfigureAwait(false);
         if (steps.HasFlag(FenceSteps.Reopen))

@@ -145,6 +145,7 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         transaction.Effect = SqlEffect.RawWrite;
         await _claims.HoldInCallAsync(transaction.Locks.Where(held => !transaction.Holds(held)), transaction).ConfigureAwait(false);
         NoteHandedOut(transaction.Locks);
+        _warnings.NoteHandedOut();
     }
 
     /// <param name="isHandedOut">Whether the application has the driver's transaction, with which it can have undone the claims.</param>
@@ -184,7 +185,6 @@ internal sealed partial class ContextFence(IRelationalConnection connection, Tim
         (_transaction, _ofCommand, opens.IsExpected) = (null, null, false);
         _claims.Forget();
         _tracked.Clear();
-        _warnings.Forget();
     }
 
     private GuardedTransaction? Current()

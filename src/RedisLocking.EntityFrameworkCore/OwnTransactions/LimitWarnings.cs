@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Core.Attributes.Transactions;
 using RedisLocking.EntityFrameworkCore.Commands;
@@ -10,10 +11,22 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <param name="context">The name of the context.</param>
 internal sealed class LimitWarnings(string context)
 {
-    // Of PostgreSQL: SET TRANSACTION must come before any query.
-    private const string TransactionIsActive = "25001";
+    private static readonly ConditionalWeakTable<ILockLease, object> FirstSnapshots = [];
 
-    private RunningRequest? _reader;
+    private bool _wasHandedOut;
+
+    /// <summary>Explains the failure of a statement on the fence table. Returns null if the application would have met it without the fence.</summary>
+    /// <remarks>The numbers are those of MySQL and of SQL Server. PostgreSQL reports the conflicts of SERIALIZABLE from the file predicate.c.</remarks>
+    public static string? FindRemedy(DbException failure) => (failure.SqlState, failure.Data["Server Error Code"] ?? failure.Data["HelpLink.EvtID"]) switch
+    {
+        ("42501", _) or (_, 1142 or 1143 or "229") => "The context needs the permission to write that table, even for a request that only reads",
+        ("22P05", _) => "The encoding of the database lacks a character of the lock's name. Add |hash to the placeholder that has it",
+        ("40001", _) when failure.Data["File"] is not (null or "predicate.c") =>
+            "At REPEATABLE READ and above, that happens if another holder has claimed the lock since the transaction's first read. Run the request again",
+        _ when HasWaited(failure) =>
+            "It has probably waited for the transaction of an earlier holder, which the option IdleLimit ends. On SQLite, it waits for any writer",
+        _ => null,
+    };
 
     /// <summary>Call it before a command.</summary>
     public void CheckCommand(List<HeldLock> locks, GuardedTransaction? transaction, FenceSteps steps)
@@ -22,8 +35,6 @@ internal sealed class LimitWarnings(string context)
             RunningRequest.Innermost?.WarnOnce(FencingLog.ManyHolders, context);
         if (steps.HasFlag(FenceSteps.WarnOfUnguardedSql))
             ReportUnguardedSql();
-        if (steps.HasFlag(FenceSteps.NoteRead))
-            NoteRead();
 
         // A pause between two commits can leave the first without the second.
         if (steps.HasFlag(FenceSteps.NoteWrite))
@@ -34,25 +45,37 @@ internal sealed class LimitWarnings(string context)
             locks.Find(held => held.WrittenIn is { } other && other != transaction && matches(other))?.Request.WarnOnce(warning, context);
     }
 
+    /// <summary>Call it before a read that is not fenced. One outside of a snapshot counts as a snapshot of its own.</summary>
+    public void CheckRead(GuardedTransaction? transaction)
+    {
+        if (RunningRequest.Find(static request => request is { Lease: not null, Policy.Mode: LockMode.Read }) is not { Lease: { } lease } reader)
+            return;
+
+        var snapshot = transaction is { IsOpen: true, HasSnapshot: true } ? transaction.Identity : new object();
+        if (!FirstSnapshots.GetOrAdd(lease, snapshot).Equals(snapshot))
+            reader.WarnOnce(FencingLog.SecondRead, context);
+    }
+
     /// <summary>Call it when the claims of a write are checked.</summary>
     public void CheckWrite(IEnumerable<HeldLock> locks) =>
         locks.FirstOrDefault(held => held.HasReadUnclaimed)?.Request.WarnOnce(FencingLog.ReadUnclaimed, context);
 
+    /// <summary>Call it when the fence has sent a query in <c>GetDbTransaction</c>.</summary>
+    public void NoteHandedOut() => _wasHandedOut = true;
+
     public void CheckEnd(RunningRequest request)
     {
-        if (request.Failure is DbException { SqlState: TransactionIsActive } && HeldLock.Of(request).Any())
+        if (Interlocked.Exchange(ref _wasHandedOut, false) && request.Failure?.GetBaseException() is DbException { SqlState: "25001" } late
+            && late.Message.Contains("SET TRANSACTION", StringComparison.Ordinal))
+        {
             request.WarnOnce(FencingLog.SettingCameLate, context);
+        }
     }
 
     public void ReportUnguardedSql() => RunningRequest.Innermost?.WarnOnce(FencingLog.UnguardedSql, context);
 
-    public void Forget() => _reader = null;
-
-    private void NoteRead()
-    {
-        var reader = RunningRequest.Find(static request => request is { Lease: not null, Policy.Mode: LockMode.Read });
-        if (reader == _reader)
-            reader?.WarnOnce(FencingLog.SecondRead, context);
-        _reader = reader;
-    }
+    // The drivers have no common code for it. SQLite says that the database is locked.
+    private static bool HasWaited(DbException failure) =>
+        failure.InnerException is TimeoutException || failure.SqlState is "55P03" or "57014"
+        || failure.Message.Contains("timeout", StringComparison.OrdinalIgnoreCase) || failure.Message.Contains("is locked", StringComparison.Ordinal);
 }

@@ -97,9 +97,9 @@ internal sealed class LockClaims(IRelationalConnection connection, TimeSpan? idl
         {
             return NoteObstacle(done, check, lacksTable: false); // The command of the application reads, or reports the error itself.
         }
-        catch (DbException) when (connection.DbConnection.State == ConnectionState.Open)
+        catch (DbException failure) when (LimitWarnings.FindRemedy(failure) is { } remedy)
         {
-            done.FirstOrDefault()?.Request.WarnOnce(FencingLog.StatementFailed, connection.Context.GetType().Name);
+            done.FirstOrDefault()?.Request.WarnOnce(FencingLog.StatementFailed, remedy);
             throw;
         }
         catch (InvalidOperationException failure) when (check.Effect != SqlEffect.Write && Rows.LacksTable(failure))

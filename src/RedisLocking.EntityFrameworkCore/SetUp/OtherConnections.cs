@@ -9,15 +9,16 @@ namespace RedisLocking.EntityFrameworkCore.SetUp;
 /// <summary>Warns of connections that the application opens without a context. No driver reports their commands, so only its code can show them.</summary>
 internal static class OtherConnections
 {
-    /// <summary>The warning has a category to itself, because an application that has checked its SQL needs to turn it off.</summary>
-    public const string Category = "RedisLocking.OtherConnections";
+    // The warning has a category to itself, because an application that has checked its SQL needs to turn it off.
+    private const string Category = "RedisLocking.OtherConnections";
 
-    /// <summary>Code that uses <see cref="SqlFence"/> gets no warning, because that is the remedy.</summary>
-    public static void Report(ILogger logger, Type context, IEnumerable<Assembly> application)
+    public static void Report(ILoggerFactory loggers, Type context)
     {
-        var all = application.Select(assembly => (assembly.GetName().Name, Uses: AssemblyUses.Of(assembly))).ToList();
-        if (!all.Exists(one => one.Uses?.Names(nameof(SqlFence)) is true) && all.Find(one => one.Uses?.Connection is not null) is ({ } name, { } uses))
-            FencingLog.OtherConnections(logger, name, uses.Connection!, context.Name);
+        foreach (var assembly in AssembliesAround(context))
+        {
+            if (AssemblyUses.Of(assembly)?.Opener is { } opener)
+                FencingLog.OtherConnections(loggers.CreateLogger(Category), assembly.GetName().Name!, opener, context.Name);
+        }
     }
 
     /// <summary>The loaded assemblies that are no packages. A single-file application shows only those of its entry point and its context.</summary>

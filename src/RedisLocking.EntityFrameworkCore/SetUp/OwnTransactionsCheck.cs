@@ -12,8 +12,8 @@ internal sealed class OwnTransactionsCheck<TContext>(FencingRegistration<TContex
     public Task StartAsync(CancellationToken cancellationToken)
     {
         registration.Check(services);
-        if (!registration.IsInTest(services) && services.GetService<ILoggerFactory>()?.CreateLogger(OtherConnections.Category) is { } logger)
-            OtherConnections.Report(logger, typeof(TContext), OtherConnections.AssembliesAround(typeof(TContext)));
+        if (!registration.IsInTest(services) && services.GetService<ILoggerFactory>() is { } loggers)
+            OtherConnections.Report(loggers, typeof(TContext));
         return Task.CompletedTask;
     }
 

@@ -16,7 +16,7 @@ public sealed class CommandRulesTests
         .. from source in Enum.GetValues<CommandSource>().Distinct()
            from effect in Enum.GetValues<SqlEffect>()
            from transaction in Enum.GetValues<TransactionKind>()
-           from bits in Enumerable.Range(0, 512)
+           from bits in Enumerable.Range(0, 256)
            let facts = new CommandFacts(source, HasRawSql: (bits & 1) != 0)
            {
                IsGuarded = (bits & 2) != 0,
@@ -26,7 +26,6 @@ public sealed class CommandRulesTests
                HasLocks = (bits & 32) != 0,
                TransactionHasLocks = (bits & 64) != 0,
                HasWriterBeside = (bits & 128) != 0,
-               HasSnapshot = (bits & 256) != 0,
                Effect = effect,
                Transaction = transaction,
            }
@@ -117,10 +116,10 @@ public sealed class CommandRulesTests
     }
 
     [Fact]
-    public void Only_an_unfenced_read_that_can_see_a_later_commit_is_counted()
+    public void Only_a_read_under_a_lease_that_is_not_fenced_is_counted()
     {
-        Check(facts => facts is { IsCovered: false, HasLease: true, HasLocks: false, HasSnapshot: false, Effect: SqlEffect.Read }, Counts);
-        Check(facts => facts.HasLocks || facts.HasSnapshot || facts.Effect.Writes(), steps => !Counts(steps));
+        Check(facts => facts is { IsCovered: false, HasLease: true, HasLocks: false, Effect: SqlEffect.Read }, Counts);
+        Check(facts => facts.HasLocks || facts.Effect.Writes(), steps => !Counts(steps));
 
         static bool Counts(FenceSteps steps) => steps.HasFlag(FenceSteps.NoteRead);
     }

@@ -18,7 +18,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
         for (var request = 0; request < 2; request++)
             (await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Products.CountAsync()))).SqlState.ShouldBe("42501");
 
-        Log.CountEvent(115).ShouldBe(1);
+        ShouldExplain("needs the permission");
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
 
         await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Products.CountAsync(), new Rename("Иван")));
 
-        Log.CountEvent(115).ShouldBe(1);
+        ShouldExplain("|hash");
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
 
         await Should.ThrowAsync<Exception>(() => LockedAsync(() => Db.Products.CountAsync()));
 
-        Log.CountEvent(115).ShouldBe(1);
+        ShouldExplain("IdleLimit");
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
             (await Should.ThrowAsync<PostgresException>(() => transaction.CommitAsync())).SqlState.ShouldBe("40001");
         });
 
-        Log.CountEvent(115).ShouldBe(1);
+        ShouldExplain("REPEATABLE READ");
     }
 
     [Fact]
@@ -73,6 +73,62 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
         await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Database.ExecuteSqlAsync($"UPDATE products SET stock = stock / 0")));
 
         Log.Count("fence").ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_conflict_of_two_serializable_transactions_is_not_blamed_on_the_fence()
+    {
+        Start();
+        var other = Own(Database.NewShop());
+
+        await LockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.Serializable);
+            await other.Database.BeginTransactionAsync(IsolationLevel.Serializable);
+            foreach (var db in new[] { Db, other })
+                db.Add(new Product { Id = NewId(), Stock = await db.Products.CountAsync() });
+            await Db.SaveChangesAsync();
+            await other.SaveChangesAsync();
+            await other.Database.CommitTransactionAsync();
+            (await Should.ThrowAsync<PostgresException>(() => transaction.CommitAsync())).SqlState.ShouldBe("40001");
+        });
+
+        Log.CountEvent(115).ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData("VACUUM products")]
+    [InlineData("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")]
+    public async Task A_statement_that_comes_too_late_for_another_reason_is_not_blamed_on_the_fence(string sql)
+    {
+        Start();
+
+        var failure = await Should.ThrowAsync<PostgresException>(() => LockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync();
+            await Db.Products.CountAsync();
+            await Db.Database.ExecuteSqlRawAsync(sql);
+        }));
+
+        (failure.SqlState, Log.CountEvent(118)).ShouldBe(("25001", 0));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(IsolationLevel.RepeatableRead)]
+    public async Task Reads_of_two_contexts_under_a_read_lock_are_reported(IsolationLevel? level)
+    {
+        Start();
+
+        await LockedAsync(() => Task.WhenAll(ReadAsync(Db), ReadAsync(NewContext())), new Look(Id));
+
+        Log.CountEvent(116).ShouldBe(1);
+
+        async Task ReadAsync(ShopDb db)
+        {
+            await using var transaction = level is { } isolation ? await db.Database.BeginTransactionAsync(isolation) : null;
+            await db.Products.CountAsync();
+        }
     }
 
     [Theory]
@@ -123,7 +179,8 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
             await using var transaction = await Db.Database.BeginTransactionAsync(isLate ? IsolationLevel.ReadCommitted : IsolationLevel.Serializable);
             await using var command = transaction.GetDbTransaction().Connection!.CreateCommand();
             command.CommandText = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE";
-            await command.ExecuteNonQueryAsync();
+            if (await Record.ExceptionAsync(() => command.ExecuteNonQueryAsync()) is { } cause)
+                throw new InvalidOperationException("A repository wraps the error.", cause);
         }));
 
         (failure is not null, Log.CountEvent(118)).ShouldBe((isLate, isLate ? 1 : 0));
@@ -147,6 +204,8 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
 
         (failure is null, Log.CountEvent(119)).ShouldBe((queriesFirst, queriesFirst ? 0 : 1));
     }
+
+    private void ShouldExplain(string remedy) => (Log.CountEvent(115), Log.Count(remedy)).ShouldBe((1, 1));
 
     [Locked("name:{Name}")]
     private sealed record Rename(string Name);

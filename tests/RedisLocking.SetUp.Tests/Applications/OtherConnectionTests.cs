@@ -4,25 +4,24 @@ namespace RedisLocking.SetUp.Tests.Applications;
 [Tier.System]
 public sealed class OtherConnectionTests
 {
-    private const string Opens = """public static class Reports { public static object Connect() => new Npgsql.NpgsqlConnection("Host=127.0.0.1"); }""";
-
     [Theory]
-    [InlineData(Opens)]
-    [InlineData("public static class Reports { public static object Connect(Npgsql.NpgsqlDataSource source) => source.OpenConnection(); }")]
-    [InlineData("public class Reports(Npgsql.NpgsqlConnection injected);")]
-    public async Task An_application_that_can_open_a_connection_is_warned_and_starts(string type)
+    [InlineData("class Reports { object Open() => new Npgsql.NpgsqlConnection(); }", "NpgsqlConnection")]
+    [InlineData("class Reports(Npgsql.NpgsqlConnection injected);", "NpgsqlConnection")]
+    [InlineData("class Reports { object Open(Npgsql.NpgsqlDataSource source) => source.CreateCommand(); }", "NpgsqlDataSource.CreateCommand")]
+    [InlineData("class Reports { object Open(System.Data.Common.DbDataSource source) => source.OpenConnection(); }", "DbDataSource.OpenConnection")]
+    public async Task An_application_that_can_open_a_connection_is_warned_and_starts(string type, string opener)
     {
         var log = await Shop(type).RunAsync();
 
         log.ShouldContain("RedisLocking.OtherConnections[121]");
-        log.ShouldContain("Shop uses the class NpgsqlConnection");
+        log.ShouldContain($"Shop uses {opener},");
         log.ShouldEndWith(ApplicationRuns.RanOnce);
     }
 
     [Theory]
-    [InlineData("public static class Reports { public static object Connect(ShopDb db) => db.Database.GetDbConnection(); }")]
-    [InlineData(Opens + "public static class Fences { public static readonly SqlFence Orders = new(); }")]
-    public Task Each_remedy_ends_the_warning(string type) => Shop(type).ShouldBeLockedAsync();
+    [InlineData("class Reports { object Open(ShopDb db) { db.Database.OpenConnection(); return db.Database.GetDbConnection().CreateCommand(); } }")]
+    [InlineData("class Options { object Use(DbContextOptionsBuilder options, Npgsql.NpgsqlDataSource source) => options.UseNpgsql(source); }")]
+    public Task The_connection_of_the_context_is_no_reason_to_warn(string type) => Shop(type).ShouldBeLockedAsync();
 
     private static Application Shop(string type) => new(
         ".AddEndpointLocking().AddDbContext<ShopDb>(options => options.UseNpgsql())",

@@ -19,12 +19,11 @@ internal sealed class AssemblyUses
             .Where(type => metadata.StringComparer.Equals(metadata.GetTypeReference(type).Namespace, "RedisLocking"))
             .ToDictionary(EntityHandle (type) => type, type => metadata.GetString(metadata.GetTypeReference(type).Name));
         _read = _named.Count == 0 ? [] : [.. OwnersOfGetters(metadata).Concat(TypeArguments(metadata)).Where(_named.ContainsKey).Select(type => _named[type])];
-        Connection = metadata.TypeReferences.Select(type => metadata.GetString(metadata.GetTypeReference(type).Name))
-            .FirstOrDefault(name => name is "NpgsqlConnection" or "MySqlConnection" or "SqliteConnection" or "SqlConnection" or "DbProviderFactory");
+        Opener = FindOpener(metadata);
     }
 
-    /// <summary>A class that it names and with which it can open a connection. Null if there is none.</summary>
-    public string? Connection { get; }
+    /// <summary>A method or a class of a driver with which it can open a connection to a database. Null if it uses none.</summary>
+    public string? Opener { get; }
 
     /// <summary>Returns null under native AOT, which keeps no such metadata.</summary>
     public static unsafe AssemblyUses? Of(Assembly assembly) =>
@@ -36,6 +35,24 @@ internal sealed class AssemblyUses
 
     /// <summary>Whether it gets a property of the type, or looks for it as in <c>GetMetadata&lt;T&gt;()</c>. Applying an attribute does neither.</summary>
     public bool Reads(string type) => _read.Contains(type);
+
+    // A data source is also named to configure EF Core, so only its methods count.
+    private static string? FindOpener(MetadataReader metadata)
+    {
+        var methods =
+            from member in metadata.MemberReferences.Select(metadata.GetMemberReference)
+            let method = metadata.GetString(member.Name)
+            where method is "OpenConnection" or "OpenConnectionAsync" or "CreateConnection" or "CreateCommand" or "CreateBatch"
+            where member.Parent.Kind == HandleKind.TypeReference
+            let type = NameOf((TypeReferenceHandle)member.Parent)
+            where type is "DbProviderFactory" or "DbDataSource" or "NpgsqlDataSource" or "MySqlDataSource"
+            select $"{type}.{method}";
+        return methods.FirstOrDefault()
+            ?? metadata.TypeReferences.Select(NameOf)
+                .FirstOrDefault(type => type is "NpgsqlConnection" or "MySqlConnection" or "SqliteConnection" or "SqlConnection");
+
+        string NameOf(TypeReferenceHandle type) => metadata.GetString(metadata.GetTypeReference(type).Name);
+    }
 
     private static IEnumerable<EntityHandle> OwnersOfGetters(MetadataReader metadata) =>
         metadata.MemberReferences.Select(metadata.GetMemberReference).Where(member => metadata.StringComparer.StartsWith(member.Name, "get_")).Select(member => member.Parent);

@@ -14,7 +14,7 @@ internal static partial class TransactionLog
     public static partial void WorkAfterCommitFailed(this ILogger logger, Exception failure);
 
     [LoggerMessage(120, LogLevel.Warning,
-        "{Request} has waited in vain for its lock, while {Transaction} kept the lock of an earlier request. Two transactions that send such requests "
-        + "in opposite order wait for each other. Send them in one order, or name all locks on the request around them")]
+        "{Request} has waited in vain for its lock, while {Transaction} kept the lock of an earlier request. If its lock was not merely busy, two "
+        + "transactions have waited for each other. Send such requests in one order, or name all locks on the request around them")]
     public static partial void WaitedWithKeptLock(ILogger logger, string request, string transaction);
 }
