@@ -20,6 +20,9 @@ internal sealed class Holders(Run run)
         return ends[ends.Length / 2];
     }
 
+    // A running holder may only watch its token, so the engine must tell it. A paused one can only look at the clock when it wakes.
+    public static bool Believes(Process process, RedisLease lease) => !process.HasEnded && lease.IsHeld && !(process.IsPaused && lease.Hold.IsOver);
+
     public void Check()
     {
         foreach (var tenure in run.Referee.OpenTenures)
@@ -58,9 +61,6 @@ internal sealed class Holders(Run run)
         if (!wasHeld && MustKeep(tenure) && Scenario.MaxHold is null)
             throw new BrokenPromiseException($"a long job keeps its lock: the release of {tenure.Attempt.Worker.Name} answered false");
     }
-
-    // A running holder may only watch its token, so the engine must tell it. A paused one can only look at the clock when it wakes.
-    private static bool Believes(Process process, RedisLease lease) => !process.HasEnded && lease.IsHeld && !(process.IsPaused && lease.Hold.IsOver);
 
     private static TimeSpan TtlOf(RedisLease lease) => (lease.Hold.Session ?? lease.Hold).Ttl;
 
