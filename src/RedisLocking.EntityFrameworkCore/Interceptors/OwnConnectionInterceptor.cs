@@ -31,12 +31,59 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         return result;
     }
 
-    public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result) =>
-        Wait(BeforeOpenAsync(StateOf(eventData.Context, connection), blocks: true, CancellationToken.None), result);
+    // A connection joins a TransactionScope when it opens. So it is opened once before, outside of the scope, for a claim that commits by itself.
+    // EF does not close it again if an earlier user of a pooled context has left it open.
+    // The two hooks share no code, because a scope that is bound to its thread must be suppressed and restored on that thread.
+    public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
+    {
+        if (StateOf(eventData.Context, connection) is not { Fence: { } fence } state)
+            return result;
 
-    public ValueTask<InterceptionResult> ConnectionOpeningAsync(
-        DbConnection connection, ConnectionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
-        ThenAsync(BeforeOpenAsync(StateOf(eventData.Context, connection), blocks: false, cancellationToken), result);
+        if (IsClaimDue(fence))
+        {
+            using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+            fence.Opens.IsForClaim = true;
+            state.Connection.Open();
+            try
+            {
+                fence.ClaimEarlyAsync(CancellationToken.None).GetAwaiter().GetResult();
+            }
+            finally
+            {
+                state.Connection.Close();
+                connection.Close();
+            }
+        }
+
+        fence.Opens.IsThroughEF = true;
+        return result;
+    }
+
+    public async ValueTask<InterceptionResult> ConnectionOpeningAsync(
+        DbConnection connection, ConnectionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default)
+    {
+        if (StateOf(eventData.Context, connection) is not { Fence: { } fence } state)
+            return result;
+
+        if (IsClaimDue(fence))
+        {
+            using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+            fence.Opens.IsForClaim = true;
+            await state.Connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+            try
+            {
+                await fence.ClaimEarlyAsync(cancellationToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                await state.Connection.CloseAsync().ConfigureAwait(false);
+                await connection.CloseAsync().ConfigureAwait(false);
+            }
+        }
+
+        fence.Opens.IsThroughEF = true;
+        return result;
+    }
 
     public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) =>
         ConnectionOpenedAsync(connection, eventData).GetAwaiter().GetResult();
@@ -53,7 +100,16 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         return Task.CompletedTask;
     }
 
-    public void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData) => FenceOf(eventData.Context)?.Opens.IsThroughEF = false;
+    public void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData)
+    {
+        if (FenceOf(eventData.Context)?.Opens is not { } opens)
+            return;
+
+        // No driver has a code for an exhausted pool.
+        if (opens.IsForClaim && eventData.Exception.Message.Contains("pool", StringComparison.Ordinal))
+            RunningRequest.Innermost?.WarnOnce(FencingLog.NoConnectionForClaim, eventData.Context!.GetType().Name);
+        (opens.IsThroughEF, opens.IsForClaim) = (false, false);
+    }
 
     public Task ConnectionFailedAsync(DbConnection connection, ConnectionErrorEventData eventData, CancellationToken cancellationToken = default)
     {
@@ -65,47 +121,8 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
     private static ContextState? StateOf(DbContext? context, DbConnection connection) =>
         context is not null && ContextState.Of(context) is { Fence: not null } state && state.Connection.DbConnection == connection ? state : null;
 
-    private static async Task BeforeOpenAsync(ContextState? state, bool blocks, CancellationToken cancellationToken)
-    {
-        if (state is not { Fence: { } fence })
-            return;
-
-        if (RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.CanClaimBefore(scope))
-            await ClaimOutsideOfScopeAsync(state, blocks, cancellationToken).ConfigureAwait(false);
-        fence.Opens.IsThroughEF = true;
-    }
-
-    // A connection joins a TransactionScope when it opens. So it is opened once before, outside of the scope, for a claim that commits by itself.
-    // EF does not close it again if an earlier user of a pooled context has left it open.
-    private static async Task ClaimOutsideOfScopeAsync(ContextState state, bool blocks, CancellationToken cancellationToken)
-    {
-        using var alone = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
-        var connection = state.Connection;
-        try
-        {
-            await (blocks ? Task.FromResult(Open()) : connection.OpenAsync(cancellationToken)).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure.Message.Contains("pool", StringComparison.Ordinal))
-        {
-            // No driver has a code for an exhausted pool.
-            RunningRequest.Innermost?.WarnOnce(FencingLog.NoConnectionForClaim, state.Context.GetType().Name);
-            throw;
-        }
-
-        try
-        {
-            await state.Fence!.ClaimEarlyAsync(cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            await (blocks ? Task.FromResult(Close()) : connection.CloseAsync()).ConfigureAwait(false);
-            await connection.DbConnection.CloseAsync().ConfigureAwait(false);
-        }
-
-        // An interceptor of the application may have only the synchronous hooks.
-        bool Open() => connection.Open();
-        bool Close() => connection.Close();
-    }
+    private static bool IsClaimDue(ContextFence fence) =>
+        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.CanClaimBefore(scope);
 
     private static async Task AfterOpenAsync(ContextState state, CancellationToken cancellationToken)
     {
@@ -125,7 +142,7 @@ internal sealed class OwnConnectionInterceptor : FenceInterceptor, IDbConnection
         }
         finally
         {
-            opens.IsThroughEF = false;
+            (opens.IsThroughEF, opens.IsForClaim) = (false, false);
         }
     }
 

@@ -19,6 +19,9 @@ internal sealed class ConnectionOpens(IServiceProvider services, IDbContextOptio
     /// <summary>Whether EF is opening the connection, for itself or for <c>OpenConnection</c>.</summary>
     public bool IsThroughEF { get; set; }
 
+    /// <summary>Whether the fence is opening the connection, for a claim outside of a <c>TransactionScope</c>.</summary>
+    public bool IsForClaim { get; set; }
+
     /// <summary>Whether the application has opened the connection, and it is still open.</summary>
     public bool IsOfApplication { get; set; }
 
