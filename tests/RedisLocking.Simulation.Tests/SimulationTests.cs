@@ -20,6 +20,7 @@ public sealed class SimulationTests
     [InlineData("338561")] // A message about a grant arrives while its provider closes.
     [InlineData("434333")] // So does an answer.
     [InlineData("458937")] // A join arrives in a hold-off, after its leave.
+    [InlineData("664607")] // A permit that Redis has lost passes on in its turn, after the budget.
     [InlineData("751969")] // A promoted replica has the reader, but not its upgrade.
     public async Task A_seed_with_a_rare_race_keeps_them_too(string seed) => (await OutputOfAsync("play", seed, "1", "40")).Trim().ShouldBe("1 passed, 0 failed");
 

@@ -54,12 +54,13 @@ internal partial class LockCoordinator : IHoldOwner
         {
             // The queue of the callers that wait for a permit may be younger than this hold.
             _hadBlockedCaller |= _stripe.FindQueue_NeedsGate(_kind, Name) is { HadBlockedCaller: true };
+            var now = Now;
             if (_hold != hold)
                 step = Step.Release(hold, answer); // The hold was lost, but its id may still be in Redis and must be deleted.
-            else if (!TryPass_NeedsGate(hold, Now, out step))
+            else if (!TryPass_NeedsGate(hold, now, out step))
                 step = BeginRelease_NeedsGate(hold, answer);
-            else if (IsShared && _stage == Stage.ToppingUp)
-                _openRelease = answer;
+            else if (_stage == Stage.ToppingUp && (IsShared || !_turn.HasBudgetAt(now)))
+                _openRelease = answer; // After its budget, only Redis can tell whether the lease was alone.
             else
                 hasPassed = true;
         }
