@@ -6,7 +6,7 @@ using RedisLocking.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>Warns of connections that the application opens without a context. No driver reports their commands, so only its code can show them.</summary>
+/// <summary>Warns of connections that the application opens without a context. The fence cannot see their commands, so it reads the metadata.</summary>
 internal static class OtherConnections
 {
     // The warning has a category to itself, because an application that has checked its SQL needs to turn it off.
