@@ -57,7 +57,10 @@ public interface ILockLease : IAsyncDisposable
     /// Releases the lock. Call it instead of disposing if you need to know whether you held the lock to the end. Further
     /// calls have no effect and return the result of the first call.
     /// </summary>
-    /// <returns>True if the lease was valid until now, or was detached. False if it was lost before. In that case no other holder's lock was touched.</returns>
+    /// <returns>
+    /// True if the lease was valid until now, or was detached. False if it was lost before, or if closing its session has already released
+    /// the lock. In that case no other holder's lock was touched.
+    /// </returns>
     /// <exception cref="LockUnavailableException">
     /// The store did not answer within the timeout, so the outcome is unknown. The lock is released as soon as the store
     /// answers again, or ends by its TTL.

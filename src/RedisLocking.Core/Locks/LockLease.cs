@@ -131,6 +131,35 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         return new ValueTask<bool>(answer.Task);
     }
 
+    /// <summary>
+    /// Releases the lock of a lost or closed lease on behalf of its session. The holder might still be working while another caller
+    /// acquires the lock, so its own <see cref="ReleaseAsync"/> then returns false. If the holder has already released, waits for that release.
+    /// </summary>
+    /// <exception cref="LockUnavailableException">The store didn't confirm the release.</exception>
+    public async Task RevokeAsync()
+    {
+        if (IsReplaced)
+            return;
+
+        var holderResult = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (Interlocked.CompareExchange(ref _release, holderResult, null) is { } holderRelease)
+        {
+            await holderRelease.Task.ConfigureAwait(false);
+            return;
+        }
+
+        try
+        {
+            var release = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            BeginRelease(release);
+            await release.Task.ConfigureAwait(false);
+        }
+        finally
+        {
+            holderResult.SetResult(false);
+        }
+    }
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask DisposeAsync()
     {
@@ -211,8 +240,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     }
 
     /// <summary>
-    /// Ends the lease because its session is closed. This is like a release, but <see cref="Lost"/> notifies the holder. A later release frees the lock, as
-    /// after a loss.
+    /// Ends the lease because its session is closed. This is like a release, but <see cref="Lost"/> notifies the holder. Call <see cref="RevokeAsync"/>
+    /// afterwards to release the lock.
     /// </summary>
     public void Close()
     {

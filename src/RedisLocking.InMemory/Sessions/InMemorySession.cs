@@ -50,7 +50,7 @@ internal sealed class InMemorySession : ILockSession, IEnding
         foreach (var lease in leases)
             lease.Close();
         foreach (var lease in leases)
-            await lease.ReleaseAsync().ConfigureAwait(false);
+            await lease.RevokeAsync().ConfigureAwait(false);
         _whenEnded?.Invoke();
         return true;
     }

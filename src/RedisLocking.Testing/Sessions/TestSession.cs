@@ -50,7 +50,7 @@ internal sealed class TestSession(ILockSession inside, InMemoryLockProvider prov
         try
         {
             // If one lock is out of reach, the whole call fails after the others were released.
-            await Task.WhenAll(leases.Select(lease => lease.ReleaseAsync().AsTask())).ConfigureAwait(false);
+            await Task.WhenAll(leases.Select(lease => lease.RevokeAsync())).ConfigureAwait(false);
         }
         finally
         {
@@ -85,6 +85,6 @@ internal sealed class TestSession(ILockSession inside, InMemoryLockProvider prov
         }
 
         lease.Close();
-        _ = lease.ReleaseAsync().AsTask();
+        _ = lease.RevokeAsync();
     }
 }

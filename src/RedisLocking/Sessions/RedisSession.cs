@@ -126,7 +126,7 @@ internal sealed class RedisSession : ILockSession
 
         // The holder may have closed the session as soon as it learned of the loss, and before the lease was in the queue.
         if (_isReleasing)
-            _ = lease.DisposeAsync().AsTask();
+            _ = RevokeInBackgroundAsync(lease);
     }
 
     public ValueTask<bool> CloseAsync()
@@ -191,6 +191,9 @@ internal sealed class RedisSession : ILockSession
 
     /// <summary>Completes when no call of this session is in progress. Call it after <see cref="CloseTable"/>.</summary>
     public Task EmptiedAsync() => _table.EmptiedAsync();
+
+    // The provider logs a failed release and retries it.
+    private static async Task RevokeInBackgroundAsync(RedisLease lease) => await lease.RevokeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     // The table also has the hold of the session itself.
     private IEnumerable<Hold> HoldsOfLocks() => _table.Holds().Where(hold => hold != Hold);
@@ -258,7 +261,7 @@ internal sealed class RedisSession : ILockSession
         {
             try
             {
-                await Task.WhenAll(some.Select(lease => lease.ReleaseAsync().AsTask())).ConfigureAwait(false);
+                await Task.WhenAll(some.Select(lease => lease.RevokeAsync())).ConfigureAwait(false);
             }
             catch (LockUnavailableException failure)
             {

@@ -30,6 +30,23 @@ public abstract partial class SessionContract<TFixture>
         session.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
+    [Fact]
+    public async Task Release_returns_false_after_closing_the_session_released_the_lock()
+    {
+        var session = await OpenAsync();
+        var releasedInTime = await session.Mutex("order:1").AcquireAsync(TimeSpan.Zero).WithPatience();
+        var stillInUse = await session.Mutex("order:2").AcquireAsync(TimeSpan.Zero).WithPatience();
+        await releasedInTime.DisposeAsync();
+
+        await session.CloseAsync().WithPatience();
+
+        await using var next = await OtherLocks.Mutex("order:2").AcquireAsync(TimeSpan.Zero).WithPatience();
+        (await stillInUse.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await stillInUse.ReleaseAsync().WithPatience()).ShouldBeFalse();
+        (await releasedInTime.ReleaseAsync().WithPatience()).ShouldBeTrue();
+        (await next.ReleaseAsync().WithPatience()).ShouldBeTrue();
+    }
+
     [TimedFact]
     public async Task Closing_gives_a_lock_to_who_waits_for_it()
     {
