@@ -91,9 +91,14 @@ internal partial class LockCoordinator : IHoldOwner
 
     public void OnLost(Hold hold)
     {
-        // From now on, a late message or answer about its grant would be taken for a grant that no caller has got.
-        if (hold.Loss == LossCause.Shutdown && hold.Lease is { KeepsMinHold: true } lease && _kind.FindMinHoldEnd(lease) is not null)
-            _kind.AwaitRelease(hold.Id);
+        // During a shutdown, the lock must stay in Redis while its holder works. The coordinator therefore keeps the hold until the release.
+        // Otherwise, a late message or reply about the grant would look like an unused grant, which is returned to Redis.
+        lock (_stripe.Gate)
+        {
+            if (hold.Loss == LossCause.Shutdown && _stage == Stage.Held)
+                return;
+        }
+
         EndTurn(hold);
     }
 

@@ -127,9 +127,6 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <inheritdoc cref="MinHoldReleases.ReleaseAsync"/>
     public Task<bool> ReleaseAtAsync(LockKeys keys, string leaseId, MinHoldEnd end) => services.MinHolds.ReleaseAsync(store, keys, leaseId, end);
 
-    /// <inheritdoc cref="MinHoldReleases.AwaitRelease"/>
-    public void AwaitRelease(string leaseId) => services.MinHolds.AwaitRelease(leaseId);
-
     /// <summary>Removes an id that has no holder in this process, whatever happened to the call that it was sent in.</summary>
     public void Sweep(LockKeys keys, string leaseId) => services.Sweep(store, keys, leaseId);
 

@@ -12,9 +12,6 @@ internal sealed class MinHoldReleases(Sweeper sweeper)
     /// <summary>Whether Redis may still have this id. No other call may remove it then, because that would free the lock too soon.</summary>
     public bool IsUnconfirmed(string leaseId) => _unconfirmed.ContainsKey(leaseId);
 
-    /// <summary>Protects the id of a lease that has ended with its provider, until its holder releases it.</summary>
-    public void AwaitRelease(string leaseId) => _unconfirmed.TryAdd(leaseId, true);
-
     /// <summary>Returns whether the lease held the lock.</summary>
     /// <exception cref="StoreFailure">Redis did not answer. The release is repeated in the background.</exception>
     public async Task<bool> ReleaseAsync(ILockStore store, LockKeys keys, string leaseId, MinHoldEnd end)

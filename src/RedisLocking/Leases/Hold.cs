@@ -185,7 +185,7 @@ internal sealed class Hold : BatchedCall, IScheduled
     {
         End();
         Host.Replaced(this);
-        _owner.OnLost(this);
+        _owner.OnReleased(this);
     }
 
     /// <summary>Ends the hold because its deadline has passed or its session has ended, before the timer notices it.</summary>

@@ -37,7 +37,7 @@ internal interface IHoldOwner
     /// <param name="answer">Receives whether the lock was still held.</param>
     void Release(Hold hold, TaskCompletionSource<bool> answer);
 
-    /// <summary>Forgets a hold whose release was sent or has ended, and goes on with the next caller. Further calls do nothing.</summary>
+    /// <summary>Forgets a hold that was released or replaced, and continues with the next caller. Further calls do nothing.</summary>
     void OnReleased(Hold hold);
 
     /// <summary>Called when the hold was lost. Runs on a timer or on the client's reader thread.</summary>
