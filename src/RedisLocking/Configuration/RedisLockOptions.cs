@@ -79,14 +79,15 @@ public sealed class RedisLockOptions
 
     /// <summary>
     /// How long a lock may pass from waiter to waiter inside this process, without a round trip, while another process
-    /// waits for it. After this time, a waiting process gets its turn, unless <see cref="MaxTurn"/> allows more.
+    /// waits for it. After this time, a waiting process gets its turn, unless <see cref="MaxTurn"/> allows more. The time is measured from
+    /// when the last request that confirmed the lock was sent. If a round trip takes longer than this, each pass waits for a reply.
     /// </summary>
     /// <value>0 (strict order between processes) to 10 s. Default: 2 ms.</value>
     public TimeSpan LocalPassBudget { get; set => (field, IsBudgetChosen) = (value, true); } = TimeSpan.FromMilliseconds(2);
 
     /// <summary>
     /// How long this process may keep a lock to serve the callers that were waiting when it got the lock, while another process waits. It
-    /// does so for at most 16 round trips, and still hears from Redis within each <see cref="LocalPassBudget"/>. This makes a busy lock
+    /// does so for at most 16 round trips, and Redis still confirms the lock within each <see cref="LocalPassBudget"/>. This makes a busy lock
     /// faster if its work takes about as long as a round trip.
     /// </summary>
     /// <value>

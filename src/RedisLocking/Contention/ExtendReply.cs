@@ -10,9 +10,15 @@ internal readonly record struct ExtendReply(long Token, int Count, bool OthersWa
 {
     public bool IsHeld => Token != 0;
 
+    /// <summary>For each additional ID in the request, whether it's still held. Null if there are none, or if the lease itself isn't held.</summary>
+    public bool[]? AreOtherIdsHeld { get; init; }
+
     public static ExtendReply From(RedisResult reply)
     {
         var parts = (long[])reply!;
-        return new ExtendReply(Math.Abs(parts[0]), (int)parts[1], OthersWait: parts[0] < 0);
+        return new ExtendReply(Math.Abs(parts[0]), (int)parts[1], OthersWait: parts[0] < 0)
+        {
+            AreOtherIdsHeld = parts.Length > 2 ? Array.ConvertAll(parts[2..], static flag => flag == 1) : null,
+        };
     }
 }

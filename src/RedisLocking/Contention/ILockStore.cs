@@ -30,8 +30,8 @@ internal interface ILockStore
     /// <summary>Joins the queue of a lock, at its end or in front, or asks again for its state.</summary>
     Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false);
 
-    /// <summary>Extends a lease and reserves new tokens.</summary>
-    Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline);
+    /// <summary>Extends a lease and reserves new tokens. For a semaphore, also reports which of <paramref name="otherIds"/> are still held.</summary>
+    Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null);
 
     /// <summary>Removes an id from the lock and its queue, whatever its state. Returns true if it held the lock.</summary>
     Task<bool> LeaveAsync(LockKeys keys, string leaseId);

@@ -59,7 +59,7 @@ internal partial class LockCoordinator : IHoldOwner
                 step = Step.Release(hold, answer); // The hold was lost, but its id may still be in Redis and must be deleted.
             else if (!TryPass_NeedsGate(hold, now, out step))
                 step = BeginRelease_NeedsGate(hold, answer);
-            else if (_stage == Stage.ToppingUp && (IsShared || !_turn.HasBudgetAt(now)))
+            else if (_stage == Stage.ToppingUp && (IsShared || !_turn.IsReleaseConfirmed))
                 _openRelease = answer; // After its budget, only Redis can tell whether the lease was alone.
             else
                 hasPassed = true;
@@ -132,14 +132,31 @@ internal partial class LockCoordinator : IHoldOwner
     /// <summary>Passes a released hold to the next local waiter. Returns false if it must go back to Redis.</summary>
     protected virtual bool TryPass_NeedsGate(Hold hold, TimeSpan now, out Step step)
     {
-        var passes = CanPass_NeedsGate(hold, now);
+        step = Step.Nothing;
+        if (!CanPass_NeedsGate(hold, now))
+            return false;
+
+        _turn.OnReleased(now);
 
         // Ends the budget, so that the hold gets its full TTL before the next holder starts.
-        if (passes && hold.IsShortAt(now))
+        if (hold.IsShortAt(now))
             _turn.EndBudget();
-        step = passes ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : Step.Nothing;
-        return passes;
+
+        if (IsReadyToPass_NeedsGate(hold))
+        {
+            step = GiveToNext_NeedsGate(hold, LockResults.Local, now);
+            return true;
+        }
+
+        // A request that is already in flight might be too old to confirm this release, so an unconfirmed release sends its own.
+        MoveTo_NeedsGate(Stage.ToppingUp);
+        if (!_turn.IsReleaseConfirmed || !hold.Tokens.AreExpected)
+            step = Step.FetchTokens(hold, ExpectTokens_NeedsGate(hold));
+        return true;
     }
+
+    /// <summary>Whether a released hold can pass to the next waiter without another reply from Redis.</summary>
+    private bool IsReadyToPass_NeedsGate(Hold hold) => _turn.IsReleaseConfirmed && hold.Tokens.Left > 0;
 
     /// <summary>
     /// Whether the hold can pass to the next local waiter. That waiter must have the same lease settings, and no other
@@ -159,7 +176,7 @@ internal partial class LockCoordinator : IHoldOwner
         _hold = hold;
         _hold.Tokens = new HoldTokens(token, tokens);
         _grants.Begin();
-        _turn.RoundTrip = Now - sent;
+        _turn.OnGranted(_kind, sent, Now);
         _othersWait = false;
         _holderUntil = TimeSpan.Zero;
         if (_kind.Acks is null)
@@ -185,17 +202,11 @@ internal partial class LockCoordinator : IHoldOwner
         return step.What == Step.Kind.Give ? Refuse_NeedsGate(step, TakeOverdue_NeedsGate(failure: null), failure: null) : step;
     }
 
+    /// <summary>Gives a hold that has a token left to the first waiter, or returns it to Redis if that waiter can't use it.</summary>
     private Step GiveToNext_NeedsGate(Hold hold, string? how, TimeSpan now)
     {
         if (Waiters.First is not { } next || !hold.HasTermsOf(next.Terms))
             return GiveBack_NeedsGate(hold);
-
-        if (hold.Tokens.Left == 0 || (_grants.Any && !_turn.HasBudgetAt(now)))
-        {
-            // The call also tells whether another process waits. Only then must this process give up the lock.
-            MoveTo_NeedsGate(Stage.ToppingUp);
-            return hold.Tokens.AreExpected ? Step.Nothing : Step.FetchTokens(hold, ExpectTokens_NeedsGate(hold));
-        }
 
         Waiters.Remove(next);
         var step = Give_NeedsGate(hold, next, hold.Tokens.Take(), how, now);

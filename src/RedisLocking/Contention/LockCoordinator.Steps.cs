@@ -36,14 +36,15 @@ internal partial class LockCoordinator
         Do(step);
     }
 
-    private async Task FetchTokensAsync(Hold hold, int tokens)
+    private async Task FetchTokensAsync(Hold hold, int tokens, string[]? otherIds)
     {
         var sent = Now;
         ExtendReply reply = default;
         StoreFailure? failure = null;
         try
         {
-            reply = await _kind.Store.ExtendAsync(Keys, hold.Id, hold.Ttl, tokens, sent + _kind.Store.OperationDeadline).ConfigureAwait(false);
+            var deadline = sent + _kind.Store.OperationDeadline;
+            reply = await _kind.Store.ExtendAsync(Keys, hold.Id, hold.Ttl, tokens, deadline, otherIds).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -86,7 +87,7 @@ internal partial class LockCoordinator
         AssertGate(isHeld: false);
         using var standIn = BlockedThread.StandInIf(HadBlockedCaller);
         if (step.Tokens > 0)
-            _ = FetchTokensAsync(step.Hold!, step.Tokens);
+            _ = FetchTokensAsync(step.Hold!, step.Tokens, step.OtherIds);
 
         Task? leave = null;
         switch (step.What)

@@ -24,38 +24,48 @@ internal partial class LockCoordinator
 
     protected virtual Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
     {
-        hold.Tokens.Expect(0);
+        hold.Tokens.OnRequestCompleted();
+
+        // The hold was released or lost while the request was in flight. The request can't recreate its ID, so no sweep is needed.
+        // The holder's release removes the ID, and EndTurn does so if the hold is between two leases.
         if (_hold != hold)
-        {
-            // The hold was lost in the meantime and will not be released. The call may have kept its lease alive in
-            // Redis.
-            return Step.Sweep(hold.Id);
-        }
+            return Step.Nothing;
 
-        _othersWait = reply.OthersWait;
-        hold.IsContended |= reply.OthersWait;
         var now = Now;
-        if (reply.IsHeld)
-        {
-            hold.Extended(sent);
-            hold.Tokens = new HoldTokens(reply.Token, reply.Count);
-            _turn.Confirm(_kind, reply.OthersWait, Waiters.Count, sent, now);
-        }
-        else
-        {
-            _turn.End();
-        }
-
+        RecordExtension_NeedsGate(hold, reply, sent, now);
         if (_stage != Stage.ToppingUp)
             return Step.Nothing;
 
         // The answer may be older than the TTL, for example after a pause of this process.
         var isHeld = reply.IsHeld && !hold.IsOverAt(now);
-        var step = isHeld && _turn.HasBudgetAt(now) ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
+        var mayPass = isHeld && (!_othersWait || _turn.MayPassAt(now));
+        var isReady = IsReadyToPass_NeedsGate(hold);
+        if (mayPass && !isReady && hold.Tokens.AreExpected)
+            return Step.Nothing; // The reply to another request decides.
+
+        var step = mayPass && isReady ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
 
         // If the hold is over, the lock may be free. The next attempt then decides the waits that have ended.
         if (!isHeld && failure is null)
             return step;
         return Refuse_NeedsGate(step, TakeOverdue_NeedsGate(failure), failure);
+    }
+
+    private void RecordExtension_NeedsGate(Hold hold, ExtendReply reply, TimeSpan sent, TimeSpan now)
+    {
+        _othersWait = reply.OthersWait;
+        hold.IsContended |= reply.OthersWait;
+        if (!reply.IsHeld)
+        {
+            _turn.End();
+            return;
+        }
+
+        hold.Extended(sent);
+        _turn.Confirm(_kind, reply.OthersWait, Waiters.Count, sent, now);
+
+        // Redis can run overlapping requests in any order. Using only the last reply of such a group keeps the tokens increasing.
+        if (!hold.Tokens.AreExpected)
+            hold.Tokens = new HoldTokens(reply.Token, reply.Count);
     }
 }

@@ -66,10 +66,10 @@ internal sealed class LockStore : ILockStore
             _scripts.Ask, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), .. _session],
             [leaseId, LeaseClock.Milliseconds(ttl), tokens, !joins ? 0 : inFront ? 2 : 1, _claim, _channels, _queueTtl, _since], deadline).ConfigureAwait(false));
 
-    public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline) =>
+    public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null) =>
         ExtendReply.From(await _runner.RunAsync(
             _scripts.Extend, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)],
-            [leaseId, LeaseClock.Milliseconds(ttl), tokens], deadline).ConfigureAwait(false));
+            [leaseId, LeaseClock.Milliseconds(ttl), tokens, .. otherIds ?? []], deadline).ConfigureAwait(false));
 
     public async Task<bool> LeaveAsync(LockKeys keys, string leaseId) =>
         (long)await RunOnLockAsync(_scripts.Leave, keys, [leaseId, _claim, _channels]).ConfigureAwait(false) == 1;

@@ -17,6 +17,7 @@ internal sealed class PermitCoordinator : LockCoordinator
 {
     private PermitQueue _queue;
     private string? _how;
+    private TimeSpan _leaseStartedAt;
 
     public PermitCoordinator(PermitQueue queue, WaiterGroup group, LockTable.Stripe stripe, LockKeys keys)
         : base(group.Kind, stripe, keys, group.Terms)
@@ -52,11 +53,20 @@ internal sealed class PermitCoordinator : LockCoordinator
 
     protected override ref WaiterList Waiters => ref Group is { } group ? ref group.Waiters : ref base.Waiters;
 
+    /// <summary>Whether its hold may go to a waiter without another reply from Redis.</summary>
+    public bool IsConfirmed => _how != LockResults.Local || Turn.IsReleaseConfirmed;
+
     /// <summary>Whether a lease of its hold would begin with at least half of the TTL.</summary>
     public bool HasTimeLeftAt(TimeSpan now) => Hold_NeedsGate() is { } hold && !hold.IsOverAt(now) && !hold.IsShortAt(now);
 
-    /// <summary>Whether its hold may go to a waiter without another answer of Redis.</summary>
-    public bool IsConfirmedAt(TimeSpan now) => _how != LockResults.Local || Turn.HasBudgetAt(now);
+    /// <summary>Whether its idle hold can still go to a waiter, now or after another reply. Otherwise it must return to Redis.</summary>
+    public bool MayStayIdleAt(TimeSpan now) => HasTimeLeftAt(now) && (IsConfirmed || Turn.MayPassAt(now));
+
+    /// <summary>
+    /// Whether a request that is sent now should also confirm its hold. A confirmation is valid only for the budget, so a lease that has
+    /// already run for longer probably wouldn't use it. Omitting such leases keeps the request small for a semaphore with many permits.
+    /// </summary>
+    public bool NeedsConfirmationAt(TimeSpan now) => IsIdle || now - _leaseStartedAt < LockKind.LocalPassBudget;
 
     /// <inheritdoc cref="Turn.NeedsAnswerAt"/>
     public bool NeedsAnswerAt(TimeSpan now) => !LockKind.IsReader && Turn.NeedsAnswerAt(now);
@@ -64,7 +74,12 @@ internal sealed class PermitCoordinator : LockCoordinator
     public Step Begin_NeedsGate(bool inFront) => JoinQueue_NeedsGate(inFront);
 
     /// <summary>Its released hold passes on. The queue that requested it may be gone by now.</summary>
-    public void PassIn_NeedsGate(PermitQueue queue) => (_queue, _how) = (queue, LockResults.Local);
+    public void PassIn_NeedsGate(PermitQueue queue, TimeSpan now)
+    {
+        _queue = queue;
+        _how = LockResults.Local;
+        Turn.OnReleased(now);
+    }
 
     public void BecomeIdle_NeedsGate(WaiterGroup group)
     {
@@ -74,10 +89,14 @@ internal sealed class PermitCoordinator : LockCoordinator
 
     public void Confirm_NeedsGate(bool othersWait, int waiters, TimeSpan sent, TimeSpan now) => Turn.Confirm(LockKind, othersWait, waiters, sent, now);
 
+    /// <summary>Prevents its hold from passing to another waiter.</summary>
+    public void StopPassing_NeedsGate() => Turn.End();
+
     public Step Give_NeedsGate(Waiter waiter, FencingToken token, int waiters, TimeSpan now)
     {
         if (_how != LockResults.Local)
             Turn.Begin(LockKind, waiters, now);
+        _leaseStartedAt = now;
         return Give_NeedsGate(Hold_NeedsGate()!, waiter, token, _how, now);
     }
 
@@ -119,8 +138,6 @@ internal sealed class PermitCoordinator : LockCoordinator
     {
         if (reply.IsHeld)
             hold.Extended(sent);
-        else
-            Turn.End();
         return Refuse_NeedsGate(Step.Nothing, _queue.OnFetched_NeedsGate(this, reply, failure, sent, Now), failure);
     }
 

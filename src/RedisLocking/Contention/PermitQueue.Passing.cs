@@ -6,12 +6,17 @@ namespace RedisLocking.Contention;
 
 /// <summary>
 /// The part of the queue that gives holds to waiters: those that Redis has granted, and those that a local holder has released.
-/// A hold for whose waiter there is no token yet is idle, until one call has fetched tokens for all waiters.
+/// A hold for whose waiter there is no token yet is idle, until one call has fetched tokens for all waiters. The same call confirms
+/// the holds whose IDs it includes, and no others, because a failover can lose some permits and keep the rest.
 /// </summary>
 internal sealed partial class PermitQueue
 {
     /// <summary>The coordinators that have needed an answer in their turn. The oldest of them fetches the tokens, so that all can use them.</summary>
     private HashSet<PermitCoordinator>? _passing;
+
+    /// <summary>The coordinators whose IDs the pending request for tokens includes, in addition to the ID of its source.</summary>
+    private PermitCoordinator[] _othersInRequest = [];
+
     private PermitTokens _tokens;
     private int _idle;
 
@@ -39,7 +44,7 @@ internal sealed partial class PermitQueue
         step = Step.Nothing;
         if (_groups.First?.Value is not { NeedsHold: true } group || !group.IsFor(kind, terms))
             return false;
-        coordinator.PassIn_NeedsGate(this);
+        coordinator.PassIn_NeedsGate(this, now);
         step = GiveOrKeep_NeedsGate(coordinator, group, now);
         Settle_NeedsGate();
         return true;
@@ -56,19 +61,22 @@ internal sealed partial class PermitQueue
     public List<Waiter>? OnFetched_NeedsGate(PermitCoordinator source, ExtendReply reply, StoreFailure? failure, TimeSpan sent, TimeSpan now)
     {
         _tokens.OnFetched(reply.Token, reply.Count);
+        ApplyConfirmation_NeedsGate(source, reply.IsHeld, reply.OthersWait, sent, now);
+        foreach (var (other, isHeld) in _othersInRequest.Zip(reply.AreOtherIdsHeld ?? []))
+            ApplyConfirmation_NeedsGate(other, isHeld, reply.OthersWait, sent, now);
+        _othersInRequest = [];
+
         foreach (var coordinator in _passing!)
         {
-            if (reply.IsHeld)
-                coordinator.Confirm_NeedsGate(reply.OthersWait, _waiters, sent, now);
             if (coordinator is not { IsIdle: true, Group: { } group })
                 continue;
 
             // The answer may be old, for example after a pause of this process.
-            if (failure is not null || !coordinator.HasTimeLeftAt(now) || (coordinator == source && !reply.IsHeld))
+            if (failure is not null || !coordinator.MayStayIdleAt(now))
             {
                 Drop_NeedsGate(coordinator);
             }
-            else if (_tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
+            else if (coordinator.IsConfirmed && _tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
             {
                 Detach_NeedsGate(coordinator);
                 Add_NeedsGate(coordinator, Give_NeedsGate(coordinator, group, token, now));
@@ -78,9 +86,22 @@ internal sealed partial class PermitQueue
         return TakeOverdue_NeedsGate(answered: null, failure);
     }
 
+    private void ApplyConfirmation_NeedsGate(PermitCoordinator coordinator, bool isHeld, bool othersWait, TimeSpan sent, TimeSpan now)
+    {
+        if (isHeld)
+        {
+            coordinator.Confirm_NeedsGate(othersWait, _waiters, sent, now);
+            return;
+        }
+
+        coordinator.StopPassing_NeedsGate();
+        if (coordinator is { IsIdle: true, Group: not null })
+            Drop_NeedsGate(coordinator);
+    }
+
     private Step GiveOrKeep_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, TimeSpan now)
     {
-        if (coordinator.IsConfirmedAt(now) && _tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
+        if (coordinator.IsConfirmed && _tokens.TryTake(coordinator.FirstToken, group.NextArrival, out var token))
             return Give_NeedsGate(coordinator, group, token, now);
 
         coordinator.BecomeIdle_NeedsGate(group);
@@ -115,6 +136,9 @@ internal sealed partial class PermitQueue
         if (_passing.MinBy(static coordinator => coordinator.FirstToken) is not { } source)
             return;
         var wanted = _tokens.Expect(source.FirstToken, _arrivals, _waiters, source.IsExclusive);
-        Add_NeedsGate(source, Step.FetchTokens(source.Hold_NeedsGate()!, wanted));
+        var now = source.Host.Clock.Now;
+        _othersInRequest = [.. _passing.Where(other => other != source && other.NeedsConfirmationAt(now))];
+        var otherIds = Array.ConvertAll(_othersInRequest, static other => other.Id);
+        Add_NeedsGate(source, Step.FetchTokens(source.Hold_NeedsGate()!, wanted) with { OtherIds = otherIds });
     }
 }

@@ -47,6 +47,9 @@ internal readonly record struct Step
     /// <summary>The number of tokens to fetch for the hold, in addition to the action.</summary>
     public int Tokens { get; init; }
 
+    /// <summary>The IDs of other permits that the request for tokens also confirms.</summary>
+    public string[]? OtherIds { get; init; }
+
     /// <summary>The answer to the release of the last lease of the hold.</summary>
     public TaskCompletionSource<bool>? Answer { get; private init; }
 

@@ -15,9 +15,6 @@ internal struct TokenEstimator
     private int _soFar;
     private int _ofLastTurn;
 
-    /// <summary>Whether the lock was granted to a caller in this turn.</summary>
-    public readonly bool Any => _soFar > 0;
-
     /// <summary>Whether the lock passed to a second caller in the last turn. The holds are then short.</summary>
     public readonly bool PassedOnInLastTurn => _ofLastTurn > 1;
 

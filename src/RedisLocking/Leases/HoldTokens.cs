@@ -6,7 +6,8 @@ internal struct HoldTokens(long first, int count)
     private readonly long _first = first;
     private readonly ushort _count = (ushort)count;
     private ushort _used;
-    private int _expected;
+    private ushort _expected;
+    private ushort _pendingRequests;
 
     public readonly long First => _first;
 
@@ -17,11 +18,23 @@ internal struct HoldTokens(long first, int count)
     /// <summary>The tokens that are left, or that were requested.</summary>
     public readonly int LeftSoon => Math.Max(Left, _expected);
 
-    /// <summary>Whether tokens were requested.</summary>
-    public readonly bool AreExpected => _expected > 0;
+    /// <summary>Whether a request for tokens is in flight.</summary>
+    public readonly bool AreExpected => _pendingRequests > 0;
 
-    /// <summary>Sets the number of requested tokens. 0 if the request has ended.</summary>
-    public void Expect(int count) => _expected = count;
+    /// <summary>Records a request for <paramref name="count"/> tokens.</summary>
+    public void Expect(int count)
+    {
+        _expected = (ushort)count;
+        _pendingRequests++;
+    }
+
+    /// <summary>Records that a request has completed, with or without a reply.</summary>
+    public void OnRequestCompleted()
+    {
+        _pendingRequests--;
+        if (_pendingRequests == 0)
+            _expected = 0;
+    }
 
     public FencingToken Take() => new(_first + _used++);
 }

@@ -7,9 +7,10 @@
 -- ARGV[1]  the lease id
 -- ARGV[2]  the TTL in ms
 -- ARGV[3]  how many tokens to reserve (at least 1)
--- Returns  { token, count }   the lease holds the lock; the first token, and how many were reserved
---          { -token, count }  the same, if its turn must end: another process waits, or another number of permits applies or is asked for
---          { 0, 0 }           the lease does not hold the lock; an acquire may still arrive, so the caller sweeps the id
+-- ARGV[4…] optional: the IDs of other permits, which are checked but not renewed
+-- Returns  { token, count, … }   the lease holds the lock; the first token, how many were reserved, and for each other ID 1 if it's held or 0
+--          { -token, count, … }  the same, if its turn must end: another process waits, or another number of permits applies or is asked for
+--          { 0, 0 }              the lease does not hold the lock; an acquire may still arrive, so the caller sweeps the id
 -- Errors   LAYOUT: the counter holds what this version did not write. Nothing was changed.
 -- Late     A late one never shortens the lease. Its tokens stay unused.
 -- Needs    Scripting/token.lua, Scripting/refusals.lua, Scripting/layout.lua, Waiting/wake.lua, Permits/holders.lua
@@ -47,4 +48,9 @@ local sign = others_wait(KEYS[1], KEYS[2], ARGV[1]) and -1 or 1
 prolong(KEYS[1], found, ARGV[2], ends)
 local count = tokens_from(token, ARGV[3], 1)
 keep_token(KEYS[3], token + count - 1)
-return { sign * token, count }
+
+local reply = { sign * token, count }
+for i = 4, #ARGV do
+  reply[#reply + 1] = find(KEYS[1], ARGV[i]) and 1 or 0
+end
+return reply

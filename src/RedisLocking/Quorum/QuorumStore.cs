@@ -76,7 +76,7 @@ internal sealed class QuorumStore : ILockStore
         };
     }
 
-    public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline)
+    public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null)
     {
         var outcome = await GrantAsync(new Answer(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens)), extends: true, deadline).ConfigureAwait(false);
         return outcome.What switch

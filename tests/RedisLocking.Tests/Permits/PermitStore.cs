@@ -67,7 +67,8 @@ internal sealed class PermitStore : IAsyncDisposable
 
     public Task<bool> LeaveAsync(string id) => _store.LeaveAsync(Keys, id);
 
-    public Task<ExtendReply> ExtendAsync(string id) => _store.ExtendAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, _clock.Now + Deadline);
+    public Task<ExtendReply> ExtendAsync(string id, params string[] otherIds) =>
+        _store.ExtendAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, _clock.Now + Deadline, otherIds);
 
     /// <summary>Who holds it, the one whose lease ends first in front.</summary>
     public async Task<string[]> HoldersAsync() =>

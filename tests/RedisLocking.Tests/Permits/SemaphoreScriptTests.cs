@@ -53,6 +53,17 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     }
 
     [Fact]
+    public async Task Extend_WithOtherIds_ReportsWhichOfThemAreHeld()
+    {
+        await _store.AcquireAsync(Permit(1, of: 3));
+        await _store.AcquireAsync(Permit(3, of: 3));
+
+        var reply = await _store.ExtendAsync(Permit(1, of: 3), Permit(2, of: 3), Permit(3, of: 3));
+
+        reply.AreOtherIdsHeld.ShouldBe([false, true]);
+    }
+
+    [Fact]
     public async Task Acquire_AHolderWhoDied_GivesItsPermitBack()
     {
         await _store.AcquireAsync(Permit(1, of: 2));

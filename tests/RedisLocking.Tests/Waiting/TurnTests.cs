@@ -25,9 +25,10 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
     public async Task A_turn_ends_with_its_callers_its_round_trips_or_its_limit(string kind, (double MaxTurn, double RoundTrip, double Work, int Served) turn)
     {
         await using var busy = await OpenAsync(turn.MaxTurn);
-        var callers = await BeginTurnAsync(busy, kind, turn.RoundTrip);
+        var callers = await RequestWithRepliesHeldAsync(busy, kind);
         var other = UseAsync(WaitAsync(Elsewhere, kind));
         await Elsewhere.UntilJoinedAsync(kind: kind);
+        await DeliverGrantAsync(busy, callers[0], turn.RoundTrip);
         callers.Add(WaitAsync(busy, kind));
 
         List<Hold> holds = [];
@@ -108,13 +109,23 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
     /// <summary>Returns when the first caller has the lock. All have come before Redis answered.</summary>
     private async Task<List<Task<ILockLease>>> BeginTurnAsync(Peer peer, string kind, double roundTrip)
     {
-        var calls = peer.Network.ScriptCalls;
+        var callers = await RequestWithRepliesHeldAsync(peer, kind);
+        await DeliverGrantAsync(peer, callers[0], roundTrip);
+        return callers;
+    }
+
+    private async Task<List<Task<ILockLease>>> RequestWithRepliesHeldAsync(Peer peer, string kind)
+    {
         peer.Network.HoldReplies();
         List<Task<ILockLease>> callers = [.. Enumerable.Range(0, Callers).Select(_ => WaitAsync(peer, kind))];
-        await Eventually.BecomesTrueAsync(() => peer.Network.ScriptCalls > calls, "the first caller has asked");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", Key)).Number == 1, "Redis has granted the lock");
+        return callers;
+    }
+
+    private async Task DeliverGrantAsync(Peer peer, Task<ILockLease> firstCaller, double roundTrip)
+    {
         Time.Advance(TimeSpan.FromMilliseconds(roundTrip));
         peer.Network.PassReplies();
-        await callers[0];
-        return callers;
+        await firstCaller;
     }
 }
