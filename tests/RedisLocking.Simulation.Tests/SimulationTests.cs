@@ -16,6 +16,7 @@ public sealed class SimulationTests
     }
 
     [Theory]
+    [InlineData("13880")] // A message about a grant arrives during a shutdown, while the holder still works.
     [InlineData("262436")] // A request wakes from a long pause, and is refused before the timer of its lease has rung.
     [InlineData("338561")] // A message about a grant arrives while its provider closes.
     [InlineData("434333")] // So does an answer.

@@ -26,7 +26,7 @@ internal sealed class Conflicts(Run run)
             return;
         if (request.Names.Any(one => HadLocalPart(refused, one, since)))
             return;
-        if (!refused.Process.Answers.Exists(answer => answer.ArrivedAt >= since))
+        if (!refused.Process.CompletedCalls.Exists(call => call.ArrivedAt >= since))
             throw new BrokenPromiseException(
                 $"an outage is never a conflict: {name} was refused, and Redis has not answered since {since.TotalMilliseconds:0} ms");
         if (!request.Names.Any(one => run.History.IdsSince(one, since, WaitersRefuse(one)).Any(id => MayRefuse(id, refused))))

@@ -3,7 +3,7 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>The promises to holders: one at a time, told first of a loss, kept while all works, and a true answer to the release.</summary>
+/// <summary>The promises to holders: one at a time, notified first of a loss, and still holding while nothing fails or their provider closes.</summary>
 internal sealed class Holders(Run run)
 {
     private readonly Dictionary<RedisLease, (int Version, TimeSpan? Ends)> _ends = [];
@@ -29,8 +29,12 @@ internal sealed class Holders(Run run)
         {
             foreach (var part in tenure.Parts)
             {
-                if (!tenure.IsDowngrading && Believes(tenure.Process, part))
+                if (tenure.IsDowngrading)
+                    continue;
+                if (Believes(tenure.Process, part))
                     CheckAgainstRedis(tenure, part);
+                else if (WasInterruptedByShutdown(part))
+                    CheckStillInRedis(tenure, part);
             }
         }
     }
@@ -56,13 +60,14 @@ internal sealed class Holders(Run run)
 
     public void CheckRelease(Tenure tenure, bool wasHeld)
     {
-        if (wasHeld && tenure.Overlapped is { } part && !MayHavePassedUnaware(tenure, part) && !MayBeGrantedAgainUnaware(tenure, part))
-            throw new BrokenPromiseException($"a release that answers true was alone: {tenure.Attempt.Worker.Name} had a second holder");
         if (!wasHeld && MustKeep(tenure) && Scenario.MaxHold is null)
             throw new BrokenPromiseException($"a long job keeps its lock: the release of {tenure.Attempt.Worker.Name} answered false");
     }
 
     private static TimeSpan TtlOf(RedisLease lease) => (lease.Hold.Session ?? lease.Hold).Ttl;
+
+    // Closing a session releases its locks, also while their holders work.
+    private static bool WasInterruptedByShutdown(RedisLease lease) => lease.Hold is { HasEnded: true, Session: null } hold && hold.Loss == LossCause.Shutdown;
 
     // A full memory is no reason to lose a lease. A session may have been closed.
     private bool MustKeep(Tenure tenure) => Scenario.HasNoFaultBut(Fault.FullMemory) && !Scenario.StartsTooSlowly && tenure.Attempt.Request.Session is null;
@@ -75,13 +80,8 @@ internal sealed class Holders(Run run)
                       select (Tenure: tenure, Part: other)).ToList();
         var permits = part.Name == Request.Main ? Scenario.Permits ?? 1 : 1;
 
-        // A session that is closed tells its holders, and releases their leases for them.
-        foreach (var other in others.Where(other => permits == 1 && (other.Part.IsHeld || other.Part.Hold.Session is null)))
-        {
-            // The answer to the earlier grant may arrive later.
-            var (tenure, earlier) = other.Part.FencingToken < part.FencingToken ? other : (granted, part);
-            tenure.Overlapped = earlier;
-        }
+        if (others.Count >= permits)
+            run.Referee.Releases.OnOverlap([.. others, (granted, part)], permits);
 
         var holders = others.Where(other => Believes(other.Tenure.Process, other.Part)).Select(other => other.Part).Append(part).ToList();
         if (holders.Count > permits && !holders.Exists(MayHaveSecondHolder))
@@ -111,20 +111,16 @@ internal sealed class Holders(Run run)
             $"a holder is told first: {tenure.Attempt.Worker.Name} relies on its lease until {lease.Hold.Until.TotalMilliseconds:0} ms, and Redis {redis}");
     }
 
+    // The holder's code might still be running, so only its release or the TTL may end the lock.
+    private void CheckStillInRedis(Tenure tenure, RedisLease lease)
+    {
+        if (run.Now < lease.Hold.Until && EndOf(lease.Hold) is null && !IsForgotten(lease))
+            throw new BrokenPromiseException($"a closing provider leaves its locks in Redis: {tenure.Attempt.Worker.Name} still works without its lock");
+    }
+
     private TimeSpan? EndOf(Hold hold)
     {
         var own = EndOf(run, hold.Keys.Lock, hold.Id);
         return hold.Session is not { } session ? own : EndOf(session) is var ofSession && (ofSession is null || ofSession < own) ? ofSession : own;
     }
-
-    // Only the message of the second hand-off tells the holder of it.
-    private bool MayBeGrantedAgainUnaware(Tenure tenure, RedisLease part) =>
-        run.History.WasQueuedAgain(part.Hold.Id) && !tenure.Process.Messages.Exists(message =>
-            message.ArrivedAt < tenure.ReleasedAt && message.Text.Split(' ') is ["v1", var token, _, var id, _]
-            && id == part.Hold.Id && long.Parse(token) > part.Hold.Tokens.First);
-
-    // A lock passes on without a call for the budget, which counts from an answer that Redis may have sent before the loss.
-    private bool MayHavePassedUnaware(Tenure tenure, RedisLease part) =>
-        run.History.ForgottenAt(part.Hold) is { } lost
-        && tenure.Process.Answers.Exists(answer => answer.RanAt <= lost && answer.ArrivedAt + Scenario.LocalPassBudget >= tenure.ReleasedAt);
 }

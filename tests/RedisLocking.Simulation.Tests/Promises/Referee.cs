@@ -16,6 +16,8 @@ internal sealed class Referee(Run run)
 
     public KeptAnswers Answers { get; } = new(run);
 
+    public Releases Releases { get; } = new(run);
+
     /// <summary>All calls so far, in their order.</summary>
     public List<Attempt> Attempts { get; } = [];
 
@@ -86,6 +88,8 @@ internal sealed class Referee(Run run)
     {
         run.Trace?.Invoke($"the release of {tenure.Attempt.Worker.Name} answers {wasHeld}");
         _holders.CheckRelease(tenure, wasHeld);
+        if (wasHeld)
+            Releases.OnSucceeded(tenure);
     }
 
     private Tenure Begin(Tenure tenure)

@@ -30,8 +30,5 @@ internal sealed class Tenure(Attempt attempt, ILockLease lease, bool reads, Time
     /// <summary>When that call returned.</summary>
     public TimeSpan? EndedAt { get; set; }
 
-    /// <summary>The part for which a later caller got the lock before the release. Null if there is none.</summary>
-    public RedisLease? Overlapped { get; set; }
-
     public bool Shares(RedisLease part) => part.Name == Request.Main && (reads || IsDowngrading);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RedisLocking.Leases;
 using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
@@ -37,10 +38,20 @@ internal sealed class Tokens(Run run)
 
             // Grants to readers or of a semaphore that overlap have no order.
             var least = name == Request.Main && run.Scenario.Permits > 1 ? before : shares ? Math.Max(before, ofWriters) : ofAll;
-            if (token < least && run.History.ForgottenAt(part.Hold) is null && !part.Hold.IsOver)
+            if (token < least && !MayBeUnawareOfLoss(part.Hold) && !part.Hold.IsOver)
                 throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token} after {least}");
             _last[name] = (Math.Max(ofAll, token), shares ? ofWriters : Math.Max(ofWriters, token));
         }
+    }
+
+    // Redis can lose a lock while its grant is in flight. After a loss, the lock can also pass to another lease, but only within the budget.
+    private bool MayBeUnawareOfLoss(Hold hold)
+    {
+        if (run.History.ForgottenAt(hold) is not { } lostAt)
+            return false;
+
+        var previous = run.Referee.Tenures.FindLast(tenure => tenure.ReleasedAt is not null && tenure.Parts.Any(part => part.Hold == hold));
+        return previous is null || previous.ReleasedAt <= lostAt + run.Scenario.LocalPassBudget;
     }
 
     private static long Lead(Server server) => long.Parse(server.Keys[Server.Counter]?.Text ?? "0", CultureInfo.InvariantCulture) - server.Microseconds;

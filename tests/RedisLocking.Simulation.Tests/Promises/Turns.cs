@@ -3,7 +3,7 @@ using RedisLocking.Simulation.Tests.World;
 
 namespace RedisLocking.Simulation.Tests.Promises;
 
-/// <summary>A lock passes on inside a process only shortly after an answer of Redis, and only for one turn if another process waits.</summary>
+/// <summary>A lock passes within a process only shortly after Redis confirmed it, and only for one turn if another process waits.</summary>
 internal sealed class Turns(Run run)
 {
     private readonly Dictionary<Hold, (Tenure First, Tenure Last)> _holds = [];
@@ -24,15 +24,19 @@ internal sealed class Turns(Run run)
         _holds[lease.Hold] = (earlier.First, granted);
         if (earlier.Last.ReleasedAt is not { } passed)
             return;
-        if (!granted.Process.Answers.Exists(answer => answer.ArrivedAt + Scenario.LocalPassBudget >= passed))
-            throw new BrokenPromiseException($"a lock passes on only after an answer: {granted.Attempt.Worker.Name} got it without one");
+        if (!granted.Process.CompletedCalls.Exists(call => Confirms(call, lease.Hold, passed)))
+            throw new BrokenPromiseException($"a lock passes on only after a confirmation: {granted.Attempt.Worker.Name} got it without one");
         if (TurnBegan(earlier.First, lease) + TimeSpan.FromTicks(Math.Max(Scenario.LocalPassBudget.Ticks, Scenario.MaxTurn.Ticks)) < passed)
             throw new BrokenPromiseException($"a turn ends: {granted.Attempt.Worker.Name} got the lock after it, while another process waited");
     }
 
+    // A reply confirms only the entries that its request refers to, as of the time the request was sent.
+    private bool Confirms(CompletedCall completed, Hold hold, TimeSpan releasedAt) =>
+        completed.SentAt + Scenario.LocalPassBudget >= releasedAt && completed.Call.Ids.Any(id => id.TrimEnd('?') == hold.Id);
+
     // The turn begins with the grant, and again with each answer that Redis gave before the other process came. A quorum has no queue.
     private TimeSpan? TurnBegan(Tenure first, RedisLease lease) =>
         !Scenario.IsQuorum && !Scenario.LosesData && run.History.OthersWaitSince(lease.Hold.Keys.Lock, first.Process) is { } since
-            ? first.Process.Answers.Where(answer => answer.RanAt <= since).Select(answer => answer.ArrivedAt).Append(first.Began).Max()
+            ? first.Process.CompletedCalls.Where(call => call.RanAt <= since).Select(call => call.ArrivedAt).Append(first.Began).Max()
             : null;
 }

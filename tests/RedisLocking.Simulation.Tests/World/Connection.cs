@@ -66,6 +66,7 @@ internal sealed class Connection(Run run, Process process, Server server)
     public Task<RedisResult> SendAsync(Call call)
     {
         var answer = new TaskCompletionSource<RedisResult>();
+        var sentAt = run.Now;
         if (process.HasEnded)
             return answer.Task;
         run.Trace?.Invoke($"{process.Name} sends {call}");
@@ -112,7 +113,7 @@ internal sealed class Connection(Run run, Process process, Server server)
             else if (!answer.Task.IsCompleted)
             {
                 run.Trace?.Invoke($"{process.Name} gets the answer of {server.Name} to {call}");
-                process.Answers.Add((ranAt, run.Now));
+                process.CompletedCalls.Add(new CompletedCall(call, sentAt, ranAt, run.Now));
                 answer.SetResult(Client.ToResult(reply));
             }
         }

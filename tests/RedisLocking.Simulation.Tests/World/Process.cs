@@ -51,8 +51,8 @@ internal sealed class Process
     /// <summary>Whether the process is like one of the first two releases, which send no alerts and ask four times a second.</summary>
     public bool IsOlder { get; }
 
-    /// <summary>For each answer that it has got: when the server ran the call, and when the answer arrived.</summary>
-    public List<(TimeSpan RanAt, TimeSpan ArrivedAt)> Answers { get; } = [];
+    /// <summary>The calls whose replies have reached the process.</summary>
+    public List<CompletedCall> CompletedCalls { get; } = [];
 
     /// <summary>The messages that have reached it.</summary>
     public List<(string Text, TimeSpan ArrivedAt)> Messages { get; } = [];
@@ -136,8 +136,11 @@ internal sealed class Process
             return;
         _run.Trace?.Invoke($"{Name} closes its provider");
         ClosingSince = _run.Now;
-        CloseSession();
+        if (!_run.Scenario.ClosesSessionLast)
+            CloseSession();
         var closing = ((IAsyncDisposable)Locks).DisposeAsync();
+        if (_run.Scenario.ClosesSessionLast)
+            CloseSession();
         foreach (var worker in _run.Workers.Where(worker => worker.Process == this))
             worker.Stop();
         await closing;

@@ -3,6 +3,9 @@ namespace RedisLocking.Simulation.Tests.World;
 /// <summary>The settings of one run. Each feature and each fault is absent in many runs, because frequent ones hide the rare orders of the others.</summary>
 internal sealed class Scenario
 {
+    // Starts a second random sequence. A setting that is added to its end doesn't change the other choices of the seeds that tests refer to.
+    private const int SecondSequence = 49434;
+
     private static readonly Fault[] Faults = Enum.GetValues<Fault>();
     private static readonly Fault[] OfProcesses = [Fault.Pause, Fault.Crash, Fault.Close];
     private static readonly Fault[] OfServers = [Fault.Eviction, Fault.Failover, Fault.Flush, Fault.FullMemory];
@@ -13,6 +16,12 @@ internal sealed class Scenario
     public Scenario(Dice dice, int seed)
     {
         _dice = dice;
+        var secondDice = new Dice(seed ^ SecondSequence);
+        MaxTurn = TimeSpan.FromMilliseconds(secondDice.OneOf(0, 0, 25, 25, 600));
+        var usesIdempotency = secondDice.Chance(0.1);
+        StopsSlowly = secondDice.Chance(0.5);
+        ClosesSessionLast = secondDice.Chance(0.3);
+        var losesPermits = secondDice.Chance(0.5);
         (StallsHandOffs, FillsMemory, PassesPermits) = (seed % 50 == 0, seed % 50 == 25, seed % 50 == 10);
         Load = StallsHandOffs ? Load.Patient : FillsMemory ? Load.Few : PassesPermits ? Load.Crowded
             : dice.Chance(0.004) ? Load.Herd : dice.Chance(0.01) ? Load.Backlog
@@ -26,7 +35,7 @@ internal sealed class Scenario
         HasExchanges = upgrades || (HasReaders && dice.Chance(0.5));
         HasAllOf = Load is Load.Few or Load.Crowded or Load.Impatient && dice.Chance(0.2);
         HasSessions = Permits is null && !IsQuorum && Load != Load.Herd && dice.Chance(0.3);
-        HasIdempotentRequests = seed % 10 == 6 && Permits is null && !IsQuorum && !HasSessions;
+        HasIdempotentRequests = usesIdempotency && Permits is null && !IsQuorum && !HasSessions;
         HasMixedTtls = dice.Chance(0.2);
         Ttl = TimeSpan.FromMilliseconds(Load switch { Load.Patient or Load.Upgrading => 30_000, Load.Herd => 300, _ => dice.OneOf(300, 3000, 30_000) });
         MaxHold = Load != Load.Herd && dice.Chance(0.3) ? Ttl + dice.UpTo(Ttl) : null;
@@ -35,8 +44,12 @@ internal sealed class Scenario
         HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
         ReleasesInBackground = upgrades || dice.Chance(HasExchanges ? 0.6 : 0.25);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
-        LocalPassBudget = TimeSpan.FromMilliseconds(Load == Load.Backlog ? 0.005 : PassesPermits ? 500 : dice.OneOf(0, 2, 2, 500));
-        MaxTurn = TimeSpan.FromMilliseconds((seed % 8) switch { 3 => 25, 7 => 600, _ => 0 });
+        LocalPassBudget = TimeSpan.FromMilliseconds(Load switch
+        {
+            Load.Backlog => 0.005,
+            _ when PassesPermits => secondDice.OneOf(2, 500, 500),
+            _ => dice.OneOf(0, 2, 2, 500),
+        });
         MaxOutage = TimeSpan.FromSeconds(dice.OneOf(0, 3, 30));
         Latency = TimeSpan.FromMilliseconds(Load switch { Load.Herd => 20, Load.Backlog => 0.002, _ => dice.OneOf(0.2, 2, 20) });
         ServerSpeed = dice.OneOf(0.99, 1, 1.01);
@@ -46,7 +59,7 @@ internal sealed class Scenario
         var possible = Load switch
         {
             _ when StallsHandOffs => [Fault.Pause],
-            _ when PassesPermits => [Fault.Late],
+            _ when PassesPermits => [losesPermits ? Fault.Failover : Fault.Late],
             _ when FillsMemory => [Fault.FullMemory],
             Load.Herd or Load.Impatient => [],
             Load.Upgrading => [Fault.LateMessage],
@@ -62,7 +75,7 @@ internal sealed class Scenario
     /// <summary>Whether a release pauses the process at the head of the queue. The next one must then end its claim, also without an alert.</summary>
     public bool StallsHandOffs { get; }
 
-    /// <summary>Whether permits pass on inside each process while answers are late. Their tokens must still rise.</summary>
+    /// <summary>Whether permits pass on inside each process while replies are late, or while a failover loses some of the permits.</summary>
     public bool PassesPermits { get; }
 
     /// <summary>Whether a full memory is the only fault, so that permits must last through it.</summary>
@@ -89,6 +102,12 @@ internal sealed class Scenario
     public bool HasIdempotentRequests { get; }
 
     public bool HasMixedTtls { get; }
+
+    /// <summary>Whether workers continue to work for a few round trips after their provider starts to close.</summary>
+    public bool StopsSlowly { get; }
+
+    /// <summary>Whether a process that shuts down disposes its provider before its session.</summary>
+    public bool ClosesSessionLast { get; }
 
     /// <summary>The longest TTL, which is also that of sessions.</summary>
     public TimeSpan Ttl { get; }

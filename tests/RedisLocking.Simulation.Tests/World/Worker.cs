@@ -41,8 +41,11 @@ internal sealed class Worker(Run run, Process process, int number)
     /// <summary>Ends its work under the lock soon, as a handler does whose token is cancelled.</summary>
     public void Stop()
     {
-        if (_holding is { } holding)
-            process.After(run.Dice.UpTo(run.Scenario.Latency), () => holding.TrySetResult());
+        if (_holding is not { } holding)
+            return;
+
+        var maxDelay = run.Scenario.StopsSlowly ? 4 * run.Scenario.Latency : run.Scenario.Latency;
+        process.After(run.Dice.UpTo(maxDelay), () => holding.TrySetResult());
     }
 
     private async Task TakeTurnAsync()
