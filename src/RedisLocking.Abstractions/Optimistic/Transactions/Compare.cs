@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Optimistic;
 
@@ -61,60 +60,4 @@ public readonly struct NumberComparison
     public Comparison Less(long number) => With(ComparisonOperator.Less, number);
 
     private Comparison With(ComparisonOperator @operator, long number) => new(_target, _key, @operator, number.ToString(CultureInfo.InvariantCulture)) { Range = _range };
-}
-
-/// <summary>
-/// The value of an entry. Strings are compared by their bytes, numbers as doubles, and all other values by their content
-/// as JSON. A value of another type, or a value that does not exist, is not equal. Only strings and numbers can be greater
-/// or less: if the value has another type, the transaction throws <see cref="InvalidOperationException"/> and changes
-/// nothing. If the value does not exist, greater and less are false.
-/// </summary>
-public readonly struct ValueComparison
-{
-    private readonly string _key;
-
-    internal ValueComparison(string key) => _key = key;
-
-    /// <summary>It is equal to the string.</summary>
-    public Comparison Equal(string text) => With(ComparisonOperator.Equal, text);
-
-    /// <summary>It is equal to the number.</summary>
-    public Comparison Equal(double number) => With(ComparisonOperator.Equal, number);
-
-    /// <summary>It is equal to the boolean.</summary>
-    public Comparison Equal(bool flag) => new(ComparisonTarget.Json, _key, ComparisonOperator.Equal, flag ? "true" : "false");
-
-    /// <summary>It has the same content as the value: the same JSON, whatever its spaces and the order of its properties.</summary>
-    [OverloadResolutionPriority(-1)]
-    public Comparison Equal<T>(T value) => Comparison.OfValue(_key, ComparisonOperator.Equal, value);
-
-    /// <summary>It is not equal to the string.</summary>
-    public Comparison NotEqual(string text) => With(ComparisonOperator.NotEqual, text);
-
-    /// <summary>It is not equal to the number.</summary>
-    public Comparison NotEqual(double number) => With(ComparisonOperator.NotEqual, number);
-
-    /// <summary>It is not equal to the boolean.</summary>
-    public Comparison NotEqual(bool flag) => new(ComparisonTarget.Json, _key, ComparisonOperator.NotEqual, flag ? "true" : "false");
-
-    /// <summary>It has another content than the value, or does not exist.</summary>
-    [OverloadResolutionPriority(-1)]
-    public Comparison NotEqual<T>(T value) => Comparison.OfValue(_key, ComparisonOperator.NotEqual, value);
-
-    /// <summary>It is a string that sorts after this one.</summary>
-    public Comparison Greater(string text) => With(ComparisonOperator.Greater, text);
-
-    /// <summary>It is greater than the number.</summary>
-    public Comparison Greater(double number) => With(ComparisonOperator.Greater, number);
-
-    /// <summary>It is a string that sorts before this one.</summary>
-    public Comparison Less(string text) => With(ComparisonOperator.Less, text);
-
-    /// <summary>It is less than the number.</summary>
-    public Comparison Less(double number) => With(ComparisonOperator.Less, number);
-
-    private Comparison With(ComparisonOperator @operator, string text) => new(ComparisonTarget.Text, _key, @operator, text);
-
-    private Comparison With(ComparisonOperator @operator, double number) =>
-        new(ComparisonTarget.Number, _key, @operator, number.ToString("R", CultureInfo.InvariantCulture));
 }

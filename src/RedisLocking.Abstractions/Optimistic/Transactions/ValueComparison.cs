@@ -1,0 +1,113 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+
+namespace RedisLocking.Optimistic;
+
+/// <summary>
+/// The value of an entry. Strings are compared by their bytes, numbers as doubles, and all other values by their content
+/// as JSON. A value of another type, or a value that does not exist, is not equal. Only strings and numbers can be greater
+/// or less: if the value has another type, the transaction throws <see cref="InvalidOperationException"/> and changes
+/// nothing. If the value does not exist, greater and less are false.
+/// </summary>
+public readonly struct ValueComparison
+{
+    // The long and ulong overloads are required. Without them, the compiler would bind integers to the float overloads and round them.
+    private readonly string _key;
+
+    internal ValueComparison(string key) => _key = key;
+
+    /// <summary>It is equal to the string.</summary>
+    public Comparison Equal(string text) => With(ComparisonOperator.Equal, text);
+
+    /// <summary>It is equal to the number.</summary>
+    public Comparison Equal(double number) => With(ComparisonOperator.Equal, number);
+
+    /// <inheritdoc cref="Equal(double)"/>
+    public Comparison Equal(float number) => With(ComparisonOperator.Equal, number);
+
+    /// <inheritdoc cref="Equal(double)"/>
+    public Comparison Equal(long number) => With(ComparisonOperator.Equal, (double)number);
+
+    /// <inheritdoc cref="Equal(double)"/>
+    public Comparison Equal(ulong number) => With(ComparisonOperator.Equal, (double)number);
+
+    /// <summary>It is a string that consists of this character.</summary>
+    public Comparison Equal(char character) => With(ComparisonOperator.Equal, character.ToString());
+
+    /// <summary>It is equal to the boolean.</summary>
+    public Comparison Equal(bool flag) => new(ComparisonTarget.Json, _key, ComparisonOperator.Equal, flag ? "true" : "false");
+
+    /// <summary>It has the same content as the value: the same JSON, whatever its spaces and the order of its properties.</summary>
+    [OverloadResolutionPriority(-1)]
+    public Comparison Equal<T>(T value) => Comparison.OfValue(_key, ComparisonOperator.Equal, value);
+
+    /// <summary>It is not equal to the string.</summary>
+    public Comparison NotEqual(string text) => With(ComparisonOperator.NotEqual, text);
+
+    /// <summary>It is not equal to the number.</summary>
+    public Comparison NotEqual(double number) => With(ComparisonOperator.NotEqual, number);
+
+    /// <inheritdoc cref="NotEqual(double)"/>
+    public Comparison NotEqual(float number) => With(ComparisonOperator.NotEqual, number);
+
+    /// <inheritdoc cref="NotEqual(double)"/>
+    public Comparison NotEqual(long number) => With(ComparisonOperator.NotEqual, (double)number);
+
+    /// <inheritdoc cref="NotEqual(double)"/>
+    public Comparison NotEqual(ulong number) => With(ComparisonOperator.NotEqual, (double)number);
+
+    /// <summary>It is not a string that consists of this character.</summary>
+    public Comparison NotEqual(char character) => With(ComparisonOperator.NotEqual, character.ToString());
+
+    /// <summary>It is not equal to the boolean.</summary>
+    public Comparison NotEqual(bool flag) => new(ComparisonTarget.Json, _key, ComparisonOperator.NotEqual, flag ? "true" : "false");
+
+    /// <summary>It has another content than the value, or does not exist.</summary>
+    [OverloadResolutionPriority(-1)]
+    public Comparison NotEqual<T>(T value) => Comparison.OfValue(_key, ComparisonOperator.NotEqual, value);
+
+    /// <summary>It is a string that sorts after this one.</summary>
+    public Comparison Greater(string text) => With(ComparisonOperator.Greater, text);
+
+    /// <summary>It is greater than the number.</summary>
+    public Comparison Greater(double number) => With(ComparisonOperator.Greater, number);
+
+    /// <inheritdoc cref="Greater(double)"/>
+    public Comparison Greater(float number) => With(ComparisonOperator.Greater, number);
+
+    /// <inheritdoc cref="Greater(double)"/>
+    public Comparison Greater(long number) => With(ComparisonOperator.Greater, (double)number);
+
+    /// <inheritdoc cref="Greater(double)"/>
+    public Comparison Greater(ulong number) => With(ComparisonOperator.Greater, (double)number);
+
+    /// <summary>It is a string that sorts after this character.</summary>
+    public Comparison Greater(char character) => With(ComparisonOperator.Greater, character.ToString());
+
+    /// <summary>It is a string that sorts before this one.</summary>
+    public Comparison Less(string text) => With(ComparisonOperator.Less, text);
+
+    /// <summary>It is less than the number.</summary>
+    public Comparison Less(double number) => With(ComparisonOperator.Less, number);
+
+    /// <inheritdoc cref="Less(double)"/>
+    public Comparison Less(float number) => With(ComparisonOperator.Less, number);
+
+    /// <inheritdoc cref="Less(double)"/>
+    public Comparison Less(long number) => With(ComparisonOperator.Less, (double)number);
+
+    /// <inheritdoc cref="Less(double)"/>
+    public Comparison Less(ulong number) => With(ComparisonOperator.Less, (double)number);
+
+    /// <summary>It is a string that sorts before this character.</summary>
+    public Comparison Less(char character) => With(ComparisonOperator.Less, character.ToString());
+
+    private Comparison With(ComparisonOperator @operator, string text) => new(ComparisonTarget.Text, _key, @operator, text);
+
+    private Comparison With(ComparisonOperator @operator, double number) =>
+        new(ComparisonTarget.Number, _key, @operator, number.ToString("R", CultureInfo.InvariantCulture));
+
+    // The serializer writes 0.1f as 0.1, but widening it to a double gives 0.10000000149011612. Use the digits that are stored.
+    private Comparison With(ComparisonOperator @operator, float number) =>
+        new(ComparisonTarget.Number, _key, @operator, number.ToString("R", CultureInfo.InvariantCulture));
+}
