@@ -62,7 +62,7 @@ public sealed class InMemoryVersionedStore : IVersionedStore
             var page = _entries.Index.Find(request.Range, request.After).Take(request.Limit + 1).ToList();
             return new(new RangeReply(
                 [.. page.Take(request.Limit).Select(key => _entries.Entries[key])],
-                _entries.Index.Find(request.Range, after: null).Count(),
+                _entries.Index.Count(request.Range),
                 page.Count > request.Limit,
                 _entries.Revision));
         }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
@@ -8,7 +9,11 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 internal sealed class MemoryIndex
 {
-    private readonly SortedSet<string> _members = new(Comparer<string>.Create(CompareBytes));
+    // Sorts after every character that can follow a prefix: surrogates sort last, and a low surrogate can't start a character.
+    private const char AfterAllCharacters = '\uDFFF';
+
+    // Unlike SortedSet<T>, this tree finds the index of a member in logarithmic time, so a range is counted without enumerating it.
+    private readonly ImmutableSortedSet<string>.Builder _members = ImmutableSortedSet.CreateBuilder(Comparer<string>.Create(CompareBytes));
 
     public void Add(string key)
     {
@@ -25,13 +30,36 @@ internal sealed class MemoryIndex
     /// <summary>The keys of a range after a key, or all of them.</summary>
     public IEnumerable<string> Find(KeyRange range, string? after)
     {
-        var (kind, end) = range.GroupName is { } group ? ($"g{group}}}", "h") : ("k", "l");
-        var first = kind + range.KeyPrefix;
-        var from = after is null ? first : kind + after;
-        return _members.GetViewBetween(from, end)
-            .TakeWhile(member => range.IsSingle ? member == first : member.StartsWith(first, StringComparison.Ordinal))
-            .Select(member => member[kind.Length..])
-            .SkipWhile(key => key == after);
+        var kind = GetKind(range);
+        var (start, end) = GetBounds(range);
+        if (after is not null)
+            start = IndexAfter(kind + after);
+        for (var index = start; index < end; index++)
+            yield return _members[index][kind.Length..];
+    }
+
+    /// <summary>Returns the number of keys in a range.</summary>
+    public int Count(KeyRange range)
+    {
+        var (start, end) = GetBounds(range);
+        return end - start;
+    }
+
+    private static string GetKind(KeyRange range) => range.GroupName is { } group ? $"g{group}}}" : "k";
+
+    /// <summary>Returns the index of the first member of a range, and the index after its last member.</summary>
+    private (int Start, int End) GetBounds(KeyRange range)
+    {
+        var first = GetKind(range) + range.KeyPrefix;
+        var last = range.IsSingle ? first : first + AfterAllCharacters;
+        var index = _members.IndexOf(first);
+        return (index >= 0 ? index : ~index, IndexAfter(last));
+    }
+
+    private int IndexAfter(string member)
+    {
+        var index = _members.IndexOf(member);
+        return index >= 0 ? index + 1 : ~index;
     }
 
     private static IEnumerable<string> MembersOf(string key) =>
