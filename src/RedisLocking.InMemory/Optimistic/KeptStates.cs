@@ -13,7 +13,9 @@ internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifeti
 
     private const int MostNamed = 1000;
 
-    private readonly List<KeptState> _states = [];
+    // Each state is in both logs: the log of all entries, and the log of its key.
+    private readonly StateLog _states = new();
+    private readonly Dictionary<string, StateLog> _statesByKey = new(StringComparer.Ordinal);
 
     // The last change that was removed of each of these entries.
     private readonly Dictionary<string, ChangePosition> _trimmed = new(StringComparer.Ordinal);
@@ -33,7 +35,8 @@ internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifeti
         foreach (var key in changed)
         {
             var before = committed.Entries.GetValueOrDefault(key);
-            _states.Add(new KeptState(key, new ChangePosition(revision, ++number), before?.ModifyRevision ?? LastChangeOf(key), before, lifetimes.EndTime_NeedsGate(key)));
+            var position = new ChangePosition(revision, ++number);
+            Add(new KeptState(key, position, before?.ModifyRevision ?? LastChangeOf(key), before, lifetimes.EndTime_NeedsGate(key)));
             if (Limits.MaxVersions is { } most)
                 DropOfEntry(key, most, revision - MicrosecondsForWatches);
         }
@@ -63,7 +66,7 @@ internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifeti
     {
         if (_dropped.IsAfter(after) || _trimmed.Any(trimmed => trimmed.Value.IsAfter(after) && range.Contains(trimmed.Key)))
             throw new HistoryCompactedException(_trimmed.Values.Append(_dropped).Select(position => position.Revision).Append(_floor).Max());
-        var next = _states.Where(state => state.Position.IsAfter(after) && state.Position.Revision <= last).Take(limit + 1).ToList();
+        var next = _states.GetAfter(after).TakeWhile(state => state.Position.Revision <= last).Take(limit + 1).ToList();
         var (page, following) = (next.Take(limit).ToList(), next.ElementAtOrDefault(limit));
         var reached = page is not [.., { Position: var end }] ? after : following?.Position.Revision == end.Revision ? end : ChangePositions.AfterTransaction(end.Revision);
         return (
@@ -76,25 +79,43 @@ internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifeti
     public void DropUntil(long revision)
     {
         _floor = Math.Max(_floor, revision);
-        var count = _states.TakeWhile(state => state.Position.Revision <= revision).Count();
-        if (count > 0)
-            CountForAll(_states[count - 1].Position);
-        _states.RemoveRange(0, count);
+        while (_states.First is { } oldest && oldest.Position.Revision <= revision)
+        {
+            CountForAll(oldest.Position);
+            Remove(oldest);
+        }
+    }
+
+    private void Add(KeptState state)
+    {
+        _states.Add(state);
+        if (!_statesByKey.TryGetValue(state.Key, out var log))
+            _statesByKey[state.Key] = log = new StateLog();
+        log.Add(state);
+    }
+
+    private void Remove(KeptState state)
+    {
+        _states.Remove(state);
+        var log = _statesByKey[state.Key];
+        log.Remove(state);
+        if (log.Count == 0)
+            _statesByKey.Remove(state.Key);
     }
 
     private (long Since, StoredEntry? Entry, long? End) StateAfter(string key, ChangePosition position)
     {
-        if (_states.Find(state => state.Key == key && state.Position.IsAfter(position)) is { } kept)
+        if (_statesByKey.GetValueOrDefault(key)?.GetAfter(position).FirstOrDefault() is { } kept)
             return (kept.Since, kept.Before, kept.End);
         var entry = committed.Entries.GetValueOrDefault(key);
         return (entry?.ModifyRevision ?? LastChangeOf(key), entry, lifetimes.EndTime_NeedsGate(key));
     }
 
-    private long LastChangeOf(string key) => _states.FindLast(state => state.Key == key)?.Position.Revision ?? 0;
+    private long LastChangeOf(string key) => _statesByKey.GetValueOrDefault(key)?.Last?.Position.Revision ?? 0;
 
     private void DropDeleted(long until)
     {
-        var absent = _states.SkipWhile(state => state.Position.Revision <= _swept).TakeWhile(state => state.Position.Revision <= until)
+        var absent = _states.GetAfter(ChangePosition.EndOf(_swept)).TakeWhile(state => state.Position.Revision <= until)
             .Where(state => !committed.Entries.ContainsKey(state.Key)).ToList();
         foreach (var deletion in absent.Where(state => LastChangeOf(state.Key) == state.Position.Revision))
         {
@@ -107,21 +128,20 @@ internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifeti
 
     private void DropOfEntry(string key, int kept, long until)
     {
-        if (_states.Where(state => state.Key == key).SkipLast(kept).LastOrDefault(state => state.Position.Revision <= until) is not { Position: var last })
+        var log = _statesByKey[key];
+        ChangePosition? lastRemoved = null;
+        while (log.Count > kept && log.First is { } state && state.Position.Revision <= until)
+        {
+            lastRemoved = state.Position;
+            Remove(state);
+        }
+
+        if (lastRemoved is not { } last)
             return;
-        _states.RemoveAll(state => state.Key == key && !state.Position.IsAfter(last));
         _trimmed[key] = last;
         if (_trimmed.Count > MostNamed && _trimmed.Remove(_trimmed.MinBy(trimmed => trimmed.Value, ChangePositions.Order).Key, out var oldest))
             CountForAll(oldest);
     }
 
     private void CountForAll(ChangePosition removed) => _dropped = removed.IsAfter(_dropped) ? removed : _dropped;
-
-    /// <summary>The state of an entry before a change.</summary>
-    /// <param name="Key">The key of the entry.</param>
-    /// <param name="Position">The position of the change.</param>
-    /// <param name="Since">The revision of the change before.</param>
-    /// <param name="Before">The entry before the change, or null.</param>
-    /// <param name="End">The time at which that entry was to end, or null.</param>
-    private sealed record KeptState(string Key, ChangePosition Position, long Since, StoredEntry? Before, long? End);
 }

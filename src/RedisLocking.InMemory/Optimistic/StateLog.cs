@@ -1,0 +1,41 @@
+using System.Collections.Immutable;
+using RedisLocking.Core.Optimistic;
+
+namespace RedisLocking.Optimistic;
+
+/// <summary>A list of states in the order of their positions. Adding, removing and finding a state take logarithmic time.</summary>
+internal sealed class StateLog
+{
+    private static readonly Comparer<KeptState> ByPosition =
+        Comparer<KeptState>.Create(static (left, right) => ChangePositions.Order.Compare(left.Position, right.Position));
+
+    private readonly ImmutableSortedSet<KeptState>.Builder _states = ImmutableSortedSet.CreateBuilder(ByPosition);
+
+    public int Count => _states.Count;
+
+    /// <summary>The oldest state, or null if the log is empty.</summary>
+    public KeptState? First => _states.Min;
+
+    /// <summary>The newest state, or null if the log is empty.</summary>
+    public KeptState? Last => _states.Max;
+
+    public void Add(KeptState state) => _states.Add(state);
+
+    public void Remove(KeptState state) => _states.Remove(state);
+
+    /// <summary>Enumerates the states after a position. The log must not be modified during the enumeration.</summary>
+    public IEnumerable<KeptState> GetAfter(ChangePosition position)
+    {
+        var match = _states.IndexOf(new KeptState("", position, Since: 0, Before: null, End: null));
+        for (var index = match >= 0 ? match + 1 : ~match; index < _states.Count; index++)
+            yield return _states[index];
+    }
+}
+
+/// <summary>The state of an entry before a change.</summary>
+/// <param name="Key">The key of the entry.</param>
+/// <param name="Position">The position of the change.</param>
+/// <param name="Since">The revision of the change before.</param>
+/// <param name="Before">The entry before the change, or null.</param>
+/// <param name="End">The time at which that entry was to end, or null.</param>
+internal sealed record KeptState(string Key, ChangePosition Position, long Since, StoredEntry? Before, long? End);
