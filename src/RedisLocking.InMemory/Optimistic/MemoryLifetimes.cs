@@ -9,11 +9,13 @@ namespace RedisLocking.Optimistic;
 internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<long> now)
 {
     private readonly Dictionary<string, MemoryEnd> _ends = new(StringComparer.Ordinal);
+    private readonly SortedSet<(long Time, string Key)> _byTime = new(Comparer<(long Time, string Key)>.Create(CompareExpirations));
+    private readonly Dictionary<IEnding, HashSet<string>> _byOwner = [];
     private readonly HashSet<IEnding> _followed = [];
 
     /// <summary>How long it takes until the next entry ends at a time. Null if there is none. Call with the gate held.</summary>
     public TimeSpan? NextEnd_NeedsGate(long time) =>
-        _ends.Values.Min(end => end.Time) is { } next ? TimeSpan.FromMicroseconds(Math.Max(next - time, 1)) : null;
+        _byTime.Count > 0 ? TimeSpan.FromMicroseconds(Math.Max(_byTime.Min.Time - time, 1)) : null;
 
     /// <summary>When an entry ends. Null if it does not end at a time. Call with the gate held.</summary>
     public long? EndTime_NeedsGate(string key) => _ends.GetValueOrDefault(key)?.Time;
@@ -21,16 +23,26 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     /// <summary>Sets when an entry ends. Null if it does not. Call with the gate held.</summary>
     public void Set_NeedsGate(string key, MemoryEnd? end)
     {
+        if (_ends.Remove(key, out var previous))
+            RemoveFromIndexes_NeedsGate(key, previous);
         if (end is null)
-            _ends.Remove(key);
-        else
-            _ends[key] = end;
+            return;
+
+        _ends[key] = end;
+        if (end.Time is { } time)
+            _byTime.Add((time, key));
+        if (end.Owner is not { } owner)
+            return;
+        if (!_byOwner.TryGetValue(owner, out var keys))
+            _byOwner[owner] = keys = new(StringComparer.Ordinal);
+        keys.Add(key);
     }
 
     /// <summary>Removes the entries whose time is over. Call with the gate held, before anything is read.</summary>
     public void RemoveEnded_NeedsGate(MemoryHistory history, long time)
     {
-        Remove_NeedsGate(history, [.. _ends.Where(one => one.Value.Time <= time).Select(one => one.Key)], time);
+        if (_byTime.Count > 0 && _byTime.Min.Time <= time)
+            Remove_NeedsGate(history, [.. _byTime.TakeWhile(expiration => expiration.Time <= time).Select(expiration => expiration.Key)], time);
     }
 
     /// <summary>Removes the entries of leases and sessions when these end. Call without a gate, after the entries were written.</summary>
@@ -57,9 +69,25 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
         {
             _followed.Remove(owner);
             RemoveEnded_NeedsGate(history, time);
-            Remove_NeedsGate(history, [.. _ends.Where(one => one.Value.Owner == owner).Select(one => one.Key)], time);
+            if (_byOwner.TryGetValue(owner, out var keys))
+                Remove_NeedsGate(history, [.. keys], time);
         }
     }
+
+    private void RemoveFromIndexes_NeedsGate(string key, MemoryEnd end)
+    {
+        if (end.Time is { } time)
+            _byTime.Remove((time, key));
+        if (end.Owner is not { } owner)
+            return;
+        var keys = _byOwner[owner];
+        keys.Remove(key);
+        if (keys.Count == 0)
+            _byOwner.Remove(owner);
+    }
+
+    private static int CompareExpirations((long Time, string Key) left, (long Time, string Key) right) =>
+        left.Time == right.Time ? string.CompareOrdinal(left.Key, right.Key) : left.Time.CompareTo(right.Time);
 
     private void Remove_NeedsGate(MemoryHistory history, IReadOnlyList<string> keys, long time)
     {
