@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -12,8 +13,9 @@ internal static class JsonValues
     public static byte[] Write<T>(string key, T value, JsonSerializerOptions options)
     {
         var type = TypeInfo<T>(options);
-        var bytes = value is not null && VersionProperty.Of(type) is { } version
-            ? WriteWithout(version, value, type)
+        var resolver = VersionPropertyResolver.For(type);
+        var bytes = resolver.Find(value)?.JsonName is { } versionName
+            ? WriteWithoutVersion(value, type, versionName, isDeclared: resolver.DeclaredJsonName is not null)
             : JsonSerializer.SerializeToUtf8Bytes(value, type);
         ThrowIfTooLarge(key, bytes.Length);
         return bytes;
@@ -24,7 +26,7 @@ internal static class JsonValues
         var type = TypeInfo<T>(options);
         try
         {
-            return new Entry<T>(entry.Key, Read(entry, type, options), entry.Version, entry.CreateRevision, entry.ModifyRevision);
+            return CreateEntry(entry, Read(entry, type, options));
         }
         catch (JsonException other)
         {
@@ -33,17 +35,36 @@ internal static class JsonValues
     }
 
     /// <summary>The entry after a write. It has the same object, or a copy if the object's version cannot be set.</summary>
-    public static Entry<T> ToEntry<T>(StoredEntry entry, T value, JsonSerializerOptions options) => SetVersion(entry, value, options)
-        ? new Entry<T>(entry.Key, value, entry.Version, entry.CreateRevision, entry.ModifyRevision)
-        : Read<T>(entry, options);
+    public static Entry<T> ToEntry<T>(StoredEntry entry, T value, JsonSerializerOptions options)
+    {
+        if (FindVersionProperty(value, options) is not { } property)
+            return CreateEntry(entry, value);
 
-    /// <summary>Sets the entry's version in the value that was written. Returns false if it cannot be set.</summary>
-    public static bool SetVersion<T>(StoredEntry entry, T value, JsonSerializerOptions options) =>
-        value is null || VersionProperty.Of(TypeInfo<T>(options)) is not { } version || version.TrySetVersion(value, entry.Version);
+        // Box once, so that the version is set on the same copy of a struct that is returned.
+        object boxed = value!;
+        if (property.IsMutable)
+        {
+            property.SetVersion(boxed, entry.Version);
+            return CreateEntry(entry, (T)boxed);
+        }
+
+        // Deserializing as object, an interface or a base class might not restore the runtime type.
+        if (property.HasSetter && boxed.GetType() != typeof(T))
+            return CreateEntry(entry, (T)property.CopyWithVersion(boxed, entry.Version));
+        return Read<T>(entry, options);
+    }
+
+    /// <summary>Sets the entry's version in the value that was written, unless the version property is immutable.</summary>
+    public static void SetVersion<T>(StoredEntry entry, T value, JsonSerializerOptions options)
+    {
+        if (FindVersionProperty(value, options) is { IsMutable: true } property)
+            property.SetVersion(value!, entry.Version);
+    }
 
     /// <summary>The version that a value carries. Null if its type has no version property.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The version is negative.</exception>
     public static Expected? GetExpected<T>(T value, JsonSerializerOptions options) =>
-        value is not null && VersionProperty.Of(TypeInfo<T>(options)) is { } version ? version.Read(value) : null;
+        FindVersionProperty(value, options) is { } property ? Expected.Version(property.GetVersion(value!)) : null;
 
     public static bool IsJson(string text)
     {
@@ -66,22 +87,51 @@ internal static class JsonValues
 
     private static T Read<T>(StoredEntry entry, JsonTypeInfo<T> type, JsonSerializerOptions options)
     {
-        if (VersionProperty.Of(type) is { } version && JsonNode.Parse(entry.Value.Span, NodeOptions(options)) is JsonObject json)
+        var resolver = VersionPropertyResolver.For(type);
+        var value = Deserialize(entry, type, resolver.DeclaredJsonName, options);
+        if (resolver.Find(value) is not { } property)
+            return value;
+
+        object boxed = value!;
+        if (property.GetVersion(boxed) != entry.Version)
+            property.SetVersion(boxed, entry.Version);
+        return (T)boxed;
+    }
+
+    // The version is added to the JSON so that it reaches constructor parameters and required properties.
+    private static T Deserialize<T>(StoredEntry entry, JsonTypeInfo<T> type, string? versionName, JsonSerializerOptions options)
+    {
+        if (versionName is not null && JsonNode.Parse(entry.Value.Span, NodeOptions(options)) is JsonObject json)
         {
-            version.Write(json, entry.Version);
+            json[versionName] = entry.Version;
             return json.Deserialize(type)!;
         }
 
         return JsonSerializer.Deserialize(entry.Value.Span, type)!;
     }
 
-    private static byte[] WriteWithout<T>(VersionProperty version, T value, JsonTypeInfo<T> type)
+    private static byte[] WriteWithoutVersion<T>(T value, JsonTypeInfo<T> type, string versionName, bool isDeclared)
     {
-        var node = JsonSerializer.SerializeToNode(value, type);
-        if (node is JsonObject json)
-            version.Remove(json);
-        return node is null ? "null"u8.ToArray() : System.Text.Encoding.UTF8.GetBytes(node.ToJsonString());
+        if (JsonSerializer.SerializeToNode(value, type) is not JsonObject json)
+            return JsonSerializer.SerializeToUtf8Bytes(value, type);
+
+        // A read can add only the declared type's property back to the JSON. A derived type might require its property, so
+        // that one is stored as a constant, which keeps the content independent of the version.
+        if (isDeclared)
+            json.Remove(versionName);
+        else if (json.ContainsKey(versionName))
+            json[versionName] = 0;
+
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(buffer, new JsonWriterOptions { Encoder = type.Options.Encoder }))
+            json.WriteTo(writer);
+        return buffer.WrittenSpan.ToArray();
     }
+
+    private static VersionProperty? FindVersionProperty<T>(T value, JsonSerializerOptions options) =>
+        value is null ? null : VersionPropertyResolver.For(TypeInfo<T>(options)).Find(value);
+
+    private static Entry<T> CreateEntry<T>(StoredEntry entry, T value) => new(entry.Key, value, entry.Version, entry.CreateRevision, entry.ModifyRevision);
 
     private static JsonNodeOptions NodeOptions(JsonSerializerOptions options) => new() { PropertyNameCaseInsensitive = options.PropertyNameCaseInsensitive };
 

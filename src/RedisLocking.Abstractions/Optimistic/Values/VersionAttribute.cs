@@ -6,9 +6,16 @@ namespace RedisLocking.Optimistic;
 /// only if it does not exist), and then update the property. The store does not keep the property as part of the value.
 /// </summary>
 /// <remarks>
+/// <para>
 /// If the property has a setter, it is updated on the object that was written. If it can only be set at creation
 /// (<see langword="init"/> or a record's parameter), <c>PutAsync</c> and <c>Op.Put</c> return an entry with a copy that
 /// has the new version.
+/// </para>
+/// <para>
+/// The property and its accessors can be non-public, and the value can be passed as <see cref="object"/>, an interface or a
+/// base class. If the store can't get or set the property, the first use of the type throws <see cref="InvalidOperationException"/>.
+/// With Native AOT, the store can find only the properties in a source-generated JSON contract.
+/// </para>
 /// </remarks>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class VersionAttribute : Attribute;

@@ -1,55 +1,43 @@
-using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The version property of a type. It is found through the type's JSON contract, so source-generated contracts work too.</summary>
-internal sealed class VersionProperty
+/// <summary>Gets and sets the <see cref="VersionAttribute"/> property of a value. Created by <see cref="VersionPropertyResolver"/>.</summary>
+/// <param name="name">The type and property name, for error messages.</param>
+/// <param name="getter">Gets the property value.</param>
+/// <param name="setter">Sets the property value. Null if only a constructor can set it.</param>
+internal sealed class VersionProperty(string name, Func<object, object?> getter, Action<object, object?>? setter)
 {
-    private static readonly ConditionalWeakTable<JsonTypeInfo, VersionProperty?> Found = [];
+    /// <summary>The name of the property in the serialized value, or null if the serializer omits it.</summary>
+    public string? JsonName { get; init; }
 
-    private readonly JsonPropertyInfo _property;
-    private readonly bool _isSetLater;
+    /// <summary>Whether the version can be set on an object that belongs to the application, which excludes <see langword="init"/> accessors.</summary>
+    public bool IsMutable { get; init; }
 
-    private VersionProperty(JsonPropertyInfo property)
+    /// <summary>Whether the property has a <see langword="set"/> or <see langword="init"/> accessor.</summary>
+    public bool HasSetter => setter is not null;
+
+    public static InvalidOperationException CreateNoSetterException(string name) =>
+        new($"The [Version] property {name} cannot be set when an entry is read. Add a set or init accessor, which can be private.");
+
+    public long GetVersion(object value) => (long)getter(value)!;
+
+    /// <exception cref="InvalidOperationException">The property has no setter.</exception>
+    public void SetVersion(object value, long version)
     {
-        _property = property;
-        _isSetLater = property.Set is not null && property.AttributeProvider is PropertyInfo { SetMethod: { } set } && !IsInitOnly(set);
+        if (setter is null)
+            throw CreateNoSetterException(name);
+        setter(value, version);
     }
 
-    /// <summary>Gets the version property of a type. Returns null if it has none.</summary>
-    /// <exception cref="InvalidOperationException">The property is not a <see langword="long"/>, or the type has two of them.</exception>
-    public static VersionProperty? Of(JsonTypeInfo type) => Found.GetValue(type, Find);
-
-    /// <exception cref="ArgumentOutOfRangeException">The version is below 0.</exception>
-    public Expected Read(object value) => Expected.Version((long)_property.Get!(value)!);
-
-    /// <summary>Sets the version in the object. Returns false if the property can only be set at creation.</summary>
-    public bool TrySetVersion(object value, long version)
+    /// <summary>Returns a shallow copy of an immutable value with a different version.</summary>
+    public object CopyWithVersion(object value, long version)
     {
-        if (_isSetLater)
-            _property.Set!(value, version);
-        return _isSetLater;
+        var copy = Clone(value);
+        SetVersion(copy, version);
+        return copy;
     }
 
-    public void Write(JsonObject json, long version) => json[_property.Name] = version;
-
-    public void Remove(JsonObject json) => json.Remove(_property.Name);
-
-    private static VersionProperty? Find(JsonTypeInfo type)
-    {
-        var marked = type.Properties.Where(property => property.AttributeProvider?.IsDefined(typeof(VersionAttribute), inherit: true) == true).ToList();
-        return marked switch
-        {
-            [] => null,
-            [{ Get: not null } only] when only.PropertyType == typeof(long) => new VersionProperty(only),
-            [var only] => throw new InvalidOperationException($"[Version] needs a readable property of type long; {type.Type.Name}.{only.Name} is a {only.PropertyType.Name}."),
-            _ => throw new InvalidOperationException($"Only one property of a type can have [Version]; {type.Type.Name} has {marked.Count}."),
-        };
-    }
-
-    private static bool IsInitOnly(MethodInfo set) =>
-        set.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit));
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "MemberwiseClone")]
+    private static extern object Clone(object value);
 }

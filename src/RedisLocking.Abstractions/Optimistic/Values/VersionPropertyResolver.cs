@@ -1,0 +1,138 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization.Metadata;
+
+namespace RedisLocking.Optimistic;
+
+/// <summary>
+/// Finds the <see cref="VersionAttribute"/> property of values that are passed as one declared type. The JSON contract of the
+/// declared type is searched first, because that doesn't depend on reflection metadata. If the contract has no such property,
+/// the runtime type of the value is searched, including its non-public properties and its interfaces.
+/// </summary>
+internal sealed class VersionPropertyResolver
+{
+    private const BindingFlags DeclaredProperties =
+        BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private const string TrimmingJustification =
+        "The trimmer preserves the properties that the application uses, and a source-generated contract preserves its properties for Native AOT.";
+
+    private static readonly ConditionalWeakTable<JsonTypeInfo, VersionPropertyResolver> Resolvers = [];
+
+    private readonly ConditionalWeakTable<Type, VersionProperty?> _byRuntimeType = [];
+    private readonly JsonTypeInfo _contract;
+    private readonly JsonPropertyInfo? _declared;
+
+    private VersionPropertyResolver(JsonTypeInfo contract)
+    {
+        _contract = contract;
+        var marked = contract.Properties.Where(property => property.Get is not null && HasVersionAttribute(property.AttributeProvider)).ToList();
+        ThrowIfMultiple(contract.Type, marked.Count);
+        _declared = marked.SingleOrDefault();
+        if (_declared is not null)
+            ThrowIfNotInt64(GetDisplayName(contract.Type, _declared), _declared.PropertyType);
+    }
+
+    /// <summary>The JSON name of the version property if it's part of the declared type's contract; otherwise, null.</summary>
+    public string? DeclaredJsonName => _declared?.Name;
+
+    /// <exception cref="InvalidOperationException">The declared type uses the attribute incorrectly.</exception>
+    public static VersionPropertyResolver For(JsonTypeInfo contract) => Resolvers.GetOrAdd(contract, static contract => new(contract));
+
+    /// <summary>Returns the version property of a value, or null if it has none.</summary>
+    /// <exception cref="InvalidOperationException">The type of the value uses the attribute incorrectly.</exception>
+    public VersionProperty? Find<T>(T value) =>
+        value is null ? null : _byRuntimeType.GetOrAdd(value.GetType(), static (type, resolver) => resolver.Resolve(type), this);
+
+    private VersionProperty? Resolve(Type runtimeType) =>
+        _declared is null ? ResolveFromRuntimeType(runtimeType) : ResolveFromContract(_declared, runtimeType);
+
+    private VersionProperty ResolveFromContract(JsonPropertyInfo declared, Type runtimeType)
+    {
+        var name = GetDisplayName(runtimeType, declared);
+        var setMethod = declared.AttributeProvider is PropertyInfo property ? FindSetMethod(runtimeType, property) : null;
+        var isMutable = setMethod is not null && !IsInitOnly(setMethod);
+        var setter = isMutable && declared.Set is not null ? declared.Set : CreateSetter(setMethod) ?? declared.Set;
+
+        // The contract of a base type doesn't show whether a derived type has a constructor parameter for the version.
+        var canUseConstructor = declared.AssociatedParameter is not null || runtimeType != _contract.Type;
+        if (setter is null && !canUseConstructor)
+            throw VersionProperty.CreateNoSetterException(name);
+        return new VersionProperty(name, declared.Get!, setter) { JsonName = declared.Name, IsMutable = isMutable };
+    }
+
+    private VersionProperty? ResolveFromRuntimeType(Type runtimeType)
+    {
+        var marked = FindMarked(GetProperties(runtimeType));
+        if (marked.Count == 0)
+            marked = FindMarked(GetInterfaceProperties(runtimeType));
+        ThrowIfMultiple(runtimeType, marked.Count);
+        if (marked is not [var property])
+            return null;
+
+        var name = $"{runtimeType.Name}.{property.Name}";
+        ThrowIfNotInt64(name, property.PropertyType);
+        if (property.GetMethod is not { IsStatic: false } || property.GetIndexParameters().Length > 0)
+            throw new InvalidOperationException($"The [Version] property {name} cannot be read from a value. Use an instance property with a get accessor.");
+        var setMethod = FindSetMethod(runtimeType, property) ?? throw VersionProperty.CreateNoSetterException(name);
+        return new VersionProperty(name, property.GetValue, CreateSetter(setMethod))
+        {
+            JsonName = FindJsonName(runtimeType, property),
+            IsMutable = !IsInitOnly(setMethod),
+        };
+    }
+
+    private string? FindJsonName(Type runtimeType, PropertyInfo property)
+    {
+        var contract = _contract;
+        var serializesRuntimeType = contract.Type == typeof(object) || contract.PolymorphismOptions is not null;
+        if (serializesRuntimeType && contract.Options.TryGetTypeInfo(runtimeType, out var runtimeContract))
+            contract = runtimeContract;
+        return contract.Properties.FirstOrDefault(candidate => candidate.Get is not null && GetMemberName(candidate) == property.Name)?.Name;
+    }
+
+    // An override can repeat the attribute of the property that it overrides.
+    private static List<PropertyInfo> FindMarked(IEnumerable<PropertyInfo> properties) =>
+        [.. properties.Where(HasVersionAttribute).DistinctBy(property => property.Name, StringComparer.Ordinal)];
+
+    // An interface, a base class or an override can declare only the getter of a property that has a setter elsewhere in the hierarchy.
+    private static MethodInfo? FindSetMethod(Type runtimeType, PropertyInfo property) => property.SetMethod ?? GetProperties(runtimeType)
+        .FirstOrDefault(candidate => candidate.Name == property.Name && candidate.PropertyType == typeof(long) && candidate.CanWrite)?.SetMethod;
+
+    private static Action<object, object?>? CreateSetter(MethodInfo? setMethod) =>
+        setMethod is null ? null : (value, version) => setMethod.Invoke(value, BindingFlags.DoNotWrapExceptions, binder: null, [version], culture: null);
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = TrimmingJustification)]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TrimmingJustification)]
+    private static List<PropertyInfo> GetProperties(Type type)
+    {
+        var properties = new List<PropertyInfo>();
+        for (var current = type; current is not null; current = current.BaseType)
+            properties.AddRange(current.GetProperties(DeclaredProperties));
+        return properties;
+    }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = TrimmingJustification)]
+    private static IEnumerable<PropertyInfo> GetInterfaceProperties(Type type) => type.GetInterfaces().SelectMany(GetProperties);
+
+    private static bool HasVersionAttribute(ICustomAttributeProvider? member) => member?.IsDefined(typeof(VersionAttribute), inherit: true) == true;
+
+    private static bool IsInitOnly(MethodInfo setMethod) => setMethod.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit));
+
+    private static string GetMemberName(JsonPropertyInfo property) => (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;
+
+    private static string GetDisplayName(Type type, JsonPropertyInfo property) => $"{type.Name}.{GetMemberName(property)}";
+
+    private static void ThrowIfMultiple(Type type, int count)
+    {
+        if (count > 1)
+            throw new InvalidOperationException($"{type.Name} has {count} properties with [Version]. Apply the attribute to only one property.");
+    }
+
+    private static void ThrowIfNotInt64(string name, Type propertyType)
+    {
+        if (propertyType != typeof(long))
+            throw new InvalidOperationException($"The [Version] property {name} is of type {propertyType.Name}. Change its type to long.");
+    }
+}
