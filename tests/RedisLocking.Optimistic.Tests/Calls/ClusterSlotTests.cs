@@ -33,6 +33,18 @@ public sealed class ClusterSlotTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Body_that_has_read_many_keys_cannot_read_from_another_slot()
+    {
+        var exception = await Should.ThrowAsync<ArgumentException>(_store.RunAsync(async tx =>
+        {
+            await tx.GetManyAsync<int>(Enumerable.Range(0, 20).Select(index => $"{{many:1}}:{index}"));
+            await tx.GetAsync<int>("{many:2}:0");
+        }));
+
+        exception.Message.ShouldContain("different hash slots");
+    }
+
+    [Fact]
     public async Task A_tag_brings_entries_their_group_and_a_lock_into_one_slot()
     {
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _cluster.ConnectionString, KeyPrefix = "slots-locks", OperationDeadline = TimeSpan.FromSeconds(30) });

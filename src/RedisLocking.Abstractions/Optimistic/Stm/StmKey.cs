@@ -31,6 +31,15 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
         _ => Compare.NextNumber(Name, state.Range).Equal(state.Version),
     };
 
+    /// <summary>The condition that an entry or a group has this state or a later one. If the state is absent, it must still be absent.</summary>
+    public Comparison IsNotOlderThan(StmState state)
+    {
+        if (state.Version == 0)
+            return Is(state);
+        var revision = Kind == OperationKind.GetGroup ? Compare.Group(Name) : Compare.ModifyRevision(Name);
+        return revision.Greater(state.ModifyRevision - 1);
+    }
+
     /// <summary>The state in the reply of <see cref="Read"/>, or of a write of an entry.</summary>
     public StmState StateIn(OperationReply reply) => Kind switch
     {

@@ -12,12 +12,18 @@ internal sealed partial class StmReads
     {
         // All reads were consistent at one revision. A transaction that writes nothing can be regarded as having run at
         // that revision.
-        if (writes.Count == 0 && leases.Count == 0 && !IsUnconfirmed && (_isolation != StmIsolation.RepeatableReads || _seen.Count < 2))
+        var isReadOnly = writes.Count == 0 && leases.Count == 0;
+        var mustValidateReads = IsUnconfirmed || (_isolation == StmIsolation.RepeatableReads && _spansRevisions && _seen.Count > 1);
+        if (isReadOnly && !mustValidateReads)
             return true;
 
         StmKey[] read = [.. _seen];
         if (!KeepsOneRevision)
             return await WriteOrRestartAsync(read, writes, leases, cancellationToken).ConfigureAwait(false);
+
+        // A read-only body bypasses the local conflict check, because the store's reply gives its next attempt a complete snapshot.
+        if (isReadOnly)
+            return await WriteAsync(read, writes, leases, cancellationToken).ConfigureAwait(false);
 
         StmKey[] written = [.. writes.Keys];
         while (true)
@@ -84,6 +90,7 @@ internal sealed partial class StmReads
         AddKnown(read.Concat(blind), reply);
         foreach (var older in _known.Keys.Except(read.Concat(blind)).ToList())
             _known.Remove(older);
+        _isReadOnlyConflict = writes.Count == 0 && leases.Count == 0;
         return false;
     }
 

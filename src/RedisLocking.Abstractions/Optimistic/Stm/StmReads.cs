@@ -1,13 +1,12 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace RedisLocking.Optimistic;
 
 /// <summary>
 /// <para>The entries that one attempt has read, and the requests that check whether they are still current.</para>
 /// <para>
-/// At the snapshot levels, all known entries belong to one revision. When the body reads another key, the same request
-/// checks whether the known entries have changed. If so, all of them are read again. This stops the body only if it has
-/// already used an entry that changed.
+/// At the snapshot levels, all known entries belong to one revision. An entry that was last modified at or before that revision
+/// is added without checking the others. Otherwise the attempt must advance to the current revision, so a request checks whether
+/// the known entries have changed. If so, all of them are read again. This stops the body only if it has already used an entry
+/// that changed.
 /// </para>
 /// <para>
 /// The first attempt starts with the entries in <see cref="StmCache"/> and uses them until it sends its first request.
@@ -28,6 +27,12 @@ internal sealed partial class StmReads
     private long _lastChange;
     private bool _canUseCache;
 
+    // Whether the known entries might belong to different revisions, which happens only below the snapshot levels.
+    private bool _spansRevisions;
+
+    // Whether the commit of a read-only body failed. Its reply contains all entries that the body read, at one revision.
+    private bool _isReadOnlyConflict;
+
     /// <param name="store">The store.</param>
     /// <param name="cache">The cached entries of this store.</param>
     /// <param name="isolation">Which changes of other transactions are visible.</param>
@@ -37,7 +42,7 @@ internal sealed partial class StmReads
         _store = store;
         _cache = cache;
         _isolation = isolation;
-        _known = KeepsOneRevision && snapshot is not null ? new(snapshot.States) : [];
+        _known = snapshot is not null ? new(snapshot.States) : [];
         _revision = snapshot?.Revision ?? 0;
         _canUseCache = KeepsOneRevision && snapshot is null;
     }
@@ -60,77 +65,56 @@ internal sealed partial class StmReads
     /// <summary>The entries that changed during this attempt.</summary>
     public IReadOnlyCollection<StmKey> Changed => _changed;
 
-    /// <summary>The known entries, for the next attempt.</summary>
-    public StmSnapshot Snapshot => new(_revision, _known);
+    /// <summary>The known entries for the next attempt, or null if it must read them again.</summary>
+    public StmSnapshot? Snapshot => KeepsOneRevision || _isReadOnlyConflict ? new(_revision, _known) : null;
 
     private bool KeepsOneRevision => _isolation is StmIsolation.SerializableSnapshot or StmIsolation.Serializable;
 
-    /// <summary>Gets the state as this attempt sees it.</summary>
+    /// <summary>Gets the state of a key that was passed to <see cref="ReadAsync"/>.</summary>
+    public StmState GetState(StmKey key) => _known[key];
+
+    /// <summary>Reads the keys as this attempt sees them.</summary>
+    /// <param name="keys">One or more distinct keys of the same kind.</param>
+    /// <param name="cancellationToken">Checked before each request.</param>
     /// <exception cref="StmRestartException">An entry that this attempt has read has changed.</exception>
-    public async ValueTask<StmState> GetAsync(StmKey key, CancellationToken cancellationToken)
+    /// <exception cref="ArgumentException">The attempt would exceed the read limit.</exception>
+    public async ValueTask ReadAsync(IReadOnlyList<StmKey> keys, CancellationToken cancellationToken)
     {
+        // The known entries of a stale attempt belong to a later revision than the entries that the body has already used.
+        ThrowIfStale();
+
         // The commit compares the next number of a sequence at every level. Otherwise a number could be given twice.
-        if (_isolation == StmIsolation.ReadCommitted && key.Kind != OperationKind.Next)
-            return await FetchAsync(key, cancellationToken).ConfigureAwait(false);
-
-        if (!_known.TryGetValue(key, out var state))
+        if (_isolation == StmIsolation.ReadCommitted && keys[0].Kind != OperationKind.Next)
         {
-            // An entry that is being written will probably have changed, so wait for the result.
-            if (_canUseCache)
-                await _cache.Commits.WaitForWriterAsync(key).WaitAsync(cancellationToken).ConfigureAwait(false);
-            if (!TryReadCached(key, out state))
-            {
-                state = KeepsOneRevision && _known.Count > 0
-                    ? await ExtendAsync(key, cancellationToken).ConfigureAwait(false)
-                    : await FetchAsync(key, cancellationToken).ConfigureAwait(false);
-            }
+            await FetchAsync(keys, cancellationToken).ConfigureAwait(false);
+            return;
         }
 
-        _seen.Add(key);
+        if (KeepsOneRevision)
+            await ReadAtOneRevisionAsync(keys, cancellationToken).ConfigureAwait(false);
+        else if (GetUnknown(keys) is { Count: > 0 } unknown)
+            await FetchAsync(unknown, cancellationToken).ConfigureAwait(false);
+
+        _seen.UnionWith(keys);
         _firstRevision ??= _revision;
-        return state;
     }
 
-    private bool TryReadCached(StmKey key, [NotNullWhen(true)] out StmState? state)
+    private void ThrowIfStale()
     {
-        state = null;
-        if (!_canUseCache || !_cache.TryGet(key, out var cached) || cached.State.NamedRange != key.Range)
-            return false;
-        var lastChange = Math.Max(_lastChange, cached.From);
-        var revision = _known.Count == 0 ? cached.Revision : Math.Min(_revision, cached.Revision);
-        if (lastChange > revision)
-            return false;
-        (_lastChange, _revision) = (lastChange, revision);
-        (HasUsedCache, IsUnconfirmed) = (true, true);
-        _known[key] = state = cached.State;
-        return true;
-    }
-
-    private async ValueTask<StmState> FetchAsync(StmKey key, CancellationToken cancellationToken)
-    {
-        var reply = await ExecuteAsync(new TransactionRequest([], [key.Read], []), cancellationToken).ConfigureAwait(false);
-        return AddKnown(key, key.StateIn(reply.Replies[0]));
-    }
-
-    private async ValueTask<StmState> ExtendAsync(StmKey key, CancellationToken cancellationToken)
-    {
-        StmKey[] known = [.. _known.Keys];
-        var reply = await TryExecuteAsync(
-            new TransactionRequest([.. known.Select(Unchanged)], [key.Read], [.. known.Append(key).Select(one => one.Read)]),
-            cancellationToken).ConfigureAwait(false);
-        if (reply is { Succeeded: true })
-            return AddKnown(key, key.StateIn(reply.Replies[0]));
-
-        if (reply is not null)
-            AddKnown([.. known, key], reply);
-        if (_changed.Count > 0)
-        {
-            IsStale = true;
+        if (IsStale)
             throw new StmRestartException(_changed.First().Name);
-        }
-
-        return _known[key];
     }
+
+    private List<StmKey> GetUnknown(IReadOnlyList<StmKey> keys) => [.. keys.Where(key => !_known.ContainsKey(key))];
+
+    private async ValueTask FetchAsync(IReadOnlyList<StmKey> keys, CancellationToken cancellationToken)
+    {
+        var reply = await ExecuteAsync(new TransactionRequest([], GetReadOperations(keys), []), cancellationToken).ConfigureAwait(false);
+        _spansRevisions = _known.Count > 0;
+        AddKnown(keys, reply);
+    }
+
+    private static Operation[] GetReadOperations(IEnumerable<StmKey> keys) => [.. keys.Select(key => key.Read)];
 
     private Comparison Unchanged(StmKey key) => key.Is(_known[key]);
 
@@ -146,10 +130,10 @@ internal sealed partial class StmReads
         }
     }
 
-    private StmState AddKnown(StmKey key, StmState state)
+    private void AddKnown(StmKey key, StmState state)
     {
         UpdateCache(key, state);
-        return _known[key] = state;
+        _known[key] = state;
     }
 
     /// <summary>

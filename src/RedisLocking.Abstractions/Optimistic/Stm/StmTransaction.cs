@@ -44,13 +44,27 @@ public sealed class StmTransaction
     /// </exception>
     public async ValueTask<Entry<T>?> GetEntryAsync<T>(string key)
     {
-        var entry = await ReadAsync(StmKey.Entry(key), (written, state) => written switch
-        {
-            null => state!.Entry,
-            { Operation: { Kind: OperationKind.Put } put } => new StoredEntry(key, put.Value, 0, 0, 0),
-            _ => null,
-        }).ConfigureAwait(false);
-        return entry is null ? null : JsonValues.Read<T>(entry, _options);
+        var entries = await ReadEntriesAsync([StmKey.Entry(key)]).ConfigureAwait(false);
+        return entries[0] is { } entry ? JsonValues.Read<T>(entry, _options) : null;
+    }
+
+    /// <summary>Gets the values of multiple entries in one call, as <see cref="GetAsync{T}"/> does for a single entry.</summary>
+    /// <remarks>
+    /// To get the version of one of these entries, call <see cref="GetEntryAsync{T}"/> afterward. That call doesn't send a request,
+    /// except at <see cref="StmIsolation.ReadCommitted"/>.
+    /// </remarks>
+    /// <param name="keys">The keys of the entries. A key can occur more than once.</param>
+    /// <returns>The values in the order of the keys, with the type's default for each entry that doesn't exist.</returns>
+    /// <exception cref="ArgumentException">A key is invalid, or the body would read more than 1,000 distinct keys.</exception>
+    /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
+    /// <exception cref="OperationCanceledException">
+    /// An entry that this attempt has read has changed. The body runs again, even if it catches this exception.
+    /// </exception>
+    public async ValueTask<IReadOnlyList<T?>> GetManyAsync<T>(IEnumerable<string> keys)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        var entries = await ReadEntriesAsync([.. keys.Select(StmKey.Entry)]).ConfigureAwait(false);
+        return entries.ConvertAll(entry => entry is null ? default : JsonValues.Read<T>(entry, _options).Value);
     }
 
     /// <summary>
@@ -63,7 +77,7 @@ public sealed class StmTransaction
     /// An entry that this attempt has read has changed. The body runs again, even if it catches this exception.
     /// </exception>
     public async ValueTask<long> GetGroupVersionAsync(string name) =>
-        await ReadAsync(StmKey.Group(VersionGroup.CheckedName(name)), static (_, state) => state!.Version).ConfigureAwait(false);
+        await ReadAsync(StmKey.Group(VersionGroup.CheckedName(name)), static state => state.Version).ConfigureAwait(false);
 
     /// <summary>
     /// Takes the next numbers of a sequence when the attempt commits. The body can use them in keys and values. If the body
@@ -81,9 +95,9 @@ public sealed class StmTransaction
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
         var key = StmKey.Sequence(Operation.Next(sequence, count, range).Key, range);
-        return await ReadAsync(key, (before, state) =>
+        return await ReadAsync(key, state =>
         {
-            var (own, taken) = (state!.Range!, before?.Operation.Count ?? 0);
+            var (own, taken) = (state.Range!, _writes.GetValueOrDefault(key)?.Operation.Count ?? 0);
             var all = (long)taken + count <= int.MaxValue ? taken + count : throw SequenceSteps.TooFew(own, sequence, state.Version, int.MaxValue);
             if (SequenceSteps.After(own, state.Version, all) is null)
                 throw SequenceSteps.TooFew(own, sequence, state.Version, all);
@@ -143,17 +157,39 @@ public sealed class StmTransaction
             entry => JsonValues.SetVersion(entry, value, _options)));
     }
 
-    /// <summary>Reads the state, unless an entry was written by this attempt. The result is made before the next read begins.</summary>
-    private async ValueTask<TResult> ReadAsync<TResult>(StmKey key, Func<StmWrite?, StmState?, TResult> make)
+    /// <summary>Reads entries in the order of the keys. For a key that this attempt has written, the pending write is returned.</summary>
+    private ValueTask<List<StoredEntry?>> ReadEntriesAsync(List<StmKey> keys) => RunExclusiveAsync(async () =>
     {
-        // If a body starts several reads at once, they run one after the other, because each must be consistent with
-        // those before it.
+        // Capture the pending writes first, so that a put made while the request is in flight doesn't affect this read.
+        var pending = keys.ConvertAll(key => _writes.GetValueOrDefault(key));
+        var unwritten = keys.Where(key => !_writes.ContainsKey(key)).Distinct().ToList();
+        if (unwritten.Count > 0)
+            await _reads.ReadAsync(unwritten, _cancellationToken).ConfigureAwait(false);
+        return keys.Zip(pending, FindEntry).ToList();
+    });
+
+    private StoredEntry? FindEntry(StmKey key, StmWrite? pending) => pending switch
+    {
+        null => _reads.GetState(key).Entry,
+        { Operation: { Kind: OperationKind.Put } put } => new StoredEntry(key.Name, put.Value, 0, 0, 0),
+        _ => null,
+    };
+
+    /// <summary>Reads a group or a sequence. The result is created before the next read starts.</summary>
+    private ValueTask<TResult> ReadAsync<TResult>(StmKey key, Func<StmState, TResult> createResult) => RunExclusiveAsync(async () =>
+    {
+        await _reads.ReadAsync([key], _cancellationToken).ConfigureAwait(false);
+        return createResult(_reads.GetState(key));
+    });
+
+    // Concurrent reads of one body run sequentially, because each must be consistent with the previous ones.
+    private async ValueTask<TResult> RunExclusiveAsync<TResult>(Func<ValueTask<TResult>> read)
+    {
         await _oneAtATime.WaitAsync(_cancellationToken).ConfigureAwait(false);
         try
         {
             ThrowIfEnded();
-            var isWritten = _writes.TryGetValue(key, out var write);
-            return make(write, isWritten && key.Kind == OperationKind.Get ? null : await _reads.GetAsync(key, _cancellationToken).ConfigureAwait(false));
+            return await read().ConfigureAwait(false);
         }
         finally
         {
@@ -164,7 +200,8 @@ public sealed class StmTransaction
     private void Write(string key, StmWrite write)
     {
         ThrowIfEnded();
-        _writes[StmKey.Entry(key)] = write;
+        var entryKey = StmKey.Entry(key);
+        _writes[entryKey] = write;
     }
 
     private void ThrowIfEnded()

@@ -1,0 +1,123 @@
+namespace RedisLocking.Optimistic;
+
+/// <content>Reads at the snapshot levels.</content>
+internal sealed partial class StmReads
+{
+    // Up to this number, checking all known entries with each read is cheaper than risking a second round trip.
+    private const int MaxEagerlyValidatedKeys = 8;
+
+    // The known key with the highest modify revision, or null if it hasn't been determined since the last validation.
+    private StmKey? _newestKey;
+
+    private async ValueTask ReadAtOneRevisionAsync(IReadOnlyList<StmKey> keys, CancellationToken cancellationToken)
+    {
+        var unknown = GetUnknown(keys);
+        if (_known.Count + unknown.Count > StoreLimits.MaxOperations)
+            RemoveUnusedKeys(keys);
+        if (_canUseCache)
+            unknown = await ReadCachedAsync(unknown, cancellationToken).ConfigureAwait(false);
+        if (unknown.Count == 0)
+            return;
+
+        if (_known.Count == 0)
+        {
+            await FetchAsync(unknown, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        // A sequence has no revision, so there is no way to determine whether it has changed since the snapshot.
+        var canSkipValidation = _known.Count > MaxEagerlyValidatedKeys && !IsUnconfirmed && unknown[0].Kind != OperationKind.Next;
+        var isAdded = canSkipValidation && await TryAddToSnapshotAsync(unknown, cancellationToken).ConfigureAwait(false);
+        if (!isAdded)
+            await AdvanceSnapshotAsync(unknown, cancellationToken).ConfigureAwait(false);
+    }
+
+    // Keys that only previous attempts have read must not count toward the size limit of a request.
+    private void RemoveUnusedKeys(IReadOnlyList<StmKey> requested)
+    {
+        foreach (var key in _known.Keys.Except(_seen).Except(requested).ToList())
+            _known.Remove(key);
+        _newestKey = null;
+    }
+
+    /// <summary>Adds the keys that are available from the cache, and returns the others.</summary>
+    private async ValueTask<List<StmKey>> ReadCachedAsync(List<StmKey> keys, CancellationToken cancellationToken)
+    {
+        var uncached = new List<StmKey>();
+        foreach (var key in keys)
+        {
+            // An entry that is being written will probably have changed, so wait for the result.
+            await _cache.Commits.WaitForWriterAsync(key).WaitAsync(cancellationToken).ConfigureAwait(false);
+            if (!TryReadCached(key))
+                uncached.Add(key);
+        }
+
+        return uncached;
+    }
+
+    private bool TryReadCached(StmKey key)
+    {
+        if (!_cache.TryGet(key, out var cached) || cached.State.NamedRange != key.Range)
+            return false;
+        var lastChange = Math.Max(_lastChange, cached.From);
+        var revision = _known.Count == 0 ? cached.Revision : Math.Min(_revision, cached.Revision);
+        if (lastChange > revision)
+            return false;
+        (_lastChange, _revision) = (lastChange, revision);
+        (HasUsedCache, IsUnconfirmed) = (true, true);
+        _known[key] = cached.State;
+        return true;
+    }
+
+    /// <summary>Reads keys with a request whose size doesn't depend on the known entries.</summary>
+    /// <returns>False if a key might have had a different state at the snapshot's revision. No key is added in that case.</returns>
+    private async ValueTask<bool> TryAddToSnapshotAsync(List<StmKey> keys, CancellationToken cancellationToken)
+    {
+        // Revisions are comparable only within one hash slot, and only if the store hasn't lost writes in a failover or a flush.
+        // Including the newest known key makes the store reject a different slot, and detects the loss of that key's write.
+        var newest = _newestKey ?? FindNewestKey();
+        if (newest.Kind == OperationKind.Next)
+            return false;
+
+        var request = new TransactionRequest([newest.IsNotOlderThan(_known[newest])], GetReadOperations(keys), []);
+        var reply = await _store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
+        if (!reply.Succeeded || reply.Revision < _revision)
+            return false;
+
+        var states = keys.Zip(reply.Replies, (key, result) => key.StateIn(result)).ToList();
+        if (!states.TrueForAll(state => IsUnchangedSinceSnapshot(state, reply.Revision)))
+            return false;
+
+        foreach (var (key, state) in keys.Zip(states))
+        {
+            AddKnown(key, state);
+            if (state.ModifyRevision > _known[newest].ModifyRevision)
+                newest = key;
+        }
+
+        _newestKey = newest;
+        return true;
+    }
+
+    // A sequence is returned only if no entry or group is known.
+    private StmKey FindNewestKey() => _known.MaxBy(pair => pair.Key.Kind == OperationKind.Next ? -1 : pair.Value.ModifyRevision).Key;
+
+    // A missing entry has no modify revision. Any transaction after the snapshot might have deleted it.
+    private bool IsUnchangedSinceSnapshot(StmState state, long currentRevision) =>
+        state.Version == 0 ? currentRevision == _revision : state.ModifyRevision <= _revision;
+
+    /// <summary>Reads keys and validates the known entries in the same request, which moves the snapshot to the current revision.</summary>
+    /// <exception cref="StmRestartException">An entry that this attempt has read has changed.</exception>
+    private async ValueTask AdvanceSnapshotAsync(List<StmKey> keys, CancellationToken cancellationToken)
+    {
+        StmKey[] allKeys = [.. _known.Keys, .. keys];
+        var request = new TransactionRequest([.. _known.Keys.Select(Unchanged)], GetReadOperations(keys), GetReadOperations(allKeys));
+        var reply = await TryExecuteAsync(request, cancellationToken).ConfigureAwait(false);
+        if (reply is not null)
+            AddKnown(reply.Succeeded ? keys : allKeys, reply);
+
+        _newestKey = null;
+        IsStale = _changed.Count > 0;
+        ThrowIfStale();
+    }
+}

@@ -1,0 +1,153 @@
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Optimistic.Tests.Stm;
+
+/// <summary>At the snapshot levels, every attempt sees only a state that existed in the store.</summary>
+[Tier.Unit]
+public sealed class StmSnapshotTests
+{
+    private static readonly StmOptions NoPause = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.Zero };
+
+    private static readonly string[] Keys = [.. Enumerable.Range(0, 40).Select(index => $"{{g{index % 4}}}:{index}")];
+
+    private readonly ManualTime _time = new();
+
+    [Theory]
+    [InlineData(StmIsolation.SerializableSnapshot)]
+    [InlineData(StmIsolation.Serializable)]
+    public async Task Random_reads_under_random_writes_match_one_state_of_the_model(StmIsolation isolation)
+    {
+        for (var seed = 0; seed < 100; seed++)
+            await VerifyRandomReadsAsync(isolation, seed);
+    }
+
+    [Fact]
+    public async Task Reads_after_a_caught_restart_also_throw()
+    {
+        var store = new InMemoryVersionedStore(timeProvider: _time);
+        var attempts = 0;
+        int? leaked = null;
+
+        await store.RunAsync(async tx =>
+        {
+            await tx.GetAsync<int>("a");
+            if (attempts++ > 0)
+                return;
+            await store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("b", 1)]);
+            try
+            {
+                await tx.GetAsync<int>("b");
+            }
+            catch (OperationCanceledException)
+            {
+                leaked = await tx.GetAsync<int>("b");
+            }
+        });
+
+        leaked.ShouldBeNull();
+        attempts.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Read_only_body_on_cached_entries_does_not_conflict_with_commits_of_the_same_process()
+    {
+        var store = new InMemoryVersionedStore(timeProvider: _time);
+        await IncrementAsync();
+
+        var values = await store.RunAsync(
+            async tx =>
+            {
+                var read = await tx.GetManyAsync<int>(["a"]);
+                await IncrementAsync();
+                return read;
+            },
+            new StmOptions { MaxAttempts = 1 });
+
+        values.ShouldBe([2]);
+
+        Task IncrementAsync() => store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<int>("a") + 1));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Body_restarts_when_a_failover_loses_a_write_that_it_has_read(bool isReplicaWritten)
+    {
+        var primary = new InMemoryVersionedStore(timeProvider: _time);
+        var replica = new InMemoryVersionedStore(timeProvider: _time);
+        foreach (var server in (IVersionedStore[])[primary, replica])
+            await server.ChangeAllAsync([.. Keys.Select(key => EntryChange.Put(key, 10))]);
+        await primary.ChangeAllAsync([EntryChange.Put(Keys[15], 5), EntryChange.Put(Keys[35], 15)]);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        if (isReplicaWritten)
+            await replica.PutAsync("unrelated", 0);
+        var observed = new ObservedStore(primary);
+
+        var total = await observed.RunAsync(async tx =>
+        {
+            var firstHalf = await tx.GetManyAsync<int>(Keys[..20]);
+            observed.Inner = replica;
+            var secondHalf = await tx.GetManyAsync<int>(Keys[20..]);
+            return firstHalf.Sum() + secondHalf.Sum();
+        });
+
+        total.ShouldBe(400);
+    }
+
+    private async Task VerifyRandomReadsAsync(StmIsolation isolation, int seed)
+    {
+        var random = new Random(seed);
+        var store = new InMemoryVersionedStore(timeProvider: _time);
+        var model = new List<Dictionary<string, long>> { new() };
+        var isConsistent = true;
+        var writePercent = random.Next(5, 100);
+        var observed = new ObservedStore(store) { AfterRequest = () => random.Next(100) < writePercent ? WriteAsync() : Task.CompletedTask };
+        for (var write = 0; write < 30; write++)
+            await WriteAsync();
+
+        // Later rounds start with the entries that previous rounds have cached.
+        for (var round = 0; round < 4; round++)
+        {
+            var firstState = model.Count - 1;
+            var seen = await observed.RunAsync(ReadAsync, NoPause with { Isolation = isolation });
+            isConsistent.ShouldBeTrue($"Seed {seed} saw a state that never existed.");
+            model.Skip(firstState).Any(state => Matches(state, seen)).ShouldBeTrue($"Seed {seed} returned an outdated state.");
+        }
+
+        async Task<List<(string Key, long Value)>> ReadAsync(StmTransaction tx)
+        {
+            var seen = new List<(string Key, long Value)>();
+            for (var step = 0; step < 20; step++)
+            {
+                var keys = random.GetItems(Keys, random.Next(1, 4));
+                var group = $"g{random.Next(4)}";
+                if (random.Next(15) == 0)
+                    seen.Add((group, await tx.GetGroupVersionAsync(group)));
+                else if (keys is [var key])
+                    seen.Add((key, await tx.GetAsync<long>(key)));
+                else
+                    seen.AddRange(keys.Zip(await tx.GetManyAsync<long>(keys)));
+
+                // An assertion here would be swallowed if the attempt is restarted.
+                isConsistent &= model.Exists(state => Matches(state, seen));
+            }
+
+            return seen;
+        }
+
+        async Task WriteAsync()
+        {
+            var state = new Dictionary<string, long>(model[^1]);
+            var keys = random.GetItems(Keys, 3).Distinct().ToList();
+            foreach (var key in keys)
+                state[key] = random.Next(5) == 0 ? 0 : model.Count;
+            await store.ChangeAllAsync([.. keys.Select(key => state[key] == 0 ? EntryChange.Delete(key, Expected.Any) : EntryChange.Put(key, state[key]))]);
+            for (var group = 0; group < 4; group++)
+                state[$"g{group}"] = await store.Group($"g{group}").GetVersionAsync();
+            model.Add(state);
+        }
+    }
+
+    private static bool Matches(Dictionary<string, long> state, List<(string Key, long Value)> seen) =>
+        seen.TrueForAll(read => state.GetValueOrDefault(read.Key) == read.Value);
+}
