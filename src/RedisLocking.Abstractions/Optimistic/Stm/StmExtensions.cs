@@ -24,7 +24,7 @@ public static class StmExtensions
     /// </exception>
     /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
     /// <exception cref="ArgumentException">
-    /// A value is larger than 1 MB, there are more than 1,000 keys, or keys are in different hash slots of a Cluster.
+    /// A value is larger than 1 MB, the body reads or writes more than 1,000 keys, or keys are in different hash slots of a Cluster.
     /// </exception>
     public static Task RunAsync(this IVersionedStore store, Func<StmTransaction, Task> body, StmIsolation isolation = StmIsolation.SerializableSnapshot, CancellationToken cancellationToken = default) =>
         store.RunAsync(body, new StmOptions { Isolation = isolation }, cancellationToken);

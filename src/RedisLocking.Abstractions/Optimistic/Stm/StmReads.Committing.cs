@@ -63,6 +63,7 @@ internal sealed partial class StmReads
     private async ValueTask<bool> WriteAsync(StmKey[] read, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
     {
         StmKey[] blind = _isolation == StmIsolation.SerializableSnapshot && _firstRevision is not null ? [.. writes.Keys.Where(key => !_seen.Contains(key))] : [];
+        StmLimits.ThrowIfTooManyChecks(read.Length + blind.Length + leases.Count);
         var answer = await TryExecuteAsync(
             HeldLeases.Guard(leases, [.. read.Select(Unchanged), .. blind.Select(key => Compare.ModifyRevision(key.Name).Less(_firstRevision!.Value + 1))], [.. writes.Values.Select(write => write.Operation)], [.. read.Concat(blind).Select(key => key.Read)]),
             cancellationToken).ConfigureAwait(false);

@@ -86,10 +86,12 @@ internal sealed partial class StmReads
         // The commit compares the next number of a sequence at every level. Otherwise a number could be given twice.
         if (_isolation == StmIsolation.ReadCommitted && keys[0].Kind != OperationKind.Next)
         {
+            StmLimits.ThrowIfTooManyKeysInCall(keys.Count);
             await FetchAsync(keys, cancellationToken).ConfigureAwait(false);
             return;
         }
 
+        StmLimits.ThrowIfTooManyReads(_seen.Count + keys.Count(key => !_seen.Contains(key)));
         if (KeepsOneRevision)
             await ReadAtOneRevisionAsync(keys, cancellationToken).ConfigureAwait(false);
         else if (GetUnknown(keys) is { Count: > 0 } unknown)

@@ -201,6 +201,8 @@ public sealed class StmTransaction
     {
         ThrowIfEnded();
         var entryKey = StmKey.Entry(key);
+        if (!_writes.ContainsKey(entryKey))
+            StmLimits.ThrowIfTooManyWrites(_writes.Count + 1);
         _writes[entryKey] = write;
     }
 
