@@ -62,6 +62,7 @@ public abstract partial class VersionedValueContract<TFixture>
     public async Task A_property_that_cannot_carry_a_version_is_named()
     {
         (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.PutAsync("a", new TwoVersions()))).Message.ShouldContain("TwoVersions has 2");
-        (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.PutAsync("a", new TextVersion()))).Message.ShouldContain("TextVersion.Version is of type String");
+        (await Should.ThrowAsync<InvalidOperationException>(async () => await Store.PutAsync("a", new TextVersion())))
+            .Message.ShouldContain("TextVersion.Version is of type String");
     }
 }

@@ -17,7 +17,9 @@ internal static class StmLimits
 
     /// <param name="count">The number of keys and leases that the commit checks.</param>
     public static void ThrowIfTooManyChecks(int count) => ThrowIfExceeded(
-        count, "The commit of a RunAsync body can check", "Reads, writes and required leases count toward this limit. Split the work into smaller transactions.");
+        count,
+        "The commit of a RunAsync body can check",
+        "Reads, writes and required leases count toward this limit. Split the work into smaller transactions.");
 
     private static void ThrowIfExceeded(int count, string subject, string remedy)
     {
