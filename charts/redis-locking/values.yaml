@@ -135,6 +135,9 @@ apiKeys:
 
 logLevel: Information
 extraEnv: []
+# Additional volumes of the service pods and their mounts, such as a Secret with a client certificate for Redis.
+extraVolumes: []
+extraVolumeMounts: []
 
 service:
   type: ClusterIP

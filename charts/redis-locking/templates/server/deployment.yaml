@@ -109,6 +109,9 @@ spec:
               mountPath: /etc/redis-locking/redis-password
               readOnly: true
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: tmp
           emptyDir:
@@ -136,6 +139,9 @@ spec:
             items:
               - key: {{ .Values.externalRedis.auth.passwordKey }}
                 path: password
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
       topologySpreadConstraints:
         {{- with .Values.topologySpreadConstraints }}

@@ -39,6 +39,7 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
               egress:
                 redis: [{ ipBlock: { cidr: 10.0.0.0/24 } }]
             """, "credentials/password", "redis-ca/root.pem"),
+        ["a client certificate"] = new(ReadExample("Mount additional files"), "redis-client/client.pfx", "redis-client/password"),
         ["a password file"] = new("""
             store: external
             externalRedis:
@@ -90,6 +91,13 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
         ["alerts without the operator"] = new("metrics: { alerts: { enabled: true, kind: ConfigMap } }"),
         ["everything on"] = new(EverythingOn),
     };
+
+    /// <summary>Returns the first YAML example under a heading of the chart's README.</summary>
+    private static string ReadExample(string heading)
+    {
+        var section = File.ReadAllText(RepositoryFolder.InChart("README.md")).Split($"## {heading}\n")[1];
+        return section.Split("```yaml\n")[1].Split("```")[0];
+    }
 
     private const string EverythingOn = """
         nameOverride: coordination

@@ -66,6 +66,8 @@ public sealed class RefusedValuesTests(ChartTools tools)
         { "networkPolicy: { clients: [{}] }", "at '/networkPolicy/clients/0'" },
         { "networkPolicy: { egress: { dnsPorts: [] } }", "at '/networkPolicy/egress/dnsPorts'" },
         { "podDisruptionBudget: { maxUnavailable: 0 }", "at '/podDisruptionBudget/maxUnavailable'" },
+        { "extraVolumes: [{ emptyDir: {} }]", "at '/extraVolumes/0': missing property 'name'" },
+        { "extraVolumeMounts: [{ name: files }]", "at '/extraVolumeMounts/0': missing property 'mountPath'" },
         { "otlp: { endpoint: 'collector:4317' }", "at '/otlp/endpoint'" },
     };
 

@@ -9,6 +9,7 @@ public sealed class ValuesSchemaTests
     private static readonly string[] Open =
     [
         "$.properties.global",
+        "$.$defs.volume",
         .. new[] { "nodeAffinity", "podAffinity", "podAntiAffinity" }.Select(name => $"$.$defs.affinity.properties.{name}"),
         .. new[] { "secretKeyRef", "configMapKeyRef", "fieldRef", "resourceFieldRef" }.Select(name => $"$.$defs.environmentVariable.properties.valueFrom.properties.{name}"),
     ];

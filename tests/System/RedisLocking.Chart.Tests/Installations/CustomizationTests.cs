@@ -1,0 +1,39 @@
+using RedisLocking.Chart.Tests.Rendering;
+using RedisLocking.Chart.Tests.Rules;
+using RedisLocking.Chart.Tests.Tools;
+
+namespace RedisLocking.Chart.Tests.Installations;
+
+/// <summary>Tests the values that adapt the chart to the policies of a cluster.</summary>
+public sealed class CustomizationTests(ChartTools tools)
+{
+    private const string Name = "locks-redis-locking";
+
+    [Fact]
+    public async Task Extra_volumes_are_mounted_only_in_the_service_container()
+    {
+        var chart = await tools.RenderAsync("""
+            extraVolumes: [{ name: files, emptyDir: { medium: Memory } }]
+            extraVolumeMounts: [{ name: files, mountPath: /files, readOnly: true }]
+            """);
+
+        var pod = chart.Pods.Where(candidate => candidate.VolumeNames.Contains("files")).ShouldHaveSingleItem();
+        pod.Owner.Kind.ShouldBe("Deployment");
+        pod.VolumeNames.ShouldBe(["tmp", "api-keys", "files"]);
+        pod.Volumes.Last()["emptyDir"].Text("medium").ShouldBe("Memory");
+        pod.Containers.Single().Mounts.Last().ToJsonString().ShouldBe("""{"mountPath":"/files","name":"files","readOnly":true}""");
+    }
+
+    // With helm upgrade --reuse-values, values that the installed chart didn't define are absent. A null has the same effect.
+    [Fact]
+    public async Task Chart_renders_when_optional_values_are_absent()
+    {
+        var chart = await tools.RenderAsync("""
+            extraVolumes: null
+            extraVolumeMounts: null
+            """);
+
+        ChartRules.FindViolations(chart).ShouldBeEmpty();
+        chart.PodOf("Deployment", Name).VolumeNames.ShouldBe(["tmp", "api-keys"]);
+    }
+}
