@@ -24,6 +24,28 @@ public sealed class CustomizationTests(ChartTools tools)
         pod.Containers.Single().Mounts.Last().ToJsonString().ShouldBe("""{"mountPath":"/files","name":"files","readOnly":true}""");
     }
 
+    [Fact]
+    public async Task Test_pod_uses_the_node_constraints_of_the_service_but_not_its_pod_affinity()
+    {
+        var chart = await tools.RenderAsync("""
+            nodeSelector: { pool: locks }
+            tolerations: [{ key: locks, operator: Exists }]
+            affinity:
+              nodeAffinity:
+                requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [{ key: zone, operator: Exists }] }] }
+              podAntiAffinity:
+                requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: kubernetes.io/hostname, labelSelector: {} }]
+            """);
+
+        var service = chart.PodOf("Deployment", Name).Spec;
+        var test = chart.PodOf("Pod", $"{Name}-test").Spec;
+        chart.SchemaErrors.ShouldBeEmpty();
+        test["nodeSelector"].Text("pool").ShouldBe("locks");
+        test["tolerations"].Items().Single().Text("key").ShouldBe("locks");
+        test["affinity"]!.AsObject().Select(rule => rule.Key).ShouldBe(["nodeAffinity"]);
+        test["affinity"].Text("nodeAffinity").ShouldBe(service["affinity"].Text("nodeAffinity"));
+    }
+
     // With helm upgrade --reuse-values, values that the installed chart didn't define are absent. A null has the same effect.
     [Fact]
     public async Task Chart_renders_when_optional_values_are_absent()
