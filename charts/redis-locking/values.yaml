@@ -142,6 +142,8 @@ extraVolumeMounts: []
 service:
   type: ClusterIP
   port: 80
+  # The CIDR ranges that can connect to a Service of type LoadBalancer. Empty: all addresses.
+  loadBalancerSourceRanges: []
   annotations: {}
 
 ingress:

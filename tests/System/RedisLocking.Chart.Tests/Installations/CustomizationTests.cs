@@ -46,6 +46,28 @@ public sealed class CustomizationTests(ChartTools tools)
         test["affinity"].Text("nodeAffinity").ShouldBe(service["affinity"].Text("nodeAffinity"));
     }
 
+    [Fact]
+    public async Task Source_ranges_restrict_a_load_balancer()
+    {
+        const string values = "service: { type: LoadBalancer, loadBalancerSourceRanges: [10.0.0.0/8, '2001:db8::/32'] }";
+
+        var service = (await tools.RenderAsync(values)).The("Service", Name);
+
+        service.Spec!["loadBalancerSourceRanges"].Items().Select(range => range.ToString()).ShouldBe(["10.0.0.0/8", "2001:db8::/32"]);
+        (await tools.RenderNotesAsync(values)).ShouldNotContain("WARNING");
+    }
+
+    [Fact]
+    public async Task Source_ranges_without_a_load_balancer_are_omitted_with_a_warning()
+    {
+        const string values = "service: { type: NodePort, loadBalancerSourceRanges: [10.0.0.0/8] }";
+
+        var service = (await tools.RenderAsync(values)).The("Service", Name);
+
+        service.Spec!["loadBalancerSourceRanges"].ShouldBeNull();
+        (await tools.RenderNotesAsync(values)).ShouldContain("WARNING: service.loadBalancerSourceRanges has no effect with service.type=NodePort.");
+    }
+
     // With helm upgrade --reuse-values, values that the installed chart didn't define are absent. A null has the same effect.
     [Fact]
     public async Task Chart_renders_when_optional_values_are_absent()
@@ -53,6 +75,7 @@ public sealed class CustomizationTests(ChartTools tools)
         var chart = await tools.RenderAsync("""
             extraVolumes: null
             extraVolumeMounts: null
+            service: { type: LoadBalancer, loadBalancerSourceRanges: null }
             """);
 
         ChartRules.FindViolations(chart).ShouldBeEmpty();

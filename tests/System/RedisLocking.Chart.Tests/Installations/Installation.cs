@@ -134,7 +134,7 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
         extraEnv:
           - { name: OTEL_RESOURCE_ATTRIBUTES, value: "deployment.environment=production" }
           - { name: OTEL_EXPORTER_OTLP_TIMEOUT, value: "2000" }
-        service: { type: LoadBalancer, port: 8000, annotations: { a/b: c } }
+        service: { type: LoadBalancer, port: 8000, loadBalancerSourceRanges: [10.0.0.0/8], annotations: { a/b: c } }
         ingress:
           enabled: true
           className: nginx

@@ -68,6 +68,7 @@ public sealed class RefusedValuesTests(ChartTools tools)
         { "podDisruptionBudget: { maxUnavailable: 0 }", "at '/podDisruptionBudget/maxUnavailable'" },
         { "extraVolumes: [{ emptyDir: {} }]", "at '/extraVolumes/0': missing property 'name'" },
         { "extraVolumeMounts: [{ name: files }]", "at '/extraVolumeMounts/0': missing property 'mountPath'" },
+        { "service: { loadBalancerSourceRanges: [10.0.0.1] }", "at '/service/loadBalancerSourceRanges/0'" },
         { "otlp: { endpoint: 'collector:4317' }", "at '/otlp/endpoint'" },
     };
 

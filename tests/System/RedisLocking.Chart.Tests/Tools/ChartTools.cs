@@ -55,6 +55,14 @@ public sealed class ChartTools : IAsyncLifetime
         ],
         kubeconfig));
 
+    /// <summary>Returns the notes that <c>helm install locks</c> prints.</summary>
+    internal async Task<string> RenderNotesAsync(string values)
+    {
+        var result = await HelmAsync(["install", "locks", RepositoryFolder.Chart, "--dry-run=client", "--values", await FileAsync(values)]);
+        result.ExitCode.ShouldBe(0, result.Errors);
+        return result.Output.Split("\nNOTES:\n")[1];
+    }
+
     private async Task<string> FileAsync(string values)
     {
         var file = Path.Combine(_homes, $"{Guid.NewGuid():N}.yaml");
