@@ -3,6 +3,8 @@
 nameOverride: ""
 fullnameOverride: ""
 commonLabels: {}
+# Added to every object, but not to pod templates or volume claims. An object's specific annotations take precedence.
+commonAnnotations: {}
 # The code that an upgrade asks for if it can do harm.
 confirmUpgrade: ""
 

@@ -52,6 +52,18 @@ helm.sh/chart: {{ printf "%s-%s" .root.Chart.Name .root.Chart.Version | replace 
 {{- end }}
 {{- end -}}
 
+{{/*
+Renders the annotations field of an object's metadata, including its indentation, or nothing if there are no annotations.
+Called with (dict "root" $), or (dict "root" $ "specific" MAP). The specific annotations take precedence over commonAnnotations.
+*/}}
+{{- define "redis-locking.annotations" -}}
+{{- $common := deepCopy (.root.Values.commonAnnotations | default dict) -}}
+{{- with mergeOverwrite $common (.specific | default dict) }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+{{- end -}}
+{{- end -}}
+
 {{- define "redis-locking.image" -}}
 {{- $tag := .Values.image.tag | default .Chart.AppVersion -}}
 {{- with .Values.image.digest -}}

@@ -18,8 +18,7 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "redis-locking.labels" (dict "root" $ "component" "server") | nindent 4 }}
-  annotations:
-    {{- include "redis-locking.keptSecretAnnotations" . | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $ "specific" (include "redis-locking.keptSecretAnnotations" $ | fromYaml)) }}
 type: Opaque
 data:
   # The service reads it again when it changes; no pod restarts.

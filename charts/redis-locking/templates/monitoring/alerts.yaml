@@ -13,6 +13,7 @@ metadata:
     {{- with $alerts.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 {{- if $isFile }}
 data:
   redis-locking.rules.yaml: |

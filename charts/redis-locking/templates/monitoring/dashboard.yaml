@@ -8,10 +8,7 @@ metadata:
     {{- with .Values.metrics.dashboard.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- with .Values.metrics.dashboard.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-locking.annotations" (dict "root" $ "specific" .Values.metrics.dashboard.annotations) }}
 data:
   redis-locking.json: |
     {{- .Files.Get "dashboards/redis-locking.json" | nindent 4 }}

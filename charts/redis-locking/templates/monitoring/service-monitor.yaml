@@ -8,6 +8,7 @@ metadata:
     {{- with .Values.metrics.serviceMonitor.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 spec:
   selector:
     matchLabels:

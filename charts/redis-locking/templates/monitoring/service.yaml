@@ -7,6 +7,7 @@ metadata:
   name: {{ include "redis-locking.fullname" . }}-metrics
   labels:
     {{- include "redis-locking.labels" (dict "root" $ "component" "metrics") | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 spec:
   type: ClusterIP
   clusterIP: None

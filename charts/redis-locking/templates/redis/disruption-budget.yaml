@@ -8,6 +8,7 @@ metadata:
   name: {{ include "redis-locking.redis.fullname" . }}
   labels:
     {{- include "redis-locking.labels" $component | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 spec:
   {{- if $isReplicated }}
   minAvailable: 2

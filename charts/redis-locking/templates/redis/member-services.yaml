@@ -9,6 +9,7 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "redis-locking.labels" $component | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 spec:
   type: ClusterIP
   # A pod becomes ready only after it has talked to the others.

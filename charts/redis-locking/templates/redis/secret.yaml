@@ -9,8 +9,7 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "redis-locking.labels" (dict "root" $ "component" "redis") | nindent 4 }}
-  annotations:
-    {{- include "redis-locking.keptSecretAnnotations" . | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $ "specific" (include "redis-locking.keptSecretAnnotations" $ | fromYaml)) }}
 type: Opaque
 data:
   # An upgrade keeps the password: the servers and the Redis that run would not hear of another one.

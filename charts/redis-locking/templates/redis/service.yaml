@@ -6,6 +6,7 @@ metadata:
   name: {{ include "redis-locking.redis.fullname" . }}
   labels:
     {{- include "redis-locking.labels" $component | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 spec:
   type: ClusterIP
   selector:

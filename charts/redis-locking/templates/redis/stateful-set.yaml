@@ -9,6 +9,7 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "redis-locking.labels" $component | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 spec:
   {{- if $isReplicated }}
   replicas: 3

@@ -5,6 +5,7 @@ metadata:
   name: {{ include "redis-locking.fullname" . }}
   labels:
     {{- include "redis-locking.labels" (dict "root" $ "component" "server") | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 spec:
   scaleTargetRef:
     apiVersion: apps/v1

@@ -8,10 +8,11 @@ metadata:
   name: {{ include "redis-locking.fullname" . }}
   labels:
     {{- include "redis-locking.labels" $component | nindent 4 }}
+  {{- $annotations := dict }}
   {{- if $keptReplicas }}
-  annotations:
-    redis-locking/keeps-replicas: "true"
+  {{- $annotations = dict "redis-locking/keeps-replicas" "true" }}
   {{- end }}
+  {{- include "redis-locking.annotations" (dict "root" $ "specific" $annotations) }}
 spec:
   {{- if not .Values.autoscaling.enabled }}
   replicas: {{ .Values.replicas }}

@@ -6,6 +6,7 @@ metadata:
   name: {{ include "redis-locking.fullname" . }}
   labels:
     {{- include "redis-locking.labels" $component | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 spec:
   {{- if kindIs "invalid" .Values.podDisruptionBudget.minAvailable }}
   maxUnavailable: {{ .Values.podDisruptionBudget.maxUnavailable }}

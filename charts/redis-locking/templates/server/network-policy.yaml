@@ -7,6 +7,7 @@ metadata:
   name: {{ include "redis-locking.fullname" . }}
   labels:
     {{- include "redis-locking.labels" $component | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 spec:
   podSelector:
     matchLabels:

@@ -5,9 +5,6 @@ metadata:
   name: {{ include "redis-locking.serviceAccountName" . }}
   labels:
     {{- include "redis-locking.labels" (dict "root" $ "component" "server") | nindent 4 }}
-  {{- with .Values.serviceAccount.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-locking.annotations" (dict "root" $ "specific" .Values.serviceAccount.annotations) }}
 automountServiceAccountToken: false
 {{- end }}

@@ -5,10 +5,7 @@ metadata:
   name: {{ include "redis-locking.fullname" . }}
   labels:
     {{- include "redis-locking.labels" $component | nindent 4 }}
-  {{- with .Values.service.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "redis-locking.annotations" (dict "root" $ "specific" .Values.service.annotations) }}
 spec:
   type: {{ .Values.service.type }}
   {{- if and (eq .Values.service.type "LoadBalancer") .Values.service.loadBalancerSourceRanges }}

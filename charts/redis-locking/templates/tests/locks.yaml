@@ -5,9 +5,8 @@ metadata:
   name: {{ include "redis-locking.fullname" . }}-test
   labels:
     {{- include "redis-locking.labels" (dict "root" $ "component" "test") | nindent 4 }}
-  annotations:
-    helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation
+  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
+  {{- include "redis-locking.annotations" (dict "root" $ "specific" $hook) }}
 spec:
   restartPolicy: Never
   serviceAccountName: {{ include "redis-locking.serviceAccountName" . }}

@@ -24,8 +24,7 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "redis-locking.labels" (dict "root" $ "component" $component) | nindent 4 }}
-  annotations:
-    {{- include "redis-locking.keptSecretAnnotations" $ | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $ "specific" (include "redis-locking.keptSecretAnnotations" $ | fromYaml)) }}
 type: Opaque
 data:
   {{- toYaml $secret.data | nindent 2 }}

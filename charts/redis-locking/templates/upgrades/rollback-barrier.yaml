@@ -37,6 +37,7 @@ metadata:
   name: {{ $name }}-rollbacks
   labels:
     {{- $labels | nindent 4 }}
+  {{- include "redis-locking.annotations" (dict "root" $) }}
 data:
   barrier: {{ $barrier }}
   adminKeyFingerprint: {{ quote $key }}
@@ -47,9 +48,8 @@ metadata:
   name: {{ $barrier }}
   labels:
     {{- $labels | nindent 4 }}
-  annotations:
-    helm.sh/hook: pre-rollback
-    helm.sh/hook-delete-policy: hook-succeeded
+  {{- $hook := dict "helm.sh/hook" "pre-rollback" "helm.sh/hook-delete-policy" "hook-succeeded" }}
+  {{- include "redis-locking.annotations" (dict "root" $ "specific" $hook) }}
 data:
   reason: none
 {{- if and $reason $installed.barrier }}
@@ -60,8 +60,7 @@ metadata:
   name: {{ $installed.barrier }}
   labels:
     {{- $labels | nindent 4 }}
-  annotations:
-    helm.sh/hook: post-upgrade
+  {{- include "redis-locking.annotations" (dict "root" $ "specific" (dict "helm.sh/hook" "post-upgrade")) }}
 immutable: true
 data:
   reason: {{ printf "Revision %d %s. Delete this ConfigMap to allow a rollback to the revisions before it." .Release.Revision $reason | quote }}

@@ -1,6 +1,9 @@
+using System.Text.Json.Nodes;
 using RedisLocking.Chart.Tests.Rendering;
 using RedisLocking.Chart.Tests.Rules;
 using RedisLocking.Chart.Tests.Tools;
+using RedisLocking.Chart.Tests.Upgrades;
+using RedisLocking.Chart.Tests.Values;
 
 namespace RedisLocking.Chart.Tests.Installations;
 
@@ -68,6 +71,50 @@ public sealed class CustomizationTests(ChartTools tools)
         (await tools.RenderNotesAsync(values)).ShouldContain("WARNING: service.loadBalancerSourceRanges has no effect with service.type=NodePort.");
     }
 
+    [Theory]
+    [InlineData("everything on")]
+    [InlineData("replicated")]
+    [InlineData("alerts without the operator")]
+    public async Task Common_annotations_are_added_to_every_object(string installation)
+    {
+        var values = ValuesFile.Read(Installation.All[installation].Values);
+        values["commonAnnotations"] = new JsonObject { ["cost-center"] = "42" };
+
+        var chart = await tools.RenderAsync(values.ToJsonString());
+
+        chart.SchemaErrors.ShouldBeEmpty();
+        chart.Objects.Where(item => GetAnnotation(item, "cost-center") != "42").ShouldBeEmpty();
+    }
+
+    // Changing a pod template restarts the pods, and Kubernetes rejects a change of a volume claim template.
+    [Fact]
+    public async Task Adding_common_annotations_in_an_upgrade_changes_no_workload_spec()
+    {
+        var installed = await tools.RenderAsync();
+        await using var cluster = await ClusterStandIn.StartAsync(installed);
+
+        var upgraded = await tools.RenderUpgradeAsync("commonAnnotations: { cost-center: '42' }", cluster.Kubeconfig);
+
+        upgraded.Objects.Where(item => GetAnnotation(item, "cost-center") != "42").ShouldBeEmpty();
+        foreach (var workload in installed.Objects.Where(item => item.Kind is "Deployment" or "StatefulSet"))
+            upgraded.The(workload.Kind, workload.Name).Spec!.ToJsonString().ShouldBe(workload.Spec!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task Specific_annotations_override_common_annotations_only_on_their_object()
+    {
+        var chart = await tools.RenderAsync("""
+            commonAnnotations: { team: common, tier: common, argocd.argoproj.io/sync-options: Prune=true }
+            service: { annotations: { team: network, tier: "" } }
+            """);
+
+        GetAnnotation(chart.The("Service", Name), "team").ShouldBe("network");
+        GetAnnotation(chart.The("Service", Name), "tier").ShouldBe("");
+        chart.Objects.Count(item => GetAnnotation(item, "team") != "common").ShouldBe(1);
+        chart.Of("Secret").Select(secret => GetAnnotation(secret, "argocd.argoproj.io/sync-options")).ShouldBe(["Prune=false", "Prune=false"]);
+        chart.Objects.Where(item => GetAnnotation(item, "helm.sh/hook") == "test").ShouldHaveSingleItem().Kind.ShouldBe("Pod");
+    }
+
     // With helm upgrade --reuse-values, values that the installed chart didn't define are absent. A null has the same effect.
     [Fact]
     public async Task Chart_renders_when_optional_values_are_absent()
@@ -75,10 +122,13 @@ public sealed class CustomizationTests(ChartTools tools)
         var chart = await tools.RenderAsync("""
             extraVolumes: null
             extraVolumeMounts: null
+            commonAnnotations: null
             service: { type: LoadBalancer, loadBalancerSourceRanges: null }
             """);
 
         ChartRules.FindViolations(chart).ShouldBeEmpty();
         chart.PodOf("Deployment", Name).VolumeNames.ShouldBe(["tmp", "api-keys"]);
     }
+
+    private static string? GetAnnotation(KubeObject item, string name) => item.Json["metadata"]!["annotations"].Text(name);
 }

@@ -103,6 +103,7 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
         nameOverride: coordination
         fullnameOverride: coordination-of-the-shop
         commonLabels: { team: shop }
+        commonAnnotations: { example.com/owner: shop }
         image:
           repository: registry.example:5000/locks
           tag: 1.2.3

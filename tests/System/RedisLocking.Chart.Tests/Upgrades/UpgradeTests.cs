@@ -56,6 +56,7 @@ public sealed class UpgradeTests(ChartTools tools)
 
     [Theory]
     [InlineData("{ replicas: 3, locks: { ttl: '00:01:00' }, commonLabels: { team: shop } }", false)]
+    [InlineData("commonAnnotations: { example.com/owner: shop }", false)]
     [InlineData("redis: { appendFsync: always }", true)]
     public async Task Redis_restarts_for_a_change_of_its_own_configuration_alone(string values, bool restarts)
     {
