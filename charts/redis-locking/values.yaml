@@ -39,6 +39,7 @@ redis:
   image:
     repository: redis
     tag: 7.4-alpine
+    digest: ""
     pullPolicy: IfNotPresent
   # The Secret with its password; generated, and kept over upgrades, when no name is given.
   auth:
@@ -253,6 +254,7 @@ test:
   image:
     repository: curlimages/curl
     tag: 8.11.1
+    digest: ""
     pullPolicy: IfNotPresent
   # A Secret with an API key that may lock names under helm-test/, where none is generated.
   existingSecret: ""

@@ -64,13 +64,18 @@ Called with (dict "root" $), or (dict "root" $ "specific" MAP). The specific ann
 {{- end -}}
 {{- end -}}
 
+{{/* Called with a map of repository, tag and digest. The digest takes precedence over the tag. */}}
+{{- define "redis-locking.imageReference" -}}
+{{- if .digest -}}
+{{ .repository }}@{{ .digest }}
+{{- else -}}
+{{ .repository }}:{{ .tag }}
+{{- end -}}
+{{- end -}}
+
 {{- define "redis-locking.image" -}}
 {{- $tag := .Values.image.tag | default .Chart.AppVersion -}}
-{{- with .Values.image.digest -}}
-{{ $.Values.image.repository }}@{{ . }}
-{{- else -}}
-{{ .Values.image.repository }}:{{ $tag }}
-{{- end -}}
+{{- include "redis-locking.imageReference" (dict "repository" .Values.image.repository "tag" $tag "digest" .Values.image.digest) -}}
 {{- end -}}
 
 {{/* Every container of the chart is locked down in the same way. */}}

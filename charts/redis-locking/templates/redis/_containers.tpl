@@ -2,7 +2,7 @@
 {{- define "redis-locking.redis.container" -}}
 {{- $redis := .root.Values.redis -}}
 name: {{ .name }}
-image: {{ $redis.image.repository }}:{{ $redis.image.tag }}
+image: {{ include "redis-locking.imageReference" $redis.image }}
 imagePullPolicy: {{ $redis.image.pullPolicy }}
 command: [sh, /etc/redis/{{ .script }}]
 securityContext:

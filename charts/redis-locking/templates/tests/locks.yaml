@@ -26,7 +26,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: locks
-      image: {{ .Values.test.image.repository }}:{{ .Values.test.image.tag }}
+      image: {{ include "redis-locking.imageReference" .Values.test.image }}
       imagePullPolicy: {{ .Values.test.image.pullPolicy }}
       securityContext:
         {{- include "redis-locking.containerSecurityContext" . | nindent 8 }}

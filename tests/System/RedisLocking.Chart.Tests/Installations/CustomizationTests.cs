@@ -115,6 +115,21 @@ public sealed class CustomizationTests(ChartTools tools)
         chart.Objects.Where(item => GetAnnotation(item, "helm.sh/hook") == "test").ShouldHaveSingleItem().Kind.ShouldBe("Pod");
     }
 
+    [Fact]
+    public async Task Every_image_can_be_pinned_by_digest()
+    {
+        var digest = $"sha256:{new string('a', 64)}";
+
+        var chart = await tools.RenderAsync($$"""
+            image: { digest: "{{digest}}" }
+            redis: { image: { digest: "{{digest}}" }, replication: { enabled: true } }
+            test: { image: { digest: "{{digest}}" } }
+            """);
+
+        chart.Pods.SelectMany(pod => pod.Containers).Select(container => container.Json.Text("image"))
+            .ShouldBe([$"redis-locking-server@{digest}", $"redis@{digest}", $"redis@{digest}", $"curlimages/curl@{digest}"], ignoreOrder: true);
+    }
+
     // With helm upgrade --reuse-values, values that the installed chart didn't define are absent. A null has the same effect.
     [Fact]
     public async Task Chart_renders_when_optional_values_are_absent()
@@ -123,11 +138,14 @@ public sealed class CustomizationTests(ChartTools tools)
             extraVolumes: null
             extraVolumeMounts: null
             commonAnnotations: null
+            redis: { image: { tag: '8.0', digest: null } }
+            test: { image: { digest: null } }
             service: { type: LoadBalancer, loadBalancerSourceRanges: null }
             """);
 
         ChartRules.FindViolations(chart).ShouldBeEmpty();
         chart.PodOf("Deployment", Name).VolumeNames.ShouldBe(["tmp", "api-keys"]);
+        chart.PodOf("StatefulSet", $"{Name}-redis").Containers.Single().Json.Text("image").ShouldBe("redis:8.0");
     }
 
     private static string? GetAnnotation(KubeObject item, string name) => item.Json["metadata"]!["annotations"].Text(name);

@@ -88,6 +88,10 @@ internal sealed record Installation(string Values, params string[] ExistingSecre
             metrics: { enabled: false }
             networkPolicy: { enabled: false }
             """),
+        ["image digests"] = new("""
+            redis: { image: { digest: "sha256:3333333333333333333333333333333333333333333333333333333333333333" } }
+            test: { image: { digest: "sha256:4444444444444444444444444444444444444444444444444444444444444444" } }
+            """),
         ["alerts without the operator"] = new("metrics: { alerts: { enabled: true, kind: ConfigMap } }"),
         ["everything on"] = new(EverythingOn),
     };

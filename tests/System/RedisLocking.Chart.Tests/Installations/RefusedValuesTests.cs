@@ -69,6 +69,7 @@ public sealed class RefusedValuesTests(ChartTools tools)
         { "extraVolumes: [{ emptyDir: {} }]", "at '/extraVolumes/0': missing property 'name'" },
         { "extraVolumeMounts: [{ name: files }]", "at '/extraVolumeMounts/0': missing property 'mountPath'" },
         { "service: { loadBalancerSourceRanges: [10.0.0.1] }", "at '/service/loadBalancerSourceRanges/0'" },
+        { "redis: { image: { digest: latest } }", "at '/redis/image/digest'" },
         { "otlp: { endpoint: 'collector:4317' }", "at '/otlp/endpoint'" },
     };
 
