@@ -73,6 +73,13 @@ export class Terms {
 export function checkOptions(options: unknown, known: readonly string[]): void {
   const allowed = `The options must be an object with any of ${known.join(", ")}`;
   if (typeof options !== "object" || options === null) throw new LockUsageError(`${allowed}.`);
+
+  // A URL, a Map or a Promise has no enumerable properties, so it would otherwise select all defaults.
+  // The tag is "Object" for object literals and instances of ordinary classes, including those from other realms.
+  const tag = Object.prototype.toString.call(options).slice("[object ".length, -1);
+  const hasKnownOption = known.some((option) => option in options);
+  if (tag !== "Object" && !hasKnownOption) throw new LockUsageError(`${allowed}; received an instance of ${tag}.`);
+
   const unknown = Object.keys(options).find((option) => !known.includes(option));
   if (unknown !== undefined) throw new LockUsageError(`${allowed}; ${unknown} is unknown.`);
 }
