@@ -33,8 +33,8 @@ class LockClient:
             timeout: The seconds that a request may take in addition to its wait.
             ssl_context: For a private CA or a client certificate. Default: the system's CAs.
         """
-        url = (os.environ.get("REDISLOCK_SERVER", "") if url is None else url).strip()
-        api_key = (os.environ.get("REDISLOCK_API_KEY", "") if api_key is None else api_key).strip()
+        url = _read_setting("url", url, "REDISLOCK_SERVER")
+        api_key = _read_setting("api_key", api_key, "REDISLOCK_API_KEY")
         timeout = seconds("timeout", timeout)
         if not url:
             raise LockUsageError("Pass the address of the lock service, or set REDISLOCK_SERVER.")
@@ -77,3 +77,15 @@ class LockClient:
             min_hold=None if min_hold is None else seconds("min_hold", min_hold),
         )
         return Lock(self._service, terms)
+
+
+def _read_setting(option: str, argument: object, variable: str) -> str:
+    """Returns the argument, or the environment variable if the argument is None, without surrounding whitespace."""
+    value = os.environ.get(variable, "") if argument is None else argument
+
+    # A lazy string, such as Django's, isn't a str, but its strip method returns one.
+    stripped = value.strip() if hasattr(value, "strip") else value
+    if not isinstance(stripped, str):
+        # The message omits the value, which might be a secret.
+        raise LockUsageError(f"{option} must be a str; its type is {type(value).__name__}.")
+    return stripped

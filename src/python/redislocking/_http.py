@@ -56,6 +56,9 @@ class Endpoint:
             raise LockUsageError(form)
         if not re.fullmatch(r"[ -~]*", api_key):
             raise LockUsageError("The API key must be one line of ASCII characters.")
+        # gevent and eventlet replace the SSLContext class, so isinstance could reject a valid context.
+        if ssl_context and not hasattr(ssl_context, "wrap_socket"):
+            raise LockUsageError(f"ssl_context must be an ssl.SSLContext; its type is {type(ssl_context).__name__}.")
         if ssl_context and parts.scheme != "https":
             raise LockUsageError("ssl_context needs an address that begins with https://.")
 

@@ -34,6 +34,9 @@ class Terms:
             raise LockUsageError("The name of a lock must be a str of 1 to 1,024 bytes of UTF-8.")
         if self.name in (".", "..") or "\0" in self.name:
             raise LockUsageError("A URL cannot carry the name '.' or '..', or a name with the character NUL.")
+        _check_serializable("owner", self.owner, "a str")
+        _check_serializable("mode", self.mode, "a str")
+        _check_serializable("permits", self.permits, "an int")
 
     @property
     def encoded_name(self) -> str:
@@ -65,6 +68,12 @@ def seconds(option: str, value: float | timedelta) -> float:
 
 def default_owner() -> str:
     return f"{socket.gethostname()[:100]}/{os.getpid()}"
+
+
+def _check_serializable(option: str, value: object, expected: str) -> None:
+    """Rejects a value that isn't a JSON scalar. The service validates all other values."""
+    if value is not None and not isinstance(value, str | int | float):
+        raise LockUsageError(f"{option} must be {expected}; its type is {type(value).__name__}.")
 
 
 def _duration(length: float) -> str:

@@ -5,9 +5,9 @@ import textwrap
 
 import pytest
 
-from holders import installation
+from holders import installation, python
 from proxy import Proxy
-from servers import PATIENCE, environment
+from servers import API_KEY, PATIENCE, environment
 
 
 def run(command: list[str], default_url: str) -> str:
@@ -77,3 +77,42 @@ def test_typescript_uses_a_url_object_in_the_url_option(proxy: Proxy, name: str)
     statement = f"await new LockClient({{ url: new URL({proxy.url!r}) }}).withLock(name, work)"
 
     assert run_javascript(statement, "", name) == "acquired"
+
+
+def run_python(expression: str, default_url: str, name: str) -> str:
+    """Acquires the lock that the expression returns. Returns "acquired", or the message of the LockUsageError."""
+    program = f"""
+        import os, urllib.parse, uuid
+        from redislocking import LockClient, LockUsageError
+        name, url = {name!r}, os.environ["REDISLOCK_SERVER"]
+        class LazyUrl:
+            def __getattr__(self, attribute):
+                return getattr(url, attribute)
+        try:
+            with {expression}:
+                print("acquired")
+        except LockUsageError as error:
+            print(error)
+    """
+    return run([python(), "-c", textwrap.dedent(program)], default_url)
+
+
+@pytest.mark.parametrize(
+    ("expression", "message"),
+    [
+        ("LockClient(urllib.parse.urlsplit(url)).lock(name)", "url must be a str; its type is SplitResult."),
+        ("LockClient({'url': url}).lock(name)", "url must be a str; its type is dict."),
+        (f"LockClient(api_key=b'{API_KEY}').lock(name)", "api_key must be a str; its type is bytes."),
+        ("LockClient(ssl_context='ca.pem').lock(name)", "ssl_context must be an ssl.SSLContext; its type is str."),
+        ("LockClient().lock(name, owner=uuid.uuid4())", "owner must be a str; its type is UUID."),
+        ("LockClient().lock(name, mode=b'read')", "mode must be a str; its type is bytes."),
+        ("LockClient().lock(name, permits=range(2))", "permits must be an int; its type is range."),
+    ],
+)
+def test_python_rejects_an_argument_of_the_wrong_type(proxy: Proxy, name: str, expression: str, message: str) -> None:
+    assert run_python(expression, proxy.url, name) == message
+    assert proxy.seen("POST") == []
+
+
+def test_python_accepts_a_lazy_string_as_the_url(proxy: Proxy, name: str) -> None:
+    assert run_python("LockClient(LazyUrl()).lock(name)", proxy.url, name) == "acquired"
