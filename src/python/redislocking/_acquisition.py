@@ -145,9 +145,10 @@ class Acquisition:
         elif answer.problem == "request-in-progress":
             if time.monotonic() > request.began + request.wait + self._service.timeout:
                 self._open.remove(request)  # Its wait is over, so only the record of a dead server is left.
-        elif self._terms.has_fragile_name and (answer.problem == "not-found" or answer.status == 405):
+        elif answer.problem == "not-found" or (self._terms.has_fragile_name and answer.status == 405):
+            # Unlike a 404 from a proxy, this response comes from the service, so a retry can't succeed.
             self._open.remove(request)
-            raise self._changed_name(f"got no request for the lock {self._terms.name!r}")
+            raise self._unknown_route_error()
         else:
             try:
                 self._service.reject(answer)
@@ -175,6 +176,15 @@ class Acquisition:
     def _check_name(self, name: str) -> None:
         if name != self._terms.name:
             raise self._changed_name(f"got the name {name!r} in place of {self._terms.name!r}")
+
+    def _unknown_route_error(self) -> LockUsageError:
+        """The address can't be validated earlier, because the base path of a service can also end with /v1."""
+        url = self._service.url
+        if url.rstrip("/").lower().endswith("/v1"):
+            return LockUsageError(f"{url} has no lock API. Remove /v1 from the address, because the client appends it.")
+        if self._terms.has_fragile_name:
+            return self._changed_name(f"got no request for the lock {self._terms.name!r}")
+        return LockUsageError(f"{url} has no lock API. The path of the address must be the base path of the service.")
 
     def _changed_name(self, what: str) -> LockUsageError:
         return LockUsageError(

@@ -146,9 +146,10 @@ export class Acquisition {
     } else if (answer.problem === "request-in-progress") {
       // Once its wait is over, only the record of a dead server is left.
       if (performance.now() > request.began + request.waitMs + this.service.timeoutMs) this.#open.delete(request);
-    } else if (this.terms.hasFragileName && (answer.problem === "not-found" || answer.status === 405)) {
+    } else if (answer.problem === "not-found" || (this.terms.hasFragileName && answer.status === 405)) {
+      // Unlike a 404 from a proxy, this response comes from the service, so a retry can't succeed.
       this.#open.delete(request);
-      throw this.#changedName(`got no request for the lock ${this.terms.label}`);
+      throw this.#unknownRouteError();
     } else {
       const failure = this.service.failureOf(answer);
       if (!(failure instanceof TransientError)) this.#open.delete(request);
@@ -179,6 +180,16 @@ export class Acquisition {
 
   #checkName(name: string): void {
     if (name !== this.terms.name) throw this.#changedName(`got the name ${JSON.stringify(name)} in place of ${this.terms.label}`);
+  }
+
+  /** The address can't be validated earlier, because the base path of a service can also end with /v1. */
+  #unknownRouteError(): LockUsageError {
+    const { url } = this.service;
+    if (url.toLowerCase().endsWith("/v1")) {
+      return new LockUsageError(`${url} has no lock API. Remove /v1 from the address, because the client appends it.`);
+    }
+    if (this.terms.hasFragileName) return this.#changedName(`got no request for the lock ${this.terms.label}`);
+    return new LockUsageError(`${url} has no lock API. The path of the address must be the base path of the service.`);
   }
 
   #changedName(what: string): LockUsageError {

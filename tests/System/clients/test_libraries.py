@@ -7,7 +7,7 @@ import pytest
 
 from conftest import Hold
 from holders import LIBRARIES, Outcome
-from proxy import Proxy, edit_answer, lose_request
+from proxy import Proxy, answer, edit_answer, lose_request
 from servers import API_KEY, Service
 
 pytestmark = pytest.mark.parametrize("client", LIBRARIES)
@@ -78,6 +78,35 @@ def test_a_key_from_a_file_and_an_address_with_a_slash_work(hold: Hold, service:
 def test_the_address_may_have_a_path(hold: Hold, proxy: Proxy) -> None:
     assert hold(url=f"{proxy.url}/tools/locks").run() == Outcome.DONE
     assert proxy.seen("DELETE")[0].path.startswith("/tools/locks/v1/leases/")
+
+
+@pytest.mark.parametrize(
+    ("path", "lock_name", "remedy"),
+    [
+        ("/v1", "report", "Remove /v1 from the address"),
+        ("/v1/", "https://example.com/report", "Remove /v1 from the address"),
+        ("/api", "report", "must be the base path of the service"),
+    ],
+)
+def test_an_address_with_the_wrong_path_is_a_usage_error_and_is_not_retried(
+    hold: Hold, proxy: Proxy, path: str, lock_name: str, remedy: str
+) -> None:
+    holder = hold(name=lock_name, url=proxy.url + path, wait=300)
+
+    assert holder.refusal() == Outcome.MISTAKE
+    assert remedy in holder.errors
+    assert len(proxy.seen("POST")) == 1
+
+
+@pytest.mark.settings("Service:PathBase=/locks/v1")
+def test_an_address_can_end_with_v1_if_the_base_path_does(hold: Hold, proxy: Proxy) -> None:
+    assert hold(url=f"{proxy.url}/locks/v1").run() == Outcome.DONE
+
+
+def test_a_404_from_a_proxy_is_retried(hold: Hold, proxy: Proxy) -> None:
+    proxy.spoil("POST", answer(404, {}))
+
+    assert hold(wait=30).run() == Outcome.DONE
 
 
 def test_a_misspelled_option_is_refused(hold: Hold, proxy: Proxy) -> None:
