@@ -62,7 +62,7 @@ class LockClient:
             name: 1 to 1,024 bytes of UTF-8.
             ttl: The seconds for which the lock outlives a crash, 0.1 to 86,400. It does not limit the block.
             wait: The seconds to wait while somebody else holds the lock or the service is away. May be math.inf.
-            owner: A label for people who look at the lock. Default: machine/pid.
+            owner: A label that identifies the holder, 1 to 128 characters. Default: machine/pid.
             mode: "read" or "write" for a readers-writer lock. Default: a mutex.
             permits: How many may hold the lock at the same time. This makes it a semaphore, which has no mode.
             min_hold: The seconds after its grant for which the lock stays taken, even if the block ends earlier.

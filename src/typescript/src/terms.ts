@@ -8,7 +8,7 @@ export interface LockOptions {
   readonly ttlMs?: number | undefined;
   /** How long to wait while somebody else holds the lock or the service is away. May be `Infinity`. Default: 0. */
   readonly waitMs?: number | undefined;
-  /** A label for people who look at the lock. Default: machine/pid. */
+  /** A label that identifies the holder, 1 to 128 characters. Default: machine/pid. */
   readonly owner?: string | undefined;
   /** `read` or `write` for a readers-writer lock. Default: a mutex. */
   readonly mode?: "exclusive" | "read" | "write" | undefined;

@@ -109,6 +109,16 @@ def test_a_404_from_a_proxy_is_retried(hold: Hold, proxy: Proxy) -> None:
     assert hold(wait=30).run() == Outcome.DONE
 
 
+def test_the_owner_is_limited_to_128_utf16_code_units(hold: Hold) -> None:
+    longest_owner = "\U0001f512" * 64
+    assert hold(owner=longest_owner).run() == Outcome.DONE
+
+    holder = hold(owner=f"{longest_owner}x")
+
+    assert holder.refusal() == Outcome.MISTAKE
+    assert "1 to 128 characters" in holder.errors
+
+
 def test_a_misspelled_option_is_refused(hold: Hold, proxy: Proxy) -> None:
     holder = hold(permit=2)
 
