@@ -1,4 +1,4 @@
-"""A real nginx that takes a base path off. It decodes the rest of the path, merges slashes and resolves dots."""
+"""A real nginx on a loopback port."""
 
 import grp
 import os
@@ -15,22 +15,24 @@ master_process off;
 pid nginx.pid;
 events {}
 http {
-    access_log off;
+    access_log access.log;
     client_body_temp_path .; proxy_temp_path .; fastcgi_temp_path .; scgi_temp_path .; uwsgi_temp_path .;
+    %s
     server {
         listen 127.0.0.1:%d;
-        location /locks/ { proxy_pass %s/; proxy_buffering off; }
+        %s
     }
 }
 """
 
 
 class Nginx(Server):
-    def __init__(self, folder: Path, target: str) -> None:
+    def __init__(self, folder: Path, locations: str, base_path: str = "", http_directives: str = "") -> None:
         super().__init__(folder)
-        self.url = f"http://127.0.0.1:{self.port}/locks"
+        self.url = f"http://127.0.0.1:{self.port}{base_path}"
+        self.access_log = folder / "access.log"
         user, group = pwd.getpwuid(os.getuid()).pw_name, grp.getgrgid(os.getgid()).gr_name
-        (folder / "nginx.conf").write_text(_CONFIGURATION % (user, group, self.port, target))
+        (folder / "nginx.conf").write_text(_CONFIGURATION % (user, group, http_directives, self.port, locations))
 
     def is_ready(self) -> bool:
         try:

@@ -16,7 +16,9 @@ from servers import PATIENCE, Service, built, environment
 
 @pytest.fixture
 def nginx(proxy: Proxy, tmp_path: Path) -> Iterator[Nginx]:
-    with contextlib.closing(Nginx(tmp_path, proxy.url)) as started:
+    """Removes the base path. It also decodes the rest of the path, merges slashes and resolves dots."""
+    location = f"location /locks/ {{ proxy_pass {proxy.url}/; proxy_buffering off; }}"
+    with contextlib.closing(Nginx(tmp_path, location, base_path="/locks")) as started:
         started.start()
         yield started
 
