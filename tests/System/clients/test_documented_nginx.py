@@ -50,7 +50,7 @@ def open_request(
 ) -> Iterator[http.client.HTTPResponse]:
     """Like curl, and unlike HTTPConnection.request, omits Content-Length if there is no body."""
     content = body.encode()
-    all_headers = {"X-Api-Key": API_KEY} | (headers or {})
+    all_headers = {"Authorization": f"Bearer {API_KEY}"} | (headers or {})
     if content:
         all_headers |= {"Content-Type": "application/json", "Content-Length": str(len(content))}
 
@@ -114,6 +114,7 @@ def test_a_release_is_not_retried_when_its_response_is_lost(
         assert send(nginx, "DELETE", f"/v1/leases/{lease}") == 502
 
     assert len(proxy.seen("DELETE")) == 1
+    assert not service.find(name)
 
 
 def test_an_anonymous_service_accepts_only_the_origin_of_nginx(redis: Redis, name: str, tmp_path: Path) -> None:
