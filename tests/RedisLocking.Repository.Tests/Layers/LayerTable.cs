@@ -1,3 +1,5 @@
+using RedisLocking.Repository.Tests.Parts;
+
 namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>
@@ -14,7 +16,7 @@ internal sealed class LayerTable(params string[][] ranks)
     {
         var unknown = source.Names.Where(folder => !_ranks.ContainsKey(folder)).ToList();
         if (unknown.Count > 0)
-            return [.. unknown.Select(folder => $"{folder} has no rank: give it one in {nameof(LayerTable)}")];
+            return [.. unknown.Select(folder => $"{folder} has no rank: add it to a layer in {PartTable.Path}")];
 
         var uses = source.FindUses();
         var level = uses.Where(use => _ranks[use.From] == _ranks[use.To]).ToList();

@@ -1,7 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
-using RedisLocking.Repository.Tests.Projects;
 
 namespace RedisLocking.Repository.Tests.Layers;
 
@@ -25,6 +24,7 @@ internal sealed class SourceFolders
         """;
 
     private readonly CSharpCompilation _compilation;
+    private readonly Lazy<IReadOnlyList<TypeUse>> _typeUses;
 
     /// <param name="assembly">The project's assembly, which is left out of the references: its source takes its place.</param>
     /// <param name="files">The text of each file by its path in the project.</param>
@@ -37,6 +37,7 @@ internal sealed class SourceFolders
                 .Append(CSharpSyntaxTree.ParseText(ImplicitUsings, options)),
             RuntimeReferences.ByName.Where(reference => reference.Key != assembly).Select(reference => reference.Value),
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true, nullableContextOptions: NullableContextOptions.Enable));
+        _typeUses = new(() => [.. _compilation.SyntaxTrees.SelectMany(FindTypeUses)]);
         Names = files.Keys.Select(FolderOf).ToHashSet();
     }
 
@@ -48,27 +49,40 @@ internal sealed class SourceFolders
             .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error && diagnostic.Id is not ("CS8795" or "CS0762"))
             .Select(diagnostic => diagnostic.ToString());
 
-    /// <summary>Reads a project of src/ that links no files.</summary>
-    public static SourceFolders OfProject(string name)
+    /// <summary>Gets each use of a type, including the types of other assemblies.</summary>
+    public IReadOnlyList<TypeUse> TypeUses => _typeUses.Value;
+
+    public IReadOnlyList<FolderUse> FindUses()
     {
-        var folder = $"src/{name}/";
-        return new(ProjectFile.Read($"{folder}{name}.csproj").Assembly, RepositoryFiles.Find(folder, "*.cs").ToDictionary(file => file[folder.Length..], RepositoryFiles.Read));
+        var uses =
+            from use in TypeUses
+            let user = FolderOf(use.File)
+            let declared = use.Type.DeclaringSyntaxReferences.Select(part => FolderOf(part.SyntaxTree.FilePath)).ToHashSet()
+            where !declared.Contains(user)
+            from used in declared
+            select new FolderUse(user, used, $"{use.File}:{use.Line}");
+        return [.. uses.Distinct()];
     }
 
-    public IReadOnlyList<FolderUse> FindUses() => [.. _compilation.SyntaxTrees.SelectMany(FindUses).Distinct()];
+    /// <summary>Finds the files that declare a type of this project. The symbol can come from the compilation of another project.</summary>
+    public IEnumerable<string> FindDeclaringFiles(INamedTypeSymbol type)
+    {
+        while (type.ContainingType is { } outerType)
+            type = outerType;
 
-    private IEnumerable<FolderUse> FindUses(SyntaxTree tree)
+        var metadataName = type.ContainingNamespace.IsGlobalNamespace ? type.MetadataName : $"{type.ContainingNamespace}.{type.MetadataName}";
+        var declaredType = _compilation.Assembly.GetTypeByMetadataName(metadataName);
+        return declaredType?.DeclaringSyntaxReferences.Select(declaration => declaration.SyntaxTree.FilePath) ?? [];
+    }
+
+    private IEnumerable<TypeUse> FindTypeUses(SyntaxTree tree)
     {
         var model = _compilation.GetSemanticModel(tree);
-        var user = FolderOf(tree.FilePath);
         return
             from node in tree.GetRoot().DescendantNodes()
             where node is SimpleNameSyntax or BaseObjectCreationExpressionSyntax
             from type in TypesBehind(model.GetSymbolInfo(node).Symbol)
-            let declared = type.DeclaringSyntaxReferences.Select(part => FolderOf(part.SyntaxTree.FilePath)).ToHashSet()
-            where !declared.Contains(user)
-            from used in declared
-            select new FolderUse(user, used, $"{tree.FilePath}:{node.GetLocation().GetLineSpan().StartLinePosition.Line + 1}");
+            select new TypeUse(tree.FilePath, node.GetLocation().GetLineSpan().StartLinePosition.Line + 1, type);
     }
 
     private static IEnumerable<INamedTypeSymbol> TypesBehind(ISymbol? symbol) => symbol switch

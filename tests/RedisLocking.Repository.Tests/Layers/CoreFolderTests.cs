@@ -4,19 +4,9 @@ namespace RedisLocking.Repository.Tests.Layers;
 
 /// <summary>The folders of src/RedisLocking.Core, and the projects that may use each.</summary>
 [Tier.Unit]
-public sealed partial class CoreLayerTests
+public sealed partial class CoreFolderTests
 {
     private const string Folder = "src/RedisLocking.Core/";
-
-    private static readonly LayerTable Table = new(["Text", "Threads", "Optimistic"], ["Locks"], ["Attributes", "Migration"]);
-
-    private static readonly SourceFolders Core = SourceFolders.OfProject("RedisLocking.Core");
-
-    [Fact]
-    public void The_shared_code_keeps_the_order_of_its_folders() => Table.FindViolations(Core).ShouldBeEmpty();
-
-    [Fact]
-    public void The_shared_code_binds_here_as_it_does_in_its_own_build() => Core.Errors.ShouldBeEmpty();
 
     /// <summary>Then a project cannot use a type without naming its folder, which the test of the owners relies on.</summary>
     [Fact]
