@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# tests/run.sh                     calls "dotnet test": the tests that need no server, or one Redis
-# tests/run.sh system [PART]...    the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
-# tests/run.sh campaign [PART]...  the short campaigns and the models
-# tests/run.sh ci [PART]...        what CI runs: every tier, and all commands below but faults and simulate
-# tests/run.sh list                each part, its time, and the programs that are missing for it
-# tests/run.sh install [PART]...   installs the missing programs. No other command does
+# tests/run.sh                       calls "dotnet test": the tests that need no server, or one Redis
+# tests/run.sh system [TARGET]...    the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
+# tests/run.sh campaign [TARGET]...  the short campaigns and the models
+# tests/run.sh ci [TARGET]...        what CI runs: every tier, and all commands below but faults and simulate
+# tests/run.sh list                  each target, its time, and the programs that are missing for it
+# tests/run.sh install [TARGET]...   installs the missing programs. No other command does
 #
 # tests/run.sh databases|servers|native|clients|alerts|kubernetes|pods|lint|models|faults|simulate [OPTION]...
 #

@@ -28,7 +28,7 @@ jobs:
       # It runs as root, because it installs packages and one test needs root.
       - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" .ci/run
 
-  # .ci/run has only the first part of this command.
+  # .ci/run has only the first stage of this command.
   pods:
     runs-on: ubuntu-24.04
     timeout-minutes: 45

@@ -12,14 +12,14 @@ public sealed partial class TierTests
     [Fact]
     public void CI_runs_every_tier()
     {
-        var tiers = Part("tiers");
+        var tiers = ReadScript("tiers");
         var higher = Enum.GetValues<TestTier>().Where(tier => tier > TestTier.Redis).ToArray();
 
         // 'dotnet test' runs all that its filter does not name.
         RepositoryFiles.Read("Directory.Build.props").ShouldContain($">{string.Join("&amp;", higher.Select(tier => $"Tier!={tier}"))}<");
-        tiers.ShouldContain("long_parts=(dotnet-test ");
+        tiers.ShouldContain("long_targets=(dotnet-test ");
         tiers.ShouldContain($"ci/*) printf '%s\\n' {string.Join(' ', higher.Select(tier => $"-trait Tier={tier}"))} ;;");
-        Part("ci").ShouldContain("\nrun_command suite ci\n");
+        ReadScript("ci").ShouldContain("\nrun_command suite ci\n");
         RepositoryFiles.Read(".ci/run").ShouldContain("exec tests/run.sh ci");
     }
 
@@ -30,7 +30,7 @@ public sealed partial class TierTests
 
         categories.ShouldNotBeEmpty();
         foreach (var category in categories)
-            Part("ci").ShouldContain($"\nrun_command {category.ToLowerInvariant()} ", Case.Sensitive);
+            ReadScript("ci").ShouldContain($"\nrun_command {category.ToLowerInvariant()} ", Case.Sensitive);
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed partial class TierTests
         waits.ShouldBeEmpty("Move an injected clock, wait for a condition, or give the test the tier System.");
     }
 
-    private static string Part(string name) => RepositoryFiles.Read($"tests/Support/parts/{name}.sh").ReplaceLineEndings("\n");
+    private static string ReadScript(string name) => RepositoryFiles.Read($"tests/Support/parts/{name}.sh").ReplaceLineEndings("\n");
 
     [GeneratedRegex("""Trait\("Category", "(?<name>\w+)"\)""")]
     private static partial Regex Category();

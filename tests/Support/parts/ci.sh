@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# tests/run.sh ci [PART]...
+# tests/run.sh ci [TARGET]...
 #
-# Runs what CI runs. A skip is a failure, except on other servers. With parts, it runs only these, as in: tests/run.sh ci dotnet-test Tests:least
+# Runs what CI runs. A skip is a failure, except on other servers. With targets, it runs only these, as in: tests/run.sh ci Tests:least
 #
-#   Tier=Unit, Tier=Redis        the part dotnet-test, which calls "dotnet test" on the Release build
-#   Tier=System, Tier=Campaign   a part for each project that has such tests
+#   Tier=Unit, Tier=Redis        the target dotnet-test, which calls "dotnet test" on the Release build
+#   Tier=System, Tier=Campaign   a target for each project that has such tests
 #   Category=Databases           the command databases
 #   Category=Alerts              the command alerts
 #   Category=Kubernetes          the command kubernetes

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# tests/run.sh install [PART]...
+# tests/run.sh install [TARGET]...
 #
-# Installs the programs that are missing for the parts, by default for all that CI runs. A part is a name from "tests/run.sh list", a
+# Installs the programs that are missing for the targets, by default for all that CI runs. A target is a name from "tests/run.sh list", a
 # database, or a server such as conda:redis=7.
 #
 # As root it installs the packages of Debian or Ubuntu. Otherwise it prints the command for them. micromamba installs the packages of
@@ -76,8 +76,8 @@ install_conda() {
 }
 
 [ $# -gt 0 ] || set -- ci
-for part in "$@"; do
-  needs_of "$part" >/dev/null || usage "'$part' is no part."
+for target in "$@"; do
+  needs_of "$target" >/dev/null || usage "'$target' is not a target."
 done
 mapfile -t needs < <(all_needs "$@")
 read -ra missing < <(missing_for "$@")

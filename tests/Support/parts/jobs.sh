@@ -30,12 +30,12 @@ classes_at_once() {
 }
 
 run_project() {
-  local part=$1 project=${1%:*} arguments
-  mapfile -t arguments < <(filter_of "$suite" "$part"; classes_at_once "$project")
-  case $part in
-    *:least) run_tests "$part" "$project" least-client "${arguments[@]}" ;;
-    *:clone) PACK_FRESH_CLONE=1 run_tests "$part" "$project" net10.0 "${arguments[@]}" ;;
-    *) run_tests "$part" "$project" net10.0 "${arguments[@]}" ;;
+  local target=$1 project=${1%:*} arguments
+  mapfile -t arguments < <(filter_of "$suite" "$target"; classes_at_once "$project")
+  case $target in
+    *:least) run_tests "$target" "$project" least-client "${arguments[@]}" ;;
+    *:clone) PACK_FRESH_CLONE=1 run_tests "$target" "$project" net10.0 "${arguments[@]}" ;;
+    *) run_tests "$target" "$project" net10.0 "${arguments[@]}" ;;
   esac
 }
 
@@ -50,7 +50,7 @@ run_quietly() {
   cat "$results/$1.out"
 }
 
-run_part() {
+run_target() {
   case $1 in
     dotnet-test) run_quietly "$1" run_dotnet_test ;;
     models) run_quietly "$1" run_command models ;;
@@ -62,10 +62,10 @@ is_built() {
   [ "$(cat "$results/build.status" 2>/dev/null)" = 0 ]
 }
 
-# "rest PART..." builds the solution and then runs the parts at a low priority. "later PART" waits for that build, and "now PART" does not.
+# "rest TARGET..." builds the solution and then runs the targets at a low priority. "later TARGET" waits for that build, and "now TARGET" does not.
 # "run_command NAME ARGUMENT..." runs a command of tests/run.sh.
 run_job() {
-  local part
+  local target
   case $1 in
     rest)
       build_solution RedisLocking.sln
@@ -73,13 +73,13 @@ run_job() {
       stop_compiler
       printf '\nthe build: until %d s\n' "$(elapsed)"
       is_built || return 0
-      for part in "${@:2}"; do niceness=19 run_part "$part"; done
+      for target in "${@:2}"; do niceness=19 run_target "$target"; done
       ;;
     later)
       until [ -e "$results/build.status" ]; do sleep 1; done
-      is_built && run_part "$2"
+      is_built && run_target "$2"
       ;;
-    now) run_part "$2" ;;
+    now) run_target "$2" ;;
     run_command) run_quietly "$2 $3" "$@" ;;
   esac
   return 0

@@ -1,9 +1,9 @@
 # shellcheck shell=bash
-# tests/run.sh kubernetes [PART]... [--no-build] [--only TEXT]
+# tests/run.sh kubernetes [STAGE]... [--no-build] [--only TEXT]
 #
 # Tests the chart where the system tier cannot:
 #
-# PART  scripts       shellcheck on the chart's scripts
+# STAGE scripts       shellcheck on the chart's scripts
 #       cluster       installs and upgrades on a real API server with its controllers. There is no kubelet, so no pod runs
 #       replication   runs the replicated Redis as processes, from the rendered scripts and settings, with the service in front of it
 #
@@ -45,7 +45,7 @@ while [ $# -gt 0 ]; do
     scripts | cluster | replication) parts+=("$1") ;;
     --no-build) builds=false ;;
     --only) only=${2:-} && shift ;;
-    *) usage "'$1' is no part and no option." ;;
+    *) usage "'$1' is not a stage or an option." ;;
   esac
   shift
 done

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # tests/run.sh list
 #
-# Prints each command and part, what it checks, its rough time on two cores, and the programs that are missing for it.
+# Prints each command and target, what it checks, its rough time on two cores, and the programs that are missing for it.
 
 # The time is without the build. That of a project is for all of its tiers, so one tier takes less.
 describe() {
@@ -46,8 +46,8 @@ describe() {
   esac
 }
 
-# print_part PART [NOTE]
-print_part() {
+# print_target TARGET [NOTE]
+print_target() {
   local description missing
   description=$(describe "$1")
   missing=$(missing_for "$1")
@@ -58,10 +58,10 @@ print_part() {
 [ $# -eq 0 ] || usage "'$1' is no option."
 
 echo "Commands, with their time on two cores after the build:"
-for part in system campaign ci databases servers native clients alerts kubernetes pods lint models faults simulate; do print_part $part; done
+for target in system campaign ci databases servers native clients alerts kubernetes pods lint models faults simulate; do print_target $target; done
 
 printf '\nParts of system, campaign and ci. The time of a project is for all of its tiers:\n'
-for part in $(parts_of ci); do
-  print_part "$part" "$(for suite in system campaign ci; do belongs_to $suite "$part" && echo $suite; done | xargs)"
+for target in $(targets_of ci); do
+  print_target "$target" "$(for suite in system campaign ci; do belongs_to $suite "$target" && echo $suite; done | xargs)"
 done
-printf '\n"tests/run.sh install [PART]..." installs what is missing.\n'
+printf '\n"tests/run.sh install [TARGET]..." installs what is missing.\n'

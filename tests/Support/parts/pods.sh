@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# tests/run.sh pods [PART]...
+# tests/run.sh pods [STAGE]...
 #
 # Builds the images from their Dockerfiles, and lets clients hold and contend for locks while pods and containers are replaced.
 #
-# PART  chart     the installation and "helm test". Then a rollout, a deleted server, a deleted Redis, the switch to replication,
-#                 a deleted primary and a rolling restart of Redis. CI runs this part
+# STAGE chart     the installation and "helm test". Then a rollout, a deleted server, a deleted Redis, the switch to replication,
+#                 a deleted primary and a rolling restart of Redis. CI runs this stage
 #       upgrade   from the chart and the image of the last release, which needs its commit in the clone
 #       compose   docker-compose.yml, with duplicate registrations through nginx
 #
@@ -16,7 +16,7 @@
 pods=tests/System/pods
 
 for part in "$@"; do
-  is_among "$part" chart upgrade compose || usage "'$part' is no part."
+  is_among "$part" chart upgrade compose || usage "'$part' is not a stage."
 done
 [ $# -gt 0 ] || set -- chart upgrade compose
 node=$(pods_node)

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Collects the counts and the failures of a run in the folder $results. They are files, because the parts run in several processes.
+# Collects the counts and the failures of a run in the folder $results. They are files, because the targets run in several processes.
 
 # What the caller wrote after "--", for the test runner.
 options=()

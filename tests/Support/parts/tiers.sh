@@ -1,16 +1,16 @@
 # shellcheck shell=bash
-# Which parts the suites system, campaign and ci have, and which tests a part runs in each.
+# Which targets the suites system, campaign and ci have, and which tests a target runs in each.
 #
-# A part is "dotnet-test", "models", or a project. After a project, ":least" means on the least StackExchange.Redis, and ":clone" means the
+# A target is "dotnet-test", "models", or a project. After a project, ":least" means on the least StackExchange.Redis, and ":clone" means the
 # tests of the packages on a fresh clone.
 
 # These use short TTLs and mostly wait. They are built first and run beside the rest of the build, which has a low priority.
-engine_parts=(FaultTests Tests FaultTests:least Optimistic.Tests Tests:least ContractTests ContractTests:least Optimistic.Tests:least)
-engine_parts+=(Vendors.Tests Vendors.Tests:least)
+engine_targets=(FaultTests Tests FaultTests:least Optimistic.Tests Tests:least ContractTests ContractTests:least Optimistic.Tests:least)
+engine_targets+=(Vendors.Tests Vendors.Tests:least)
 
 # The long ones first, so that none of them is left alone at the end.
-long_parts=(dotnet-test Repository.Tests:clone models Repository.Tests EntityFrameworkCore.Tests Cli.Tests Samples.Tests Server.Tests)
-long_parts+=(ExactlyOnce.Tests Chart.Tests)
+long_targets=(dotnet-test Repository.Tests:clone models Repository.Tests EntityFrameworkCore.Tests Cli.Tests Samples.Tests Server.Tests)
+long_targets+=(ExactlyOnce.Tests Chart.Tests)
 
 is_among() {
   local other
@@ -19,8 +19,8 @@ is_among() {
 }
 
 # All tests of MongoDB.Tests belong to the command databases.
-all_parts() {
-  { printf '%s\n' "${engine_parts[@]}" "${long_parts[@]}" && all_projects; } | awk '$0 != "MongoDB.Tests" && !seen[$0]++'
+all_targets() {
+  { printf '%s\n' "${engine_targets[@]}" "${long_targets[@]}" && all_projects; } | awk '$0 != "MongoDB.Tests" && !seen[$0]++'
 }
 
 # Says whether a project has tests of a tier: has_tier PROJECT TIER
@@ -35,7 +35,7 @@ has_tier() {
   grep -rqE --include='*.cs' --exclude-dir={bin,obj} "^\s*\[(.*[[,:] *)?($attributes)\b" "$folder"
 }
 
-# belongs_to SUITE PART
+# belongs_to SUITE TARGET
 belongs_to() {
   case $1/$2 in
     ci/dotnet-test | ci/*:* | ci/models | campaign/models | system/*:least) true ;;
@@ -46,14 +46,14 @@ belongs_to() {
   esac
 }
 
-parts_of() {
-  local part
-  for part in $(all_parts); do
-    if belongs_to "$1" "$part"; then echo "$part"; fi
+targets_of() {
+  local target
+  for target in $(all_targets); do
+    if belongs_to "$1" "$target"; then echo "$target"; fi
   done
 }
 
-# Prints xunit's options, one on each line: filter_of SUITE PART
+# Prints xunit's options, one on each line: filter_of SUITE TARGET
 filter_of() {
   local category
   # These have commands of their own.
@@ -64,7 +64,7 @@ filter_of() {
     system/*) printf '%s\n' -trait Tier=System -trait- Tier=Campaign ;;
     campaign/*) printf '%s\n' -trait Tier=Campaign ;;
     ci/*:least) ;;
-    # The part dotnet-test runs the other tiers.
+    # The target dotnet-test runs the other tiers.
     ci/*) printf '%s\n' -trait Tier=System -trait Tier=Campaign ;;
   esac
 }
@@ -77,3 +77,7 @@ classes_on_least_client() {
     Tests) printf -- '-class\n%s\n' '*.Connections.*' '*.HoldOffs.*' '*.Replicas.*' '*.UnusableRedisTests' '*.Waiting.OutageTests' ;;
   esac
 }
+
+# needs.sh calls these two functions by other names.
+all_parts() { all_targets; }
+parts_of() { targets_of "$1"; }
