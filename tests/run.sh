@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # tests/run.sh                       calls "dotnet test": the tests that need no server, or one Redis
+# tests/run.sh only TARGET...        specific projects, classes or commands
 # tests/run.sh system [TARGET]...    the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
 # tests/run.sh campaign [TARGET]...  the short campaigns and the models
 # tests/run.sh ci [TARGET]...        what CI runs: every tier, and all commands below but faults and simulate
@@ -13,7 +14,7 @@
 set -uo pipefail
 
 case ${1:-} in
-  system | campaign | ci | native | clients)
+  system | campaign | ci | only | native | clients)
     # shellcheck source=tests/Support/parts/signals.sh
     . "$(dirname "$0")/Support/parts/signals.sh"
     ;;
@@ -26,12 +27,13 @@ cd "$(dirname "$0")/.." || exit 1
 . tests/Support/parts/results.sh
 . tests/Support/parts/projects.sh
 . tests/Support/parts/tiers.sh
+. tests/Support/parts/targets.sh
 . tests/Support/parts/needs.sh
 
 case $1 in
   list | install | faults | simulate) enter_command "$@" ;;
   system | campaign) run_and_summarize suite "$@" ;;
-  ci | databases | servers | native | clients | alerts | kubernetes | pods | lint | models) run_and_summarize "$@" ;;
+  ci | only | databases | servers | native | clients | alerts | kubernetes | pods | lint | models) run_and_summarize "$@" ;;
   help | --help) if [ $# -gt 1 ] && [ "$2" != --help ]; then exec tests/run.sh "$2" --help; else print_header tests/run.sh; fi ;;
   *) usage "'$1' is no command." tests/run.sh ;;
 esac

@@ -2,7 +2,7 @@
 # tests/run.sh install [TARGET]...
 #
 # Installs the programs that are missing for the targets, by default for all that CI runs. A target is a name from "tests/run.sh list", a
-# database, or a server such as conda:redis=7.
+# target of "tests/run.sh only", a database, or a server such as conda:redis=7.
 #
 # As root it installs the packages of Debian or Ubuntu. Otherwise it prints the command for them. micromamba installs the packages of
 # conda-forge into artifacts. The tools from npm and NuGet go below ${XDG_CACHE_HOME:-~/.cache}.
@@ -76,6 +76,8 @@ install_conda() {
 }
 
 [ $# -gt 0 ] || set -- ci
+mapfile -t requirements < <(for target in "$@"; do get_requirement "$target"; done)
+set -- "${requirements[@]}"
 for target in "$@"; do
   needs_of "$target" >/dev/null || usage "'$target' is not a target."
 done

@@ -1,5 +1,9 @@
 # shellcheck shell=bash
-# The jobs that suite.sh and ci.sh queue. Each runs in a process of its own.
+# The jobs that suite.sh, only.sh and ci.sh queue. Each runs in a process of its own.
+
+# How many targets run at a time, besides the patient ones.
+# shellcheck disable=SC2034 # suite.sh and only.sh read it.
+lanes=2
 
 # Builds a solution into $results/build.txt. The compiler stays for the next build, because it is quick once it is warm. It keeps the priority
 # that it starts with. The output goes to a file, because the compiler would keep a pipe open.
@@ -10,6 +14,35 @@ build_solution() {
   cat "$results/build.txt"
   record "the build" 0 1 0 "$(awk '!seen[$0]++' "$results/build.txt")"
   return 1
+}
+
+# Builds the projects of these targets and what they reference.
+build_targets() {
+  local project list=''
+  if is_among dotnet-test "$@"; then build_solution RedisLocking.sln; return; fi
+  for project in $(printf '%s\n' "${@%:*}" | grep -vx models | sort -u); do
+    list+="${list:+, }\"$(project_folder "$project")/RedisLocking.$project.csproj\""
+  done
+  [ -n "$list" ] || return 0
+  printf '{ "solution": { "path": "%s", "projects": [%s] } }\n' "$PWD/RedisLocking.sln" "$list" >"${results:?}/targets.slnf"
+  build_solution "$results/targets.slnf"
+}
+
+prepare_test_environment() {
+  tune_for_short_programs
+  # The threshold is hexadecimal.
+  export DOTNET_TC_CallCountThreshold=400 DOTNET_gcConcurrent=0
+
+  # It would add tests on a server that this script has not started.
+  unset SQLSERVER_CONNECTION_STRING
+}
+
+# Records a failure for each target without a result, because xargs starts no further job after one was killed.
+record_unfinished_targets() {
+  local target
+  for target in "$@"; do
+    grep -qs "^$target: " "$results/summary" || record "$target" 0 1 0 "It did not run to its end."
+  done
 }
 
 # Frees the compiler's memory for the tests. Outside CI the compiler may be that of the user's editor.
@@ -90,6 +123,6 @@ run_queue() {
   # shellcheck disable=SC2016
   xargs -r -P "$1" -L 1 bash -uo pipefail -c '
     results=$1 suite=$2 started=$3 skips_fail=true
-    for file in commands results projects tiers needs jobs; do . "tests/Support/parts/$file.sh"; done
+    for file in commands results projects tiers targets needs jobs; do . "tests/Support/parts/$file.sh"; done
     run_job "${@:4}"' job "$results" "$suite" "$started"
 }

@@ -6,23 +6,8 @@
 
 . tests/Support/parts/jobs.sh
 
-# How many targets run at a time, besides the patient ones.
-lanes=2
-
 # These only compute and have no deadline. They get the CPU time that the other targets leave.
 patient_targets=(Analyzers.Tests models)
-
-# Builds the projects of these targets and what they reference.
-build_targets() {
-  local project list=''
-  if is_among dotnet-test "$@"; then build_solution RedisLocking.sln; return; fi
-  for project in $(printf '%s\n' "${@%:*}" | grep -vx models | sort -u); do
-    list+="${list:+, }\"$(project_folder "$project")/RedisLocking.$project.csproj\""
-  done
-  [ -n "$list" ] || return 0
-  printf '{ "solution": { "path": "%s", "projects": [%s] } }\n' "$PWD/RedisLocking.sln" "$list" >"${results:?}/targets.slnf"
-  build_solution "$results/targets.slnf"
-}
 
 # Builds the engine's projects, and then the rest of the solution while their tests run.
 run_solution() {
@@ -61,17 +46,8 @@ done
 [ $# -eq 0 ] || targets=("$@")
 require "${@:-$suite}"
 
-tune_for_short_programs
-# The threshold is hexadecimal.
-export DOTNET_TC_CallCountThreshold=400 DOTNET_gcConcurrent=0
-
-# It would add tests on a server that this script has not started.
-unset SQLSERVER_CONNECTION_STRING
-
+prepare_test_environment
 started=$(date +%s)
 if [ $# -eq 0 ] && [ "$suite" != campaign ]; then run_solution; else run_targets; fi
 
-# xargs starts no further job after one was killed.
-for target in "${targets[@]}"; do
-  grep -qs "^$target: " "$results/summary" || record "$target" 0 1 0 "It did not run to its end."
-done
+record_unfinished_targets "${targets[@]}"

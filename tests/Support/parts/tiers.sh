@@ -63,6 +63,8 @@ filter_of() {
     system/*:least) printf '%s\n' -trait- Tier=Campaign && classes_on_least_client "${2%:*}" ;;
     system/*) printf '%s\n' -trait Tier=System -trait- Tier=Campaign ;;
     campaign/*) printf '%s\n' -trait Tier=Campaign ;;
+    only/*:quick) printf '%s\n' -trait- Tier=System -trait- Tier=Campaign ;;
+    only/*) if is_class_target "$2"; then get_class_filter "$2"; fi ;;
     ci/*:least) ;;
     # The target dotnet-test runs the other tiers.
     ci/*) printf '%s\n' -trait Tier=System -trait Tier=Campaign ;;
