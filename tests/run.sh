@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # tests/run.sh                       calls "dotnet test": the tests that need no server, or one Redis
+# tests/run.sh changed [COMMIT]      the tests that your changes can affect
 # tests/run.sh only TARGET...        specific projects, classes or commands
 # tests/run.sh system [TARGET]...    the system tier, and the contracts, connections and failovers on the oldest supported StackExchange.Redis
 # tests/run.sh campaign [TARGET]...  the short campaigns and the models
@@ -31,7 +32,7 @@ cd "$(dirname "$0")/.." || exit 1
 . tests/Support/parts/needs.sh
 
 case $1 in
-  list | install | faults | simulate) enter_command "$@" ;;
+  changed | list | install | faults | simulate) enter_command "$@" ;;
   system | campaign) run_and_summarize suite "$@" ;;
   ci | only | databases | servers | native | clients | alerts | kubernetes | pods | lint | models) run_and_summarize "$@" ;;
   help | --help) if [ $# -gt 1 ] && [ "$2" != --help ]; then exec tests/run.sh "$2" --help; else print_header tests/run.sh; fi ;;

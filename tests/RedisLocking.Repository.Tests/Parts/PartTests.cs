@@ -27,7 +27,7 @@ public sealed class PartTests
     [Fact]
     public void Table_has_only_known_row_types_and_owners()
     {
-        Table.RowTypes.ShouldBeSubsetOf(["part", "path", "allow", "layer"]);
+        Table.RowTypes.ShouldBeSubsetOf(["part", "path", "allow", "run", "command", "layer"]);
         Table.GetRows("path").Select(row => row.Key).Distinct().ShouldBe([.. Table.Parts, "Repository", "Shared"], ignoreOrder: true);
     }
 

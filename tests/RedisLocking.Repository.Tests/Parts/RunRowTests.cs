@@ -1,0 +1,66 @@
+using System.IO.Enumeration;
+using System.Text.RegularExpressions;
+using RedisLocking.Repository.Tests.Projects;
+
+namespace RedisLocking.Repository.Tests.Parts;
+
+/// <summary>Checks that the "run" rows of eng/parts.txt match the files and tests of the repository.</summary>
+[Tier.Unit]
+public sealed partial class RunRowTests
+{
+    private static readonly PartTable Table = PartTable.Current;
+    private static readonly IReadOnlyList<ProjectFile> TestProjects = ProjectFile.ReadAll("tests");
+
+    [Fact]
+    public void Every_trigger_is_a_part_or_matches_a_file()
+    {
+        string[] folders = [".github", "charts", "docs", "eng", "samples", "src", "tests"];
+        string[] files = ["README.md", .. folders.SelectMany(folder => RepositoryFiles.Find(folder, "*"))];
+        var patterns = Table.GetRows("run").Select(row => row.Key).Except(Table.Parts);
+
+        patterns.Where(pattern => !files.Any(file => Matches(pattern, file))).ShouldBeEmpty();
+    }
+
+    // If a target lists multiple names, a renamed class would otherwise be dropped without an error.
+    [Fact]
+    public void Every_class_or_folder_in_a_target_exists()
+    {
+        var missingNames =
+            from target in Table.GetRows("run").SelectMany(row => row.Values)
+            let fields = target.Split(':', ',')
+            from name in fields.Skip(1)
+            where char.IsUpper(name[0])
+            let folder = GetFolder(TestProjects.Single(project => project.Name == $"RedisLocking.{fields[0]}"))
+            where !Directory.Exists(RepositoryFiles.FullPath(folder + name)) && RepositoryFiles.Find(folder, $"{name}.cs").Count == 0
+            select $"{fields[0]}:{name}";
+
+        missingNames.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Page_that_a_test_project_reads_triggers_that_project()
+    {
+        var missingRows =
+            from project in TestProjects
+            where Table.Parts.Contains(Table.FindOwner(project.Path))
+            from file in RepositoryFiles.Find(GetFolder(project), "*.cs")
+            from match in PageRead().Matches(RepositoryFiles.Read(file))
+            let page = match.Groups["page"].Value
+            where !Triggers(page, project)
+            select $"run {page} {project.Name["RedisLocking.".Length..]}:{Path.GetFileNameWithoutExtension(file)}";
+
+        missingRows.ShouldBeEmpty($"Add these rows to {PartTable.Path}.");
+    }
+
+    private static bool Triggers(string page, ProjectFile project) => Table.GetRows("run")
+        .Where(row => Matches(row.Key, page))
+        .SelectMany(row => row.Values)
+        .Any(target => project.Name == $"RedisLocking.{target.Split(':')[0]}");
+
+    private static bool Matches(string pattern, string file) => FileSystemName.MatchesSimpleExpression(pattern, file, ignoreCase: false);
+
+    private static string GetFolder(ProjectFile project) => project.Path[..(project.Path.LastIndexOf('/') + 1)];
+
+    [GeneratedRegex("""RepositoryRoot\.Read\("(?<page>[^"]+\.md)"\)""")]
+    private static partial Regex PageRead();
+}
