@@ -4,12 +4,78 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 jobs:
-  test:
+  # Each job runs the targets of one part that the change can affect, and skips its setup if there are none.
+  part:
+    if: github.event_name == 'push' || github.event_name == 'pull_request'
+    name: ${{ matrix.part }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [Locks, Store, Requests, Fencing, Service, Repository]
+    env:
+      NUGET_PACKAGES: /home/runner/.nuget/packages
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+          # The selection compares the change with its base commit.
+          fetch-depth: 0
+      - name: Select the targets
+        id: select
+        env:
+          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+          PART: ${{ matrix.part }}
+        run: |
+          # The first push of a branch has no base commit, and a force push can remove it.
+          git merge-base HEAD "$BASE" >/dev/null 2>&1 || BASE=--all
+          targets=$(tests/run.sh changed "$BASE" --part "$PART" --list)
+          echo "targets=$(xargs <<<"$targets")" | tee -a "$GITHUB_OUTPUT"
+      - if: steps.select.outputs.targets != ''
+        uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - if: steps.select.outputs.targets != ''
+        uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - if: steps.select.outputs.targets != ''
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - if: steps.select.outputs.targets != ''
+        uses: actions/cache@v4
+        with:
+          path: ${{ env.NUGET_PACKAGES }}
+          key: nuget-${{ matrix.part }}-${{ hashFiles('global.json', 'Directory.Packages.props', '**/*.csproj') }}
+          restore-keys: nuget-${{ matrix.part }}-
+      # These commands run as root, because they install packages and one test needs root.
+      - name: Run the targets
+        if: steps.select.outputs.targets != ''
+        env:
+          TARGETS: ${{ steps.select.outputs.targets }}
+        run: |
+          read -ra targets <<<"$TARGETS"
+          as_root=(sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" "NUGET_PACKAGES=$NUGET_PACKAGES")
+          mkdir -p "$NUGET_PACKAGES"
+          # If this fails, the next command lists the missing programs and fails too.
+          "${as_root[@]}" tests/run.sh install "${targets[@]}" || true
+          "${as_root[@]}" tests/run.sh only --analyzers "${targets[@]}"
+          # The cache is saved without root.
+          sudo chown -R "$USER" "$NUGET_PACKAGES"
+
+  # The full run detects failures that the selection misses. It uses no cache, so it also verifies a clean restore.
+  full:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -30,6 +96,7 @@ jobs:
 
   # .ci/run has only the first stage of this command.
   pods:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     env:
@@ -48,6 +115,7 @@ jobs:
 
   # .ci/run starts no SQL Server, so these tests have a job of their own.
   sqlserver:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     services:
