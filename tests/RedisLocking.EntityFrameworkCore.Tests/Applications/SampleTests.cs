@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Json;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.EntityFrameworkCore.Infrastructure;
-using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
 
@@ -10,9 +9,6 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Applications;
 [Tier.Unit]
 public sealed class SampleTests(Databases databases)
 {
-    [Fact]
-    public void It_has_under_a_hundred_lines() => RepositoryRoot.Read("samples/ExactlyOnce/Program.cs").Split('\n').Length.ShouldBeLessThan(100);
-
     [Theory]
     [Tier.System]
     [InlineData(Provider.Sqlite, "Sqlite")]

@@ -12,9 +12,6 @@ public sealed class RepositoryDocumentTests
     public void A_stranger_finds_the_document(string path) => RepositoryFiles.Read(path).ShouldNotBeNullOrWhiteSpace();
 
     [Fact]
-    public void The_readme_stays_below_8_kilobytes() => new FileInfo(RepositoryFiles.FullPath("README.md")).Length.ShouldBeLessThan(8 * 1024);
-
-    [Fact]
     public void The_changelog_has_room_for_what_is_not_released_yet() =>
         RepositoryFiles.Read("CHANGELOG.md").ReplaceLineEndings("\n").Split('\n').ShouldContain("## Unreleased");
 

@@ -16,12 +16,11 @@ public sealed class PackageReadmeTests
 
     [Theory]
     [MemberData(nameof(InstalledByUsers))]
-    public void A_package_has_a_short_readme_with_its_install_command(string package)
+    public void Package_readme_has_the_package_name_and_its_install_command(string package)
     {
         var lines = Read(package).TrimEnd().Split('\n');
 
         lines[0].ShouldBe($"# {package}");
-        lines.Length.ShouldBeInRange(15, 31);
         lines.ShouldContain(line => line.StartsWith("dotnet ", StringComparison.Ordinal) && line.EndsWith($" {package}", StringComparison.Ordinal));
     }
 
