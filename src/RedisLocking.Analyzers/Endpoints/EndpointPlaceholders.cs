@@ -1,4 +1,5 @@
 using RedisLocking.Analyzers.Templates;
+using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Text;
 
 namespace RedisLocking.Analyzers.Endpoints;
@@ -9,23 +10,34 @@ namespace RedisLocking.Analyzers.Endpoints;
 /// <param name="isAction">Whether the endpoint is a controller action, whose route may have an unknown prefix.</param>
 internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<string> Parameters)? route, HandlerInputs? inputs, bool isAction)
 {
-    private const string Sources = "route, query, header, cookie, claim, value, form and body; without a source, the route is searched, then the query";
-
     // Route values that [controller] and [action], or the conventions, provide.
     private static readonly string[] ImplicitRouteValues = ["controller", "action", "area", "page", "handler"];
 
-    public PlaceholderMistake? FindMistake(LockPlaceholder placeholder) => placeholder.Source switch
+    public PlaceholderMistake? FindMistake(LockPlaceholder placeholder)
     {
-        null => FindInRouteOrQuery(placeholder),
-        "route" => FindInRoute(placeholder),
-        "query" or "header" or "cookie" or "claim" or "value" or "form" => null,
-        "body" => FindInBody(placeholder),
-        { } unknown => new PlaceholderMistake(
-            $"has the unknown source '{unknown}'; the sources are {Sources}",
-            Spelling.Closest(unknown, ["route", "query", "header", "cookie", "claim", "value", "form", "body"]) is { } known
-                ? PlaceholderMistake.Rewrite(placeholder, known, placeholder.Path)
-                : null),
-    };
+        if (placeholder.Source is null)
+            return FindInRouteOrQuery(placeholder);
+
+#pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
+        return PlaceholderSources.Find(placeholder.Source) switch
+        {
+            PlaceholderSource.Route => FindInRoute(placeholder),
+            PlaceholderSource.Body => FindInBody(placeholder),
+            PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => null,
+            PlaceholderSource.Cookie or PlaceholderSource.Claim or PlaceholderSource.Value => null,
+            null => DescribeUnknownSource(placeholder, placeholder.Source),
+        };
+#pragma warning restore CS8524
+    }
+
+    private static PlaceholderMistake DescribeUnknownSource(LockPlaceholder placeholder, string source)
+    {
+        var closestSource = Spelling.Closest(source, PlaceholderSources.Names);
+        var replacement = closestSource is null ? null : PlaceholderMistake.Rewrite(placeholder, closestSource, placeholder.Path);
+        return new PlaceholderMistake(
+            $"has the unknown source '{source}'; the sources are {PlaceholderSources.FormatNames()}; without a source, the route is searched, then the query",
+            replacement);
+    }
 
     private PlaceholderMistake? FindInRoute(LockPlaceholder placeholder)
     {

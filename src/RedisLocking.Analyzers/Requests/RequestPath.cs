@@ -1,6 +1,7 @@
 using Microsoft.CodeAnalysis;
 using RedisLocking.Analyzers.Projects;
 using RedisLocking.Analyzers.Templates;
+using RedisLocking.Core.Attributes.Policies;
 using RedisLocking.Core.Text;
 
 namespace RedisLocking.Analyzers.Requests;
@@ -10,7 +11,7 @@ internal static class RequestPath
 {
     public static PlaceholderMistake? FindMistake(INamedTypeSymbol request, LockPlaceholder placeholder)
     {
-        if (placeholder.Source is "claim" or "cookie" or "value")
+        if (PlaceholderSources.IsAvailableToMessages(placeholder.Source))
             return null; // The HTTP request that sends the message has these.
         if (placeholder.Source is { } source)
         {

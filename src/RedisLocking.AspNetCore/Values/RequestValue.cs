@@ -12,9 +12,6 @@ namespace RedisLocking.AspNetCore.Values;
 /// <param name="ofHandler">How the handler gets the value.</param>
 internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue ofHandler)
 {
-    private const string Sources =
-        "route, query, header, cookie, claim, value, form and body; without a source, the route is searched first, then the query";
-
     public LockPlaceholder Placeholder => placeholder;
 
     /// <summary>Whether the value is compared with the one that the handler gets.</summary>
@@ -34,18 +31,27 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue o
     {
         var (route, path) = (bindings.Route, placeholder.Path);
         var isInRoute = bindings.IsInRoute(path);
-        return placeholder.Source switch
+        if (placeholder.Source is null)
         {
-            null when bindings.LockedClass is { } request => new FromProperty(placeholder, request),
-            null when isInRoute => In("route", "query"),
-            null => In("query"),
-            "route" when !isInRoute => throw Mistake($"but the route '{route?.RawText}' has no parameter of that name"),
-            "route" or "query" or "header" or "form" => In(placeholder.Source),
-            _ when HttpCaller.Fills(placeholder) => new FromCaller(placeholder, CallerValue.ReaderOf(placeholder, bindings.Locking)),
-            "body" when path.Split('.').Contains("") => throw Mistake("whose path has an empty step. Write it as {body:user.email}"),
-            "body" => new FromBody(placeholder, bindings.FindInBody(path), new JsonValue(placeholder, bindings.Json)),
-            _ => throw Mistake($"whose source '{placeholder.Source}' is unknown; the sources are {Sources}"),
+            if (bindings.LockedClass is { } request)
+                return new FromProperty(placeholder, request);
+            return isInRoute ? In("route", "query") : In("query");
+        }
+
+#pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
+        return PlaceholderSources.Find(placeholder.Source) switch
+        {
+            PlaceholderSource.Route when !isInRoute => throw Mistake($"but the route '{route?.RawText}' has no parameter of that name"),
+            PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => In(placeholder.Source),
+            PlaceholderSource.Cookie or PlaceholderSource.Claim or PlaceholderSource.Value =>
+                new FromCaller(placeholder, CallerValue.ReaderOf(placeholder, bindings.Locking)),
+            PlaceholderSource.Body when path.Split('.').Contains("") => throw Mistake("whose path has an empty step. Write it as {body:user.email}"),
+            PlaceholderSource.Body => new FromBody(placeholder, bindings.FindInBody(path), new JsonValue(placeholder, bindings.Json)),
+            null => throw Mistake(
+                $"whose source '{placeholder.Source}' is unknown; the sources are {PlaceholderSources.FormatNames()}; "
+                + "without a source, the route is searched first, then the query"),
         };
+#pragma warning restore CS8524
 
         FromKeys In(params string[] sources) =>
             new(placeholder, [.. sources.Select(source => new ValuePlace(source, path))], bindings.Find(path, sources), bindings.IsMvc);

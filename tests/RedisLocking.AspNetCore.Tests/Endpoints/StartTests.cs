@@ -18,7 +18,7 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 public sealed class StartTests
 {
     [Theory]
-    [InlineData("order:{session:id}", "whose source 'session' is unknown; the sources are route, query")]
+    [InlineData("order:{session:id}", "whose source 'session' is unknown; the sources are route, query, header, cookie, claim, value, form and body;")]
     [InlineData("order:{id|title}", "unknown modifier 'title'")]
     [InlineData("order:{id", "'{' at index 6 that is not closed")]
     [InlineData("order:id}", "'}' at index 8 that closes nothing")]

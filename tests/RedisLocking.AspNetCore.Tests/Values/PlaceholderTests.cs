@@ -35,6 +35,18 @@ public sealed class PlaceholderTests
             return http.GetAsync("things/7");
         })).ShouldBe("a:k1");
 
+    [Fact]
+    public async Task Cookie_placeholder_reads_the_request_cookie()
+    {
+        var name = await NameAsync("a:{cookie:basket}", http =>
+        {
+            http.DefaultRequestHeaders.Add("Cookie", "other=1; basket=b7");
+            return http.GetAsync("things/7");
+        });
+
+        name.ShouldBe("a:b7");
+    }
+
     [Theory]
     [InlineData("tenant", "{claim:tenant}")]
     [InlineData("sub", "{claim:sub}")]

@@ -1,3 +1,5 @@
+using RedisLocking.Core.Attributes.Policies;
+
 namespace RedisLocking.Core.Attributes.Messages;
 
 /// <summary>The client whose HTTP request has sent a message. The package for ASP.NET Core registers it.</summary>
@@ -6,7 +8,7 @@ internal abstract class HttpCaller
     protected abstract bool HasHungUp { get; }
 
     /// <summary>Whether the placeholder of a message names a value of the HTTP request, and not a property.</summary>
-    public static bool Fills(LockPlaceholder placeholder) => placeholder.Source is "claim" or "cookie" or "value";
+    public static bool Fills(LockPlaceholder placeholder) => PlaceholderSources.IsAvailableToMessages(placeholder.Source);
 
     /// <summary>Whether the current flow serves a request whose client has hung up. A handler that has succeeded is committed then.</summary>
     public static bool HasHungUpOn(IServiceProvider scope) => scope.GetService(typeof(HttpCaller)) is HttpCaller { HasHungUp: true };

@@ -30,7 +30,7 @@ internal sealed class PlaceholderPath
             throw new LockedMessageException(
                 message,
                 $"{placeholder} has the source '{source}'; the values of a request are its properties, which have no source. "
-                + $"Write {{{placeholder.Path}}}. Only claim, cookie and value are read from the HTTP request");
+                + $"Write {{{placeholder.Path}}}. Only {PlaceholderSources.FormatMessageSourceNames()} are read from the HTTP request");
         }
 
         var type = message;
