@@ -22,7 +22,7 @@ public sealed partial class CoreFolderTests
                    where !file.StartsWith(Folder, StringComparison.Ordinal)
                    from use in FolderUsed().Matches(RepositoryFiles.Read(file))
                    select $"{use.Groups["folder"].Value} by {file.Split('/')[1]}";
-        var named = from row in Docs.MarkdownTable.Find("docs/contributing/architecture.md", "folder of the core").Rows
+        var named = from row in Docs.MarkdownTable.Find("docs/contributing/architecture.md", "Core folder").Rows
                     from project in row[2].Split(", ")
                     select $"{row[0].Trim('`')} by {(project == "the engine" ? "RedisLocking" : $"RedisLocking.{project}")}";
 
