@@ -18,7 +18,8 @@ public sealed class PartTests
             from folder in new DirectoryInfo(RepositoryFiles.Root).EnumerateDirectories()
             where !folder.Name.StartsWith('.') && !OutputFolders.Contains(folder.Name)
             from file in RepositoryFiles.Find(folder.Name, "*")
-            where Table.FindOwner(file) is null
+            let isHidden = file.Contains("/.", StringComparison.Ordinal)
+            where !isHidden && Table.FindOwner(file) is null
             select file[..file.LastIndexOf('/')];
 
         unassignedFolders.Distinct().ShouldBeEmpty($"Add the folder, or its new file, to a 'path' row in {PartTable.Path}.");

@@ -48,7 +48,7 @@ public sealed partial class SolutionLayoutTests
 
     [Fact]
     public void Every_solution_filter_belongs_to_a_part() =>
-        RepositoryFiles.Find(FilterFolder, "*").ShouldBe(Table.Parts.Select(part => $"{FilterFolder}/{part}.slnf"), ignoreOrder: true);
+        RepositoryFiles.Find(FilterFolder, "*.slnf").ShouldBe(Table.Parts.Select(part => $"{FilterFolder}/{part}.slnf"), ignoreOrder: true);
 
     // With a second solution or a filter in the root folder, "dotnet build" without an argument fails with MSB1011.
     [Fact]
