@@ -1,17 +1,17 @@
 # shellcheck shell=bash
-# Which programs each part needs, and which of them are missing.
+# Which programs each target needs, and which of them are missing.
 
 ci_servers=(conda:redis=8 conda:valkey=9)
 
 # The programs of which the command pods makes its base images, if it cannot pull them.
 stand_ins='busybox curl redis-server postgresql nginx system-python'
 
-# Fails for an unknown part.
+# Fails for an unknown target.
 needs_of() {
-  local part
+  local target
   case $1 in
-    ci) for part in $(parts_of ci) databases servers native clients alerts kubernetes pods lint; do needs_of "$part"; done ;;
-    system | campaign) for part in $(parts_of "$1"); do needs_of "$part"; done ;;
+    ci) for target in $(targets_of ci) databases servers native clients alerts kubernetes pods lint; do needs_of "$target"; done ;;
+    system | campaign) for target in $(targets_of "$1"); do needs_of "$target"; done ;;
     models) echo spin gcc ;;
     lint) echo shellcheck actionlint ;;
     simulate) echo dotnet git ;;
@@ -31,7 +31,7 @@ needs_of() {
     scripts) echo shellcheck ;;
     cluster) echo openssl python3 kubernetes-server kubernetes-client kubernetes-helm etcd ;;
     replication) needs_of Chart.Tests && echo kubernetes-helm ;;
-    *) grep -qxF -- "$1" <<<"$(all_parts)" && echo dotnet redis-server "$(needs_of_project "${1%:*}")" ;;
+    *) grep -qxF -- "$1" <<<"$(all_targets)" && echo dotnet redis-server "$(needs_of_project "${1%:*}")" ;;
   esac
 }
 
@@ -127,10 +127,10 @@ is_present() {
   esac
 }
 
-# Prints the needs of the parts, each once and on a line of its own.
+# Prints the needs of the targets, each once and on a line of its own.
 all_needs() {
-  local part
-  for part in "$@"; do needs_of "$part"; done | tr -s ' ' '\n' | awk 'NF && !seen[$0]++'
+  local target
+  for target in "$@"; do needs_of "$target"; done | tr -s ' ' '\n' | awk 'NF && !seen[$0]++'
 }
 
 missing_for() {
@@ -138,7 +138,7 @@ missing_for() {
   for need in $(all_needs "$@"); do is_present "$need" || echo "$need"; done | paste -sd ' '
 }
 
-# Ends the command if a program is missing for one of the parts.
+# Ends the command if a program is missing for one of the targets.
 require() {
   local missing message
   missing=$(missing_for "$@")

@@ -79,7 +79,3 @@ classes_on_least_client() {
     Tests) printf -- '-class\n%s\n' '*.Connections.*' '*.HoldOffs.*' '*.Replicas.*' '*.UnusableRedisTests' '*.Waiting.OutageTests' ;;
   esac
 }
-
-# needs.sh calls these two functions by other names.
-all_parts() { all_targets; }
-parts_of() { targets_of "$1"; }
