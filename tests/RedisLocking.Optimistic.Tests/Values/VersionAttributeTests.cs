@@ -130,34 +130,11 @@ public sealed partial class VersionAttributeTests
     }
 
     [Fact]
-    public async Task Expected_Present_checks_a_nonzero_version_in_the_value()
-    {
-        await _store.PutAsync(Key, new Account());
-        var stale = (await _store.GetValueAsync<Account>(Key))!;
-        await _store.PutAsync(Key, (await _store.GetValueAsync<Account>(Key))!, Expected.Present);
-        var lifetime = Lifetime.Of(TimeSpan.FromDays(1));
-
-        await Should.ThrowAsync<VersionConflictException>(async () => await _store.PutAsync(Key, stale, Expected.Present));
-        await Should.ThrowAsync<VersionConflictException>(async () => await _store.PutAsync(Key, stale, Expected.Present, lifetime));
-        await Should.ThrowAsync<VersionConflictException>(async () => await _store.ChangeAllAsync([EntryChange.Put(Key, stale, Expected.Present)]));
-    }
-
-    [Fact]
-    public async Task Expected_Present_with_a_new_object_only_requires_the_entry_to_exist()
-    {
-        await Should.ThrowAsync<VersionConflictException>(async () => await _store.PutAsync(Key, new Account(), Expected.Present));
-        await _store.PutAsync(Key, new Account());
-
-        await _store.PutAsync(Key, new Account { Balance = 2 }, Expected.Present);
-
-        (await _store.GetValueAsync<Account>(Key))!.Balance.ShouldBe(2);
-    }
-
-    [Fact]
-    public async Task Other_expectations_replace_the_version_in_the_value()
+    public async Task An_explicit_expectation_replaces_the_version_in_the_value()
     {
         var created = await _store.PutAsync(Key, new Page("a", 7), Expected.Absent);
         await _store.PutAsync(Key, new Page("b", 7), created.Version);
+        await _store.PutAsync(Key, new Page("b", 7), Expected.Present);
         await _store.PutAsync(Key, new Page("c", 7), Expected.Any);
 
         (await _store.GetValueAsync<Page>(Key))!.Text.ShouldBe("c");

@@ -15,10 +15,6 @@ public static class LifetimeExtensions
     }
 
     /// <summary>Writes a value that ends by itself, if the entry has the expected state: a version, <see cref="Expected.Absent"/> or <see cref="Expected.Present"/>.</summary>
-    /// <remarks>
-    /// With <see cref="Expected.Present"/>, a nonzero version in the value's <see cref="VersionAttribute"/> property is also checked.
-    /// Any other expectation replaces that version.
-    /// </remarks>
     /// <returns>The new entry.</returns>
     /// <exception cref="VersionConflictException">The entry has another state. The exception contains the current entry.</exception>
     /// <exception cref="LockLostException">The lease or the session has ended. Nothing was written.</exception>
@@ -29,8 +25,7 @@ public static class LifetimeExtensions
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(lifetime);
         var put = Operation.Put(key, JsonValues.Write(EntryKey.Checked(key), value, store.SerializerOptions), expectedVersion: null, lifetime);
-        var required = JsonValues.GetExpected(value, expected, store.SerializerOptions);
-        var reply = await VersionedStoreExtensions.ChangeAsync(store, put, required, cancellationToken).ConfigureAwait(false);
+        var reply = await VersionedStoreExtensions.ChangeAsync(store, put, expected, cancellationToken).ConfigureAwait(false);
         return JsonValues.ToEntry(reply.Entry!, value, store.SerializerOptions);
     }
 }

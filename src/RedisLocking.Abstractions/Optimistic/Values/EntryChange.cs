@@ -28,11 +28,7 @@ public sealed class EntryChange
     public static EntryChange Put<T>(string key, T value) => Put(key, value, options => JsonValues.GetExpected(value, options) ?? Expected.Any);
 
     /// <summary>Writes a value if the entry has the expected state.</summary>
-    /// <remarks>
-    /// With <see cref="Expected.Present"/>, a nonzero version in the value's <see cref="VersionAttribute"/> property is also checked.
-    /// Any other expectation replaces that version.
-    /// </remarks>
-    public static EntryChange Put<T>(string key, T value, Expected expected) => Put(key, value, options => JsonValues.GetExpected(value, expected, options));
+    public static EntryChange Put<T>(string key, T value, Expected expected) => Put(key, value, _ => expected);
 
     /// <summary>Deletes the entry if it has the expected state.</summary>
     public static EntryChange Delete(string key, Expected expected) => new(key, _ => (expected, Operation.Delete(key)));

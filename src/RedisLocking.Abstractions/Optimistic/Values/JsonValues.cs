@@ -66,17 +66,6 @@ internal static class JsonValues
     public static Expected? GetExpected<T>(T value, JsonSerializerOptions options) =>
         FindVersionProperty(value, options) is { } property ? Expected.Version(property.GetVersion(value!)) : null;
 
-    /// <summary>
-    /// Returns the state to check for a put with an explicit expectation. <see cref="Expected.Present"/> doesn't specify a version,
-    /// so the version in the value still applies, unless it's 0 because the value wasn't read from the store.
-    /// </summary>
-    public static Expected GetExpected<T>(T value, Expected expected, JsonSerializerOptions options)
-    {
-        if (expected != Expected.Present)
-            return expected;
-        return GetExpected(value, options) is { ExactVersion: > 0 } version ? version : expected;
-    }
-
     public static bool IsJson(string text)
     {
         try

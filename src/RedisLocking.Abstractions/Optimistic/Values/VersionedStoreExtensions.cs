@@ -60,10 +60,7 @@ public static class VersionedStoreExtensions
     }
 
     /// <summary>Writes a value if the entry has the expected state: a version, <see cref="Expected.Absent"/> or <see cref="Expected.Present"/>.</summary>
-    /// <remarks>
-    /// With <see cref="Expected.Present"/>, a nonzero version in the value's <see cref="VersionAttribute"/> property is also checked.
-    /// Any other expectation replaces that version.
-    /// </remarks>
+    /// <remarks>The expected state replaces the version in the value's <see cref="VersionAttribute"/> property, which isn't checked.</remarks>
     /// <returns>The new entry.</returns>
     /// <exception cref="VersionConflictException">The entry has another state. The exception contains the current entry.</exception>
     /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
@@ -72,8 +69,7 @@ public static class VersionedStoreExtensions
     {
         ArgumentNullException.ThrowIfNull(store);
         var put = Operation.Put(key, JsonValues.Write(EntryKey.Checked(key), value, store.SerializerOptions));
-        var required = JsonValues.GetExpected(value, expected, store.SerializerOptions);
-        var reply = await ChangeAsync(store, put, required, cancellationToken).ConfigureAwait(false);
+        var reply = await ChangeAsync(store, put, expected, cancellationToken).ConfigureAwait(false);
         return JsonValues.ToEntry(reply.Entry!, value, store.SerializerOptions);
     }
 
