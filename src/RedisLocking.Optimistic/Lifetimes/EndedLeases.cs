@@ -27,8 +27,9 @@ internal sealed class EndedLeases(Func<StoreKey, Task> removeAsync)
         try
         {
             // Redis must have released the lock before. A lost lease is not released here, because its holder may still run.
+            // So might the holder of a lease whose session is closing, so this call must not count as the holder's own release.
             if (!lost)
-                await lease.ReleaseAsync().ConfigureAwait(false);
+                await lease.RevokeAsync().ConfigureAwait(false);
 
             // Leases that end at the same time share a call.
             if (Interlocked.Increment(ref _reasons) > 1)

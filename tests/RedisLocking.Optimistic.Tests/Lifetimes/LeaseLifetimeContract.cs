@@ -134,6 +134,7 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
         await session.CloseAsync();
 
         (await OtherStore.CountAsync(KeyRange.All)).ShouldBe(0);
+        (await lease.ReleaseAsync()).ShouldBeFalse();
         await Should.ThrowAsync<LockLostException>(async () => await Store.PutAsync("a", 1, Lifetime.Of(session)));
     }
 }
