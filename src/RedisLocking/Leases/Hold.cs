@@ -217,7 +217,14 @@ internal sealed class Hold : BatchedCall, IScheduled
     }
 
     /// <summary>Ends the hold because Redis no longer has it.</summary>
-    public void Refuse() => Lose(LossCause.Refused);
+    public void Refuse()
+    {
+        Lose(LossCause.Refused);
+
+        // A hold that a shutdown has ended still awaits its release, which must report this loss.
+        if (LossCause.Of(_loss) == LossCause.Shutdown)
+            Interlocked.Or(ref _state, Lost);
+    }
 
     /// <summary>Renews the hold now, to find out whether Redis still has it.</summary>
     public void RenewSoon() => ScheduleNext(Host.Clock.Now);
