@@ -74,7 +74,8 @@ internal sealed partial class StmReads
     private async ValueTask<bool> TryAddToSnapshotAsync(List<StmKey> keys, CancellationToken cancellationToken)
     {
         // Revisions are comparable only within one hash slot, and only if the store hasn't lost writes in a failover or a flush.
-        // Including the newest known key makes the store reject a different slot, and detects the loss of that key's write.
+        // Including the newest known key makes the store reject a different slot, and detects the loss of that key's write
+        // unless the key was written again. An exact comparison would restart the body whenever that key changes.
         var newest = _newestKey ?? FindNewestKey();
         if (newest.Kind == OperationKind.Next)
             return false;

@@ -11,7 +11,6 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 public readonly struct ValueComparison
 {
-    // The long and ulong overloads are required. Without them, the compiler would bind integers to the float overloads and round them.
     private readonly string _key;
 
     internal ValueComparison(string key) => _key = key;
@@ -24,6 +23,8 @@ public readonly struct ValueComparison
 
     /// <inheritdoc cref="Equal(double)"/>
     public Comparison Equal(float number) => With(ComparisonOperator.Equal, number);
+
+    // Each operator needs the long and ulong overloads. Without them, the compiler would bind integers to the float overload and round them.
 
     /// <inheritdoc cref="Equal(double)"/>
     public Comparison Equal(long number) => With(ComparisonOperator.Equal, (double)number);
