@@ -80,7 +80,7 @@ public sealed class RedisLockOptions
     /// <summary>
     /// How long a lock may pass from waiter to waiter inside this process, without a round trip, while another process
     /// waits for it. After this time, a waiting process gets its turn, unless <see cref="MaxTurn"/> allows more. The time is measured from
-    /// when the last request that confirmed the lock was sent. If a round trip takes longer than this, each pass waits for a reply.
+    /// when the last request that confirmed the lock was sent. If a round trip takes longer than this, each waiter needs a round trip.
     /// </summary>
     /// <value>0 (strict order between processes) to 10 s. Default: 2 ms.</value>
     public TimeSpan LocalPassBudget { get; set => (field, IsBudgetChosen) = (value, true); } = TimeSpan.FromMilliseconds(2);
