@@ -28,10 +28,11 @@ internal static class ChangeEndpoints
             .WithMetadata(new RequestHeader(LastEventId, "The id of the last event. Browsers send it when they connect again."))
             .Produces<ChangePageAnswer>(StatusCodes.Status200OK, "application/json", ServerSentEvents.ContentType)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
-        routes.MapPut("/changes", EnableAsync).WithName("keepHistory").RequireAuthorization(Scopes.Admin)
+        routes.MapPut("/changes", EnableAsync).WithName("keepHistory").RequireAuthorization(Scopes.Admin).RequireUnrestrictedKey()
             .WithSummary("Begins the history of the values, or changes its limits.").Accepts<HistoryBody>(isOptional: true, "application/json").Produces(StatusCodes.Status204NoContent)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status507InsufficientStorage);
-        routes.MapDelete("/changes", RemoveAsync).WithName("removeHistory").RequireAuthorization(Scopes.Admin).WithMetadata(new QueryNames("before"))
+        routes.MapDelete("/changes", RemoveAsync).WithName("removeHistory").RequireAuthorization(Scopes.Admin).RequireUnrestrictedKey()
+            .WithMetadata(new QueryNames("before"))
             .WithSummary("Removes the history before a revision, or ends it.").Produces(StatusCodes.Status204NoContent)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
     }

@@ -61,6 +61,10 @@ internal static class ServiceProblems
     public static ProblemHttpResult OtherPrefix() => Of(
         StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Not with this API key", "The API key does not allow this name.");
 
+    public static ProblemHttpResult UnrestrictedKeyRequired() => Of(
+        StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Not with this API key",
+        "This operation affects all names, but the API key is restricted to prefixes. Use a key without prefixes.");
+
     public static ProblemHttpResult NoValue() => Of(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "There is no value", "No value was stored there, or it was deleted.");
 
     /// <param name="version">The current version. 0 if there is no value.</param>
