@@ -28,6 +28,17 @@ internal readonly record struct RangeOfValues(
             throw ProblemException.BadRequest(mistake);
         }
 
-        return caller.MayUse(range.GroupName ?? range.KeyPrefix!) ? range : throw ProblemException.OtherPrefix();
+        var name = range.GroupName ?? range.KeyPrefix!;
+        if (caller.MayUse(name))
+            return range;
+        throw name.Length == 0 ? PrefixRequired(caller) : ProblemException.OtherPrefix();
+    }
+
+    private static ProblemException PrefixRequired(ClaimsPrincipal caller)
+    {
+        var prefixes = string.Join(", ", caller.FindAll(CallerClaims.Prefix).Select(claim => $"'{claim.Value}'"));
+        return new ProblemException(
+            StatusCodes.Status403Forbidden, ProblemCodes.Forbidden,
+            $"The API key cannot read all values. Add the query parameter prefix, with a value that starts with one of the key's prefixes: {prefixes}.");
     }
 }

@@ -74,6 +74,21 @@ public sealed class StoreAccessTests
             answer.Status.ShouldBe(HttpStatusCode.Forbidden);
     }
 
+    [Theory]
+    [InlineData("/v1/kv")]
+    [InlineData("/v1/changes?after=0")]
+    public async Task Listing_all_values_with_a_prefixed_key_returns_403_with_the_allowed_prefixes(string path)
+    {
+        await using var service = await StartAsync();
+        using var orders = service.Http.With(Orders.Key);
+
+        var response = await orders.GetAsync(path);
+
+        response.Status.ShouldBe(HttpStatusCode.Forbidden);
+        response["detail"].ShouldContain("Add the query parameter prefix");
+        response["detail"].ShouldContain("'order:'");
+    }
+
     private static Task<Answer> ExecuteAsync(ServiceClient client, object operation) => client.PostAsync("/v1/kv", new { then = new[] { operation } });
 
     private static string KeyOf(string scope) => Keys.Single(one => one.Scope == scope).Key.Key;
