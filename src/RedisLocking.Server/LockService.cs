@@ -90,6 +90,7 @@ internal static class LockService
 
         services.AddSingleton<UnreadInput>();
         services.AddSingleton<NameNotices>();
+        services.AddSingleton<LockCursorProtector>();
         services.AddSingleton<WaitingRequests>();
         services.AddSingleton<Cleanups>();
         services.AddHostedService(provider => provider.GetRequiredService<Cleanups>());

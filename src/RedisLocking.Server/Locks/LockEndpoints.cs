@@ -55,14 +55,17 @@ internal static class LockEndpoints
     private static Task<IResult> WithdrawAsync(HttpContext context, IdempotentAcquires acquires) =>
         acquires.WithdrawAsync(IdempotencyKey.Of(context) ?? throw ProblemException.BadRequest($"Send the {IdempotencyKey.Header} of the request."), context);
 
-    private static async Task<IResult> ListAsync(HttpContext context, ILockAdministration administration, WaitingRequests requests, string? prefix = null, string? cursor = null, int size = 100)
+    private static async Task<IResult> ListAsync(
+        HttpContext context, ILockAdministration administration, WaitingRequests requests, LockCursorProtector cursors,
+        string? prefix = null, string? cursor = null, int size = 100)
     {
         if (size is < 1 or > ILockAdministration.MaxPageSize)
             throw ProblemException.BadRequest($"size must be from 1 to {ILockAdministration.MaxPageSize}; it is {size}.");
         try
         {
-            var page = await administration.ListAsync(prefix ?? "", cursor, size, context.RequestAborted);
-            return TypedResults.Ok(new LockPageAnswer([.. page.Locks.Where(one => context.User.MayUse(one.Name.Value)).Select(requests.Count).Select(LockAnswer.Of)], page.Next));
+            var page = await administration.ListAsync(prefix ?? "", cursors.Unprotect(cursor, context.User), size, context.RequestAborted);
+            var visible = page.Locks.Where(info => context.User.MayUse(info.Name.Value)).Select(requests.Count).Select(LockAnswer.Of);
+            return TypedResults.Ok(new LockPageAnswer([.. visible], cursors.Protect(page.Next, context.User)));
         }
         catch (ArgumentException)
         {

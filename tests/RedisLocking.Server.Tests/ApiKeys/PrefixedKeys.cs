@@ -1,0 +1,16 @@
+using RedisLocking.Server.Tests.Dashboard;
+
+namespace RedisLocking.Server.Tests.ApiKeys;
+
+/// <summary>Two API keys with all scopes. One of them is restricted to the prefix <c>order:</c>.</summary>
+internal static class PrefixedKeys
+{
+    public const string Restricted = "restricted";
+    public const string Unrestricted = "unrestricted";
+
+    public static readonly string[] Settings =
+    [
+        .. DashboardService.Key(0, Restricted, Restricted, "admin"), "Service:ApiKeys:0:Prefixes:0=order:",
+        .. DashboardService.Key(1, Unrestricted, Unrestricted, "admin"),
+    ];
+}
