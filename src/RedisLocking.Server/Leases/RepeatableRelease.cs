@@ -10,7 +10,7 @@ namespace RedisLocking.Server.Leases;
 /// </summary>
 internal sealed class RepeatableRelease(IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
-    /// <summary>Releases the lease. If the store does not answer, the release goes on after the request, because its client may give up.</summary>
+    /// <summary>Releases the lease, even if the client disconnects. If the store is unavailable, the release is retried in the background.</summary>
     /// <returns>Whether the lease was held at this request or at the first one with the same key.</returns>
     public async Task<bool> ReleaseAsync(HttpContext context, IDetachedLease lease)
     {
@@ -18,7 +18,7 @@ internal sealed class RepeatableRelease(IIdempotencyRecords records, Cleanups cl
         try
         {
             var unknown = $"The lease of lock '{lease.Name}' has ended, and it is unknown whether an earlier request released it.";
-            return await ReleaseIfHeldAsync(lease, record, context.RequestAborted)
+            return await ReleaseIfHeldAsync(lease, record)
                 || (record is not null
                     && (await record.IsMarkedAsync(unknown, context.RequestAborted) || await record.ExistsAsync(unknown, context.RequestAborted)));
         }
@@ -26,23 +26,23 @@ internal sealed class RepeatableRelease(IIdempotencyRecords records, Cleanups cl
         {
             cleanups.Repeat($"The release of lock '{lease.Name}'", lease.Ttl, async () =>
             {
-                if (await ReleaseIfHeldAsync(lease, record, CancellationToken.None))
+                if (await ReleaseIfHeldAsync(lease, record))
                     events.ReportReleased(lease, time.GetUtcNow());
             });
             throw;
         }
     }
 
-    private static async Task<bool> ReleaseIfHeldAsync(IDetachedLease lease, RequestRecord? record, CancellationToken cancellationToken)
+    private static async Task<bool> ReleaseIfHeldAsync(IDetachedLease lease, RequestRecord? record)
     {
         if (record is null)
-            return await lease.ReleaseAsync(cancellationToken);
-        if (await lease.CheckAsync(cancellationToken) is null)
+            return await lease.ReleaseAsync(CancellationToken.None);
+        if (await lease.CheckAsync(CancellationToken.None) is null)
             return false;
 
         // The release is more important than the mark. The record is for replicas that know no marks.
-        await Task.WhenAll(record.TryMarkAsync(cancellationToken), record.TryBeginAsync(RecordTimes.Overlap, cancellationToken));
-        await lease.ReleaseAsync(cancellationToken);
+        await Task.WhenAll(record.TryMarkAsync(CancellationToken.None), record.TryBeginAsync(RecordTimes.Overlap, CancellationToken.None));
+        await lease.ReleaseAsync(CancellationToken.None);
         return true;
     }
 }

@@ -93,9 +93,11 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
     {
         const string unknown = "It is unknown whether the request for a lock was withdrawn.";
         var record = new RequestRecord(records, key, AnyLock, begun: []);
-        if (await record.TryMarkAsync(context.RequestAborted) is { } failure)
+
+        // A withdrawal can release a lease, so it continues if the client disconnects.
+        if (await record.TryMarkAsync(CancellationToken.None) is { } failure)
             throw new LockUnavailableException(AnyLock, unknown, failure);
-        if (await record.FindAsync(IdempotencyJson.Default.Record, unknown, context.RequestAborted) is not { } found)
+        if (await record.FindAsync(IdempotencyJson.Default.Record, unknown, CancellationToken.None) is not { } found)
             return TypedResults.NoContent();
         if (found.Granted is not { } granted)
             return ServiceProblems.InProgress(context);

@@ -8,6 +8,9 @@ internal sealed class InterruptedRecords(IIdempotencyRecords inner) : IIdempoten
     /// <summary>Runs when an outcome is about to be recorded. The argument writes it.</summary>
     public Func<Func<Task>, Task>? OnFinish { get; set; }
 
+    /// <summary>Runs before a mark is written.</summary>
+    public Func<Task>? BeforeMark { get; set; }
+
     public bool IsAway { get; set; }
 
     private IIdempotencyRecords Store => IsAway ? throw new TimeoutException() : inner;
@@ -31,7 +34,12 @@ internal sealed class InterruptedRecords(IIdempotencyRecords inner) : IIdempoten
     public async Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken) =>
         await Store.ShortenAsync(outcome, lasts, cancellationToken);
 
-    public async Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken) => await Store.MarkAsync(key, lasts, cancellationToken);
+    public async Task MarkAsync(string key, TimeSpan lasts, CancellationToken cancellationToken)
+    {
+        if (BeforeMark is not null)
+            await BeforeMark();
+        await Store.MarkAsync(key, lasts, cancellationToken);
+    }
 
     public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) => await Store.IsMarkedAsync(key, cancellationToken);
 }
