@@ -36,7 +36,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
         {
             // A late copy would tell a repeated request that this one is in progress. The answer does not depend on the withdrawal.
             if (!hasBegun && note.MayArriveLate)
-                _ = cleanups.RunAsync("The removal of the record of a failed request", lasts, () => ForgetAsync(note));
+                _ = cleanups.RunForRecordAsync("The removal of the record of a failed request", lasts, () => ForgetAsync(note));
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     /// <param name="cleanups">Repeats the removal.</param>
     /// <param name="lasts">After this time, the record has expired.</param>
     public Task ForgetAsync(Cleanups cleanups, TimeSpan lasts) =>
-        cleanups.RunAsync($"The removal of the record of a request for lock '{name}'", lasts, () => records.ForgetAsync(_note));
+        cleanups.RunForRecordAsync($"The removal of the record of a request for lock '{name}'", lasts, () => records.ForgetAsync(_note));
 
     /// <summary>Decides for good whether <see cref="TryFinishAsync"/> has written the outcome although it failed. If not, the record is removed.</summary>
     public async Task<bool> HasFinishedAfterAllAsync()

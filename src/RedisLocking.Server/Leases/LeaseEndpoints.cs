@@ -38,7 +38,7 @@ internal static class LeaseEndpoints
         var found = Find(locks, lease);
         if (!context.User.MayUse(found.Name.Value))
             return ServiceProblems.OtherPrefix();
-        if (!await release.ReleaseAsync(context, found))
+        if (!await release.ReleaseAsync(context, new LeaseHandle(lease), found))
             return events.Gone(found);
         events.ReportReleased(found, time.GetUtcNow());
         return TypedResults.NoContent();

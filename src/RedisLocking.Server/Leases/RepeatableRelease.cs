@@ -12,7 +12,7 @@ internal sealed class RepeatableRelease(IIdempotencyRecords records, Cleanups cl
 {
     /// <summary>Releases the lease, even if the client disconnects. If the store is unavailable, the release is retried in the background.</summary>
     /// <returns>Whether the lease was held at this request or at the first one with the same key.</returns>
-    public async Task<bool> ReleaseAsync(HttpContext context, IDetachedLease lease)
+    public async Task<bool> ReleaseAsync(HttpContext context, LeaseHandle handle, IDetachedLease lease)
     {
         var record = IdempotencyKey.Of(context, lease.LeaseId) is { } key ? new RequestRecord(records, key, lease.Name, begun: []) : null;
         try
@@ -24,7 +24,7 @@ internal sealed class RepeatableRelease(IIdempotencyRecords records, Cleanups cl
         }
         catch (LockUnavailableException)
         {
-            cleanups.Repeat($"The release of lock '{lease.Name}'", lease.Ttl, async () =>
+            cleanups.RetryForLease(handle, $"The release of lock '{lease.Name}'", lease.Ttl, async () =>
             {
                 if (await ReleaseIfHeldAsync(lease, record))
                     events.ReportReleased(lease, time.GetUtcNow());

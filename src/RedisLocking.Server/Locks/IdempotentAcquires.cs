@@ -143,7 +143,10 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
     private async Task<bool> KeepIfRecordedAsync(RequestRecord record, LeaseAnswer granted, TimeSpan lasts)
     {
         var isKept = false;
-        await cleanups.RunAsync($"The check of an unconfirmed grant of lock '{granted.Name}'", TimeSpan.FromSeconds(granted.ExpiresIn), async () =>
+        var description = $"The check of an unconfirmed grant of lock '{granted.Name}'";
+
+        // The key isn't the handle, because the step can schedule the release of the lease, which would be discarded as a duplicate.
+        await cleanups.RunForLeaseAsync(key: record, description, TimeSpan.FromSeconds(granted.ExpiresIn), async () =>
         {
             isKept = await record.HasFinishedAfterAllAsync() && !await record.IsMarkedAsync("The mark could not be read.", CancellationToken.None);
             if (isKept)

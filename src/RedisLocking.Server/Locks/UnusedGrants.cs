@@ -9,7 +9,7 @@ namespace RedisLocking.Server.Locks;
 internal sealed class UnusedGrants(ILockProvider locks, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
     /// <summary>Frees the lock, now or when the store answers again.</summary>
-    public Task GiveBackAsync(LeaseHandle handle) => cleanups.RunAsync(Describe(handle), locks.Attach(handle).Ttl, () => FreeAsync(handle));
+    public Task GiveBackAsync(LeaseHandle handle) => cleanups.RunForLeaseAsync(handle, Describe(handle), locks.Attach(handle).Ttl, () => FreeAsync(handle));
 
     /// <summary>Same, for a client that must know whether the lock is free.</summary>
     /// <exception cref="LockUnavailableException">The store did not answer.</exception>
@@ -21,7 +21,7 @@ internal sealed class UnusedGrants(ILockProvider locks, Cleanups cleanups, LockE
         }
         catch (LockUnavailableException)
         {
-            cleanups.Repeat(Describe(handle), locks.Attach(handle).Ttl, () => FreeAsync(handle));
+            cleanups.RetryForLease(handle, Describe(handle), locks.Attach(handle).Ttl, () => FreeAsync(handle));
             throw;
         }
     }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using RedisLocking.Server.Diagnostics;
 
 namespace RedisLocking.Server.Stores;
@@ -6,7 +5,8 @@ namespace RedisLocking.Server.Stores;
 /// <summary>Repeats a release, or the removal of a record, that has failed in an outage. Otherwise it would block others until it expires.</summary>
 internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IHostedLifecycleService, IDisposable
 {
-    private const int MostAtOnce = 10_000;
+    /// <summary>The maximum number of pending cleanups. Leases and records are counted separately, so records can't displace a release.</summary>
+    public const int MaxPending = 10_000;
 
     // A failover takes seconds. A longer outage need not get a call for each cleanup every second.
     private static readonly TimeSpan ShortPause = TimeSpan.FromSeconds(1), LongPause = TimeSpan.FromSeconds(10), ShortOutage = TimeSpan.FromMinutes(2);
@@ -14,41 +14,43 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     // It is real time, because an injected clock may stand still.
     private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<Task, bool> _open = [];
+    private readonly Lock _gate = new();
+    private readonly Dictionary<object, Task> _leases = [];
+    private readonly Dictionary<object, Task> _records = [];
     private readonly CancellationTokenSource _stopped = new();
 
-    /// <summary>Runs the step now. If the store does not answer, the step is repeated in the background.</summary>
-    /// <inheritdoc cref="Repeat" path="/param"/>
-    public async Task RunAsync(string what, TimeSpan lasts, Func<Task> step)
+    /// <summary>Removes an idempotency record. If the store is unavailable, the step is retried in the background.</summary>
+    /// <param name="what">The step, as the subject of a sentence in the log.</param>
+    /// <param name="lasts">The time after which the record has expired.</param>
+    /// <param name="step">The step, which must be idempotent.</param>
+    public async Task RunForRecordAsync(string what, TimeSpan lasts, Func<Task> step)
     {
         if (!await TryAsync(step))
-            Repeat(what, lasts, step);
+            Schedule(_records, key: new object(), what, lasts, step);
     }
 
-    /// <summary>Repeats a step that has failed, until the store answers.</summary>
-    /// <param name="what">The step, as the subject of a sentence in the log.</param>
-    /// <param name="lasts">After this time, what the step removes has expired.</param>
-    /// <param name="step">It must be harmless to run it several times.</param>
-    public void Repeat(string what, TimeSpan lasts, Func<Task> step)
+    /// <summary>Runs a step that can release a lease. If the store is unavailable, the step is retried in the background.</summary>
+    /// <inheritdoc cref="RetryForLease" path="/param"/>
+    public async Task RunForLeaseAsync(object key, string what, TimeSpan lasts, Func<Task> step)
     {
-        if (_open.Count >= MostAtOnce)
-        {
-            logger.CleanupGivenUp(what);
-            return;
-        }
-
-        logger.CleanupRepeated(what);
-        var repeating = RepeatAsync(what, lasts, step);
-        _open[repeating] = true;
-        _ = repeating.ContinueWith(done => _open.TryRemove(done, out _), TaskScheduler.Default);
+        if (!await TryAsync(step))
+            RetryForLease(key, what, lasts, step);
     }
+
+    /// <summary>Retries a failed step until the store responds. Does nothing if a cleanup with an equal key is already pending.</summary>
+    /// <param name="key">Identifies the cleanup. For a release, it's the handle of the lease.</param>
+    /// <param name="what">The step, as the subject of a sentence in the log.</param>
+    /// <param name="lasts">The time after which the lease has expired.</param>
+    /// <param name="step">The step, which must be idempotent.</param>
+    public void RetryForLease(object key, string what, TimeSpan lasts, Func<Task> step) => Schedule(_leases, key, what, lasts, step);
 
     // All requests have ended by now, and the connections are still open.
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        await Task.WhenAll(_open.Keys).WaitAsync(LastChance, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!_open.IsEmpty)
-            logger.CleanupsLeft(_open.Count);
+        await Task.WhenAll(GetPending()).WaitAsync(LastChance, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var remaining = GetPending().Count(cleanup => !cleanup.IsCompleted);
+        if (remaining > 0)
+            logger.CleanupsLeft(remaining);
         await _stopped.CancelAsync();
     }
 
@@ -75,6 +77,42 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
         {
             return false;
         }
+    }
+
+    private Task[] GetPending()
+    {
+        lock (_gate)
+            return [.. _leases.Values, .. _records.Values];
+    }
+
+    private void Schedule(Dictionary<object, Task> pending, object key, string what, TimeSpan lasts, Func<Task> step)
+    {
+        var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        bool hasCapacity;
+        lock (_gate)
+        {
+            if (pending.ContainsKey(key))
+                return;
+            hasCapacity = pending.Count < MaxPending;
+            if (hasCapacity)
+                pending.Add(key, completion.Task);
+        }
+
+        if (!hasCapacity)
+        {
+            logger.CleanupGivenUp(what);
+            return;
+        }
+
+        logger.CleanupRepeated(what);
+        _ = RepeatAsync(what, lasts, step).ContinueWith(
+            _ =>
+            {
+                lock (_gate)
+                    pending.Remove(key);
+                completion.SetResult();
+            },
+            TaskScheduler.Default);
     }
 
     private async Task RepeatAsync(string what, TimeSpan lasts, Func<Task> step)

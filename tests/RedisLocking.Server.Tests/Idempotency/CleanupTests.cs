@@ -104,6 +104,20 @@ public sealed class CleanupTests : IAsyncLifetime
         await Eventually.BecomesTrueAsync(() => _log.Count("The release of lock 'a' is done") == 1, "the log says so");
     }
 
+    [Fact]
+    public async Task Retried_releases_of_one_lease_share_one_cleanup()
+    {
+        var acquired = await _other.Http.PostAsync("/v1/locks/a", Long);
+        await LoseRedisAsync();
+
+        var responses = await Task.WhenAll(Enumerable.Range(0, 12).Select(_ => _cut.Http.DeleteAsync(acquired.Lease, Key)));
+
+        responses.ShouldAllBe(response => response.Status == HttpStatusCode.ServiceUnavailable);
+        _log.Count("The release of lock 'a' has failed").ShouldBe(1);
+        RestoreRedis();
+        await Eventually.BecomesTrueAsync(async () => (await _other.Http.GetAsync(acquired.Lease)).Status == HttpStatusCode.Gone, "the lease is released");
+    }
+
     private async Task LoseRedisAsync()
     {
         Records.IsAway = true;
