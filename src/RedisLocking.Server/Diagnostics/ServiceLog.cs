@@ -81,6 +81,9 @@ internal static partial class ServiceLog
         + "Set Metrics:Address to one address, or to * if this is intended.")]
     public static partial void MetricsOnAllAddresses(this ILogger logger, int port);
 
+    [LoggerMessage(EventId = 26, Message = "{Count} more messages with event ID {SuppressedEventId} were suppressed in the last minute.")]
+    public static partial void MessagesSuppressed(this ILogger logger, LogLevel level, long count, int suppressedEventId);
+
     [LoggerMessage(30, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' has ended without a release. Owner: {Owner}; reason: {Reason}.")]
     public static partial void LeaseLost(this ILogger logger, string leaseId, string name, string? owner, string reason);
 }

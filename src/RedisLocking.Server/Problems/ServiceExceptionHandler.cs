@@ -6,8 +6,10 @@ using RedisLocking.Server.Diagnostics;
 namespace RedisLocking.Server.Problems;
 
 /// <summary>Answers the exceptions of endpoints. Conflicts are not among them, because endpoints return them as ordinary responses.</summary>
-internal sealed class ServiceExceptionHandler(ILogger<ServiceExceptionHandler> logger) : IExceptionHandler
+internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<ServiceExceptionHandler> logger) : IExceptionHandler
 {
+    private readonly ThrottledLogger _logger = new(logger, time);
+
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
         if (Answer(httpContext, exception) is not { } answer)
@@ -35,28 +37,28 @@ internal sealed class ServiceExceptionHandler(ILogger<ServiceExceptionHandler> l
 
             case LockUnavailableException or StoreUnavailableException { MayHaveHappened: false }
                 when exception.InnerException is StoreFailure failure && ServerErrors.IsRefusedCommand(failure.Message):
-                logger.StoreUnavailable(exception.Message);
+                _logger.StoreUnavailable(exception.Message);
                 return ServiceProblems.CommandRefused(context);
 
             case StoreUnavailableException { MayHaveHappened: false } when IsOutOfMemory(exception):
-                logger.StoreFull(exception.Message);
+                _logger.StoreFull(exception.Message);
                 return Answer(context, ProblemException.StoreFull("Redis has reached its maxmemory."));
 
             case LockUnavailableException when IsOutOfMemory(exception):
-                logger.StoreFull(exception.Message);
+                _logger.StoreFull(exception.Message);
                 return ServiceProblems.NoRoomForLocks(context);
 
             case LockUnavailableException unavailable:
-                logger.StoreUnavailable(unavailable.Message);
+                _logger.StoreUnavailable(unavailable.Message);
                 return ServiceProblems.Unavailable(context);
 
             case StoreUnavailableException unavailable:
-                logger.StoreUnavailable(unavailable.Message);
+                _logger.StoreUnavailable(unavailable.Message);
                 return ServiceProblems.StoreUnavailable(context, unavailable.MayHaveHappened);
 
             // The lease ended before the client could get it. The client may request the lock again.
             case LockLostException lost:
-                logger.StoreUnavailable(lost.Message);
+                _logger.StoreUnavailable(lost.Message);
                 return ServiceProblems.Unavailable(context);
 
             case BadHttpRequestException bad:

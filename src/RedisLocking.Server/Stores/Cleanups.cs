@@ -14,6 +14,7 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     // It is real time, because an injected clock may stand still.
     private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(5);
 
+    private readonly ThrottledLogger _logger = new(logger, time);
     private readonly Lock _gate = new();
     private readonly Dictionary<object, Task> _leases = [];
     private readonly Dictionary<object, Task> _records = [];
@@ -50,7 +51,7 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
         await Task.WhenAll(GetPending()).WaitAsync(LastChance, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var remaining = GetPending().Count(cleanup => !cleanup.IsCompleted);
         if (remaining > 0)
-            logger.CleanupsLeft(remaining);
+            _logger.CleanupsLeft(remaining);
         await _stopped.CancelAsync();
     }
 
@@ -100,11 +101,11 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
 
         if (!hasCapacity)
         {
-            logger.CleanupGivenUp(what);
+            _logger.CleanupGivenUp(what);
             return;
         }
 
-        logger.CleanupRepeated(what);
+        _logger.CleanupRepeated(what);
         _ = RepeatAsync(what, lasts, step).ContinueWith(
             _ =>
             {
@@ -125,11 +126,11 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
                 return;
             if (await TryAsync(step))
             {
-                logger.CleanupDone(what);
+                _logger.CleanupDone(what);
                 return;
             }
         }
 
-        logger.CleanupGivenUp(what);
+        _logger.CleanupGivenUp(what);
     }
 }

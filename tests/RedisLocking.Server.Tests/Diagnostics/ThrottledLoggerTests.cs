@@ -1,0 +1,31 @@
+using Microsoft.Extensions.Logging;
+using RedisLocking.Server.Diagnostics;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Server.Tests.Diagnostics;
+
+[Tier.Unit]
+public sealed class ThrottledLoggerTests
+{
+    [Fact]
+    public async Task Messages_over_the_limit_are_replaced_by_one_summary_for_each_event_and_interval()
+    {
+        var time = new ManualTime();
+        using var log = new RecordedLog(LogLevel.Information);
+        var logger = new ThrottledLogger(log, time);
+
+        for (var index = 0; index < ThrottledLogger.MaxMessages + 50; index++)
+            logger.CleanupRepeated("The removal");
+        logger.CleanupDone("The removal");
+
+        log.CountEvent(20).ShouldBe(ThrottledLogger.MaxMessages);
+        log.CountEvent(21).ShouldBe(1);
+
+        time.Advance(ThrottledLogger.Interval);
+        await Eventually.BecomesTrueAsync(() => log.Count("50 more messages with event ID 20") == 1, "the summary is logged");
+        logger.CleanupRepeated("The removal");
+
+        log.CountEvent(20).ShouldBe(ThrottledLogger.MaxMessages + 1);
+        log.CountEvent(26).ShouldBe(1);
+    }
+}
