@@ -1,11 +1,13 @@
 using Microsoft.AspNetCore.Http.Features;
+using RedisLocking.Server.Limits;
 using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Bodies;
 
 /// <summary>
 /// Limits the total memory of large bodies. A request above the limit waits, and its body waits in the client's socket. If too many
-/// wait, the request is refused. Values in responses have their own limit of the same size.
+/// wait, the request is rejected. Values in responses and values in streams each have a separate limit of the same size, so that
+/// listeners can't delay reads.
 /// </summary>
 internal sealed class BodyMemory : IDisposable
 {
@@ -23,19 +25,21 @@ internal sealed class BodyMemory : IDisposable
 
     private readonly MemoryBudget _bodies;
     private readonly MemoryBudget _answers;
+    private readonly MemoryBudget _streams;
 
-    public BodyMemory(TimeProvider time)
-        : this(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / PartOfMemory, time)
+    public BodyMemory(TimeProvider time, SlowClients slowClients)
+        : this(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / PartOfMemory, time, slowClients)
     {
     }
 
-    public BodyMemory(long limit, TimeProvider time)
+    public BodyMemory(long limit, TimeProvider time, SlowClients slowClients)
     {
         var most = Math.Clamp(limit, LeastLimit, LargestLimit);
-        _bodies = new MemoryBudget(most, WaitingPerTaken * most, time);
+        _bodies = new MemoryBudget(most, WaitingPerTaken * most, time, slowClients);
 
         // A request that waits to read a value has no body, so any number may wait.
-        _answers = new MemoryBudget(most, long.MaxValue, time);
+        _answers = new MemoryBudget(most, long.MaxValue, time, slowClients);
+        _streams = new MemoryBudget(most, long.MaxValue, time, slowClients);
     }
 
     /// <summary>Reads the body.</summary>
@@ -43,26 +47,23 @@ internal sealed class BodyMemory : IDisposable
     public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpContext context)
     {
         var length = context.Request.ContentLength;
-        if (length > Small)
-            await EnterAsync(context, length.Value);
+        var reservation = length > Small ? await StartUploadAsync(context, length.Value) : null;
         using var text = new MemoryStream((int)Math.Min(length ?? Small, int.MaxValue / 2));
-        var isCounted = length is not null;
         var buffer = new byte[Math.Min(length ?? Small, Small)];
         while (await context.Request.Body.ReadAsync(buffer, context.RequestAborted) is var read and > 0)
         {
             text.Write(buffer, 0, read);
-            if (isCounted || text.Length <= Small)
-                continue;
-            await EnterAsync(context, context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize ?? LeastLimit);
-            isCounted = true;
+            if (reservation is null && text.Length > Small)
+                reservation = await StartUploadAsync(context, context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize ?? LeastLimit);
         }
 
+        reservation?.EndTransfer();
         return text.GetBuffer().AsMemory(0, (int)text.Length);
     }
 
     /// <summary>Waits until the memory for the body of a request is available.</summary>
     /// <inheritdoc cref="MemoryBudget.TakeAsync(HttpContext, long)"/>
-    public async ValueTask<IDisposable> EnterAsync(HttpContext context, long bytes)
+    public async ValueTask<MemoryReservation> EnterAsync(HttpContext context, long bytes)
     {
         try
         {
@@ -78,14 +79,23 @@ internal sealed class BodyMemory : IDisposable
 
     /// <summary>Waits until the memory for the values in a response is available.</summary>
     /// <inheritdoc cref="EnterAsync"/>
-    public ValueTask<IDisposable> EnterAnswerAsync(HttpContext context, long bytes) => _answers.TakeAsync(context, bytes);
+    public ValueTask<MemoryReservation> EnterAnswerAsync(HttpContext context, long bytes) => _answers.TakeAsync(context, bytes);
 
-    /// <summary>Same, for one of many messages in a response. Only the result releases the memory.</summary>
-    public ValueTask<IDisposable> EnterMessageAsync(long bytes, CancellationToken cancellationToken) => _answers.TakeAsync(bytes, cancellationToken);
+    /// <inheritdoc cref="MemoryBudget.TakeForStreamAsync"/>
+    public ValueTask<MemoryReservation> EnterMessageAsync(HttpContext context, long bytes, CancellationToken cancellationToken) =>
+        _streams.TakeForStreamAsync(context, bytes, cancellationToken);
 
     public void Dispose()
     {
         _bodies.Dispose();
         _answers.Dispose();
+        _streams.Dispose();
+    }
+
+    private async ValueTask<MemoryReservation> StartUploadAsync(HttpContext context, long bytes)
+    {
+        var reservation = await EnterAsync(context, bytes);
+        reservation.StartTransfer();
+        return reservation;
     }
 }

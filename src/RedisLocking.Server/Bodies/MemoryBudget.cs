@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Threading.RateLimiting;
 using RedisLocking.Optimistic.Calls;
+using RedisLocking.Server.Limits;
 using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Bodies;
@@ -8,66 +10,153 @@ namespace RedisLocking.Server.Bodies;
 /// Memory that requests take in their order. What a request has taken counts until it has ended and Redis has answered its calls. A
 /// call that has timed out is still on its way, and a Redis that stalls would otherwise get more and more of them.
 /// </summary>
+/// <remarks>While requests are queued, clients that hold memory for a slow transfer are disconnected. Otherwise, a transfer has no time limit.</remarks>
 internal sealed class MemoryBudget : IDisposable
 {
+    /// <summary>How long a client can take to send or receive the data of one reservation while other requests are queued.</summary>
+    public static readonly TimeSpan MaxTransferTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a request can be queued. It exceeds <see cref="MaxTransferTime"/>, so the request outlasts the current slow clients.</summary>
+    public static readonly TimeSpan MaxQueueTime = TimeSpan.FromSeconds(10);
+
     private const int Unit = 1024;
 
     // The default deadline of a call. A request that waits behind unanswered calls is refused as soon as one of its own would fail.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SlowClientCheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly int _units;
     private readonly ConcurrencyLimiter _limiter;
     private readonly TimeProvider _time;
+    private readonly SlowClients _slowClients;
+    private readonly ITimer _slowClientCheck;
+    private readonly ConcurrentDictionary<MemoryReservation, bool> _reservations = [];
     private int _keptForRedis;
+    private int _queued;
 
     /// <param name="bytes">How much may be taken.</param>
     /// <param name="waitingBytes">For how much requests may wait.</param>
     /// <param name="time">The clock.</param>
-    public MemoryBudget(long bytes, long waitingBytes, TimeProvider time)
+    /// <param name="slowClients">Disconnects slow clients.</param>
+    public MemoryBudget(long bytes, long waitingBytes, TimeProvider time, SlowClients slowClients)
     {
-        (_units, _time) = ((int)(bytes / Unit), time);
+        _units = (int)(bytes / Unit);
+        _time = time;
+        _slowClients = slowClients;
         _limiter = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
         {
             PermitLimit = _units,
             QueueLimit = (int)Math.Min(waitingBytes / Unit, int.MaxValue),
             QueueProcessingOrder = QueueProcessingOrder.OldestFirst,
         });
+        _slowClientCheck = time.CreateTimer(_ => DisconnectSlowClients(), state: null, SlowClientCheckInterval, SlowClientCheckInterval);
     }
 
-    /// <summary>Waits until the memory for a request is available.</summary>
+    /// <summary>Waits until the memory for a request is available. Sending the response counts as a transfer.</summary>
     /// <returns>Releases the memory. The end of the request does this too.</returns>
-    /// <exception cref="ProblemException">Too many requests wait, or Redis does not answer.</exception>
-    public async ValueTask<IDisposable> TakeAsync(HttpContext context, long bytes)
+    /// <exception cref="ProblemException">The queue is full, the request was queued for too long, or Redis is unavailable.</exception>
+    public async ValueTask<MemoryReservation> TakeAsync(HttpContext context, long bytes)
     {
-        var lease = await WaitAsync(UnitsOf(bytes), context.RequestAborted);
+        var lease = await WaitAsync(bytes, context.RequestAborted);
         if (!lease.IsAcquired)
-            throw new ProblemException(StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests, "The memory of this server allows no more large bodies at the moment. Try again.");
+            throw CreateExhaustedException();
         var calls = MeteredCalls.Current;
         calls?.AreLarge = true;
-        IDisposable taken = calls is null ? lease : new Taken(this, lease, calls);
-        context.Response.RegisterForDispose(taken);
-        return taken;
+        var reservation = Track(context, lease, calls);
+        context.Response.RegisterForDispose(reservation);
+        context.Response.OnStarting(() =>
+        {
+            reservation.StartTransfer();
+            return Task.CompletedTask;
+        });
+        return reservation;
     }
 
-    /// <summary>Same, without a request and for any time. Only the result releases the memory.</summary>
-    public async ValueTask<IDisposable> TakeAsync(long bytes, CancellationToken cancellationToken) => await _limiter.AcquireAsync(UnitsOf(bytes), cancellationToken);
+    /// <summary>Waits without a time limit for the memory for part of a stream. The caller starts the transfer and disposes the result.</summary>
+    public async ValueTask<MemoryReservation> TakeForStreamAsync(HttpContext context, long bytes, CancellationToken cancellationToken)
+    {
+        var lease = await AcquireAsync(bytes, cancellationToken);
+        return Track(context, lease, calls: null);
+    }
 
-    public void Dispose() => _limiter.Dispose();
+    public void Dispose()
+    {
+        _slowClientCheck.Dispose();
+        _limiter.Dispose();
+    }
 
-    private int UnitsOf(long bytes) => (int)Math.Clamp(bytes / Unit, 1, _units);
+    private static ProblemException CreateExhaustedException() => new(
+        StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests,
+        "This service instance has no memory available for the request or its response. Nothing was changed. Try again later.");
 
-    private async ValueTask<RateLimitLease> WaitAsync(int units, CancellationToken cancellationToken)
+    private async Task<RateLimitLease> AcquireAsync(long bytes, CancellationToken cancellationToken)
+    {
+        var units = (int)Math.Clamp(bytes / Unit, 1, _units);
+        var acquisition = _limiter.AcquireAsync(units, cancellationToken);
+        if (acquisition.IsCompleted)
+            return await acquisition;
+
+        Interlocked.Increment(ref _queued);
+        try
+        {
+            return await acquisition;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _queued);
+        }
+    }
+
+    private async ValueTask<RateLimitLease> WaitAsync(long bytes, CancellationToken cancellationToken)
     {
         using var givingUp = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var waiting = _limiter.AcquireAsync(units, givingUp.Token).AsTask();
-        while (!waiting.IsCompleted)
+        var queuedAt = _time.GetTimestamp();
+        var waiting = AcquireAsync(bytes, givingUp.Token);
+        ProblemException? rejection = null;
+        while (!waiting.IsCompleted && rejection is null)
         {
             await ((Task)waiting).WaitAsync(Patience, _time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!waiting.IsCompleted && Volatile.Read(ref _keptForRedis) > 0)
-                await givingUp.CancelAsync();
+            rejection = waiting.IsCompleted ? null : FindRejection(queuedAt);
         }
 
-        return waiting.IsCanceled && !cancellationToken.IsCancellationRequested ? throw ProblemException.NotSent() : await waiting;
+        if (rejection is null)
+            return await waiting;
+
+        // The memory can become available before the cancellation takes effect. The request then proceeds.
+        await givingUp.CancelAsync();
+        await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return waiting.IsCanceled && !cancellationToken.IsCancellationRequested ? throw rejection : await waiting;
+    }
+
+    private ProblemException? FindRejection(long queuedAt)
+    {
+        if (Volatile.Read(ref _keptForRedis) > 0)
+            return ProblemException.NotSent();
+        return _time.GetElapsedTime(queuedAt) >= MaxQueueTime ? CreateExhaustedException() : null;
+    }
+
+    private MemoryReservation Track(HttpContext context, RateLimitLease lease, MeteredCalls? calls)
+    {
+        var reservation = new MemoryReservation(_time, _slowClients.CreateDisconnectCallback(context), Release);
+        _reservations[reservation] = true;
+        return reservation;
+
+        void Release(MemoryReservation released)
+        {
+            _reservations.TryRemove(released, out _);
+            if (calls is null)
+                lease.Dispose();
+            else
+                _ = ReleaseAsync(lease, calls);
+        }
+    }
+
+    private void DisconnectSlowClients()
+    {
+        if (Volatile.Read(ref _queued) == 0)
+            return;
+        foreach (var (reservation, _) in _reservations)
+            reservation.DisconnectIfSlow(MaxTransferTime);
     }
 
     private async Task ReleaseAsync(RateLimitLease lease, MeteredCalls calls)
@@ -78,16 +167,5 @@ internal sealed class MemoryBudget : IDisposable
         Interlocked.Increment(ref _keptForRedis);
         await releasing;
         Interlocked.Decrement(ref _keptForRedis);
-    }
-
-    private sealed class Taken(MemoryBudget budget, RateLimitLease lease, MeteredCalls calls) : IDisposable
-    {
-        private bool _isDisposed;
-
-        public void Dispose()
-        {
-            if (!Interlocked.Exchange(ref _isDisposed, value: true))
-                _ = budget.ReleaseAsync(lease, calls);
-        }
     }
 }

@@ -27,7 +27,7 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
 
             // Refusals can still be ordinary responses here. This reads no values of later revisions.
             await HistoryProblems.ReadAsync(() => history.ReadRangeChangesAsync(range, first, first.Revision, limit: 1, leaving.Token));
-            var pages = new MeteredWatch(history, range, memory, time).WatchAsync(first, leaving.Token);
+            var pages = new MeteredWatch(context, history, range, memory, time).WatchAsync(first, leaving.Token);
             await ServerSentEvents.SendAsync(context.Response, MessagesAsync(pages, first, context.User.MayUseValue, leaving.Token), time, leaving.Token);
         }
         catch (Exception ended) when (context.Response.HasStarted && ended is StoreUnavailableException or InvalidOperationException)

@@ -5,14 +5,14 @@ using RedisLocking.Server.Bodies;
 namespace RedisLocking.Server.Changes;
 
 /// <summary>The watch of one listener. Each large page counts in <see cref="BodyMemory"/> until the listener asks for the next.</summary>
-internal sealed class MeteredWatch(IRangeHistory history, KeyRange range, BodyMemory memory, TimeProvider time)
+internal sealed class MeteredWatch(HttpContext context, IRangeHistory history, KeyRange range, BodyMemory memory, TimeProvider time)
 {
     // A page that waits for memory is in memory already. Listeners that get the same page share it, so a short wait costs little.
     private static readonly TimeSpan LongestWaitWithPage = TimeSpan.FromSeconds(1);
 
     public async IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        IDisposable? taken = null;
+        MemoryReservation? taken = null;
         try
         {
             while (true)
@@ -23,13 +23,14 @@ internal sealed class MeteredWatch(IRangeHistory history, KeyRange range, BodyMe
                     if (bytes > BodyMemory.Small && (taken ??= await TryEnterAsync(bytes, cancellationToken)) is null)
                         break;
                     after = page.Position!.Value;
+                    taken?.StartTransfer();
                     yield return page;
                     taken?.Dispose();
                     taken = null;
                 }
 
                 // The listener waits without its page, and then reads it again.
-                taken = await memory.EnterMessageAsync(ChangeEndpoints.MostBytes, cancellationToken);
+                taken = await memory.EnterMessageAsync(context, ChangeEndpoints.MostBytes, cancellationToken);
             }
         }
         finally
@@ -38,13 +39,13 @@ internal sealed class MeteredWatch(IRangeHistory history, KeyRange range, BodyMe
         }
     }
 
-    private async Task<IDisposable?> TryEnterAsync(int bytes, CancellationToken cancellationToken)
+    private async Task<MemoryReservation?> TryEnterAsync(int bytes, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(LongestWaitWithPage, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            return await memory.EnterMessageAsync(bytes, either.Token);
+            return await memory.EnterMessageAsync(context, bytes, either.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -84,6 +84,9 @@ internal static partial class ServiceLog
     [LoggerMessage(EventId = 26, Message = "{Count} more messages with event ID {SuppressedEventId} were suppressed in the last minute.")]
     public static partial void MessagesSuppressed(this ILogger logger, LogLevel level, long count, int suppressedEventId);
 
+    [LoggerMessage(27, LogLevel.Warning, "A client with the API key '{Client}' was disconnected because it sent or received data too slowly.")]
+    public static partial void SlowClientDisconnected(this ILogger logger, string client);
+
     [LoggerMessage(30, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' has ended without a release. Owner: {Owner}; reason: {Reason}.")]
     public static partial void LeaseLost(this ILogger logger, string leaseId, string name, string? owner, string reason);
 }

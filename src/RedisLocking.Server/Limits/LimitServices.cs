@@ -25,7 +25,8 @@ internal static class LimitServices
     public static void AddLimits(this IServiceCollection services)
     {
         services.AddSingleton<WaiterLimit>();
-        services.AddSingleton(provider => new BodyMemory(provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<SlowClients>();
+        services.AddSingleton(provider => new BodyMemory(provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<SlowClients>()));
         services.AddHostedService<MemoryReturn>();
         services.AddRateLimiter(limiter =>
         {

@@ -1,6 +1,7 @@
+using Microsoft.AspNetCore.Http;
 using RedisLocking.Optimistic;
-using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Changes;
+using RedisLocking.Server.Tests.Limits;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests.Changes;
@@ -17,9 +18,11 @@ public sealed class MeteredWatchTests
         await store.History.EnableAsync(new HistoryLimits());
         var began = ChangePosition.EndOf((await store.PutAsync("a", "")).ModifyRevision);
         await store.PutAsync("a", new string('a', 100_000));
-        using var memory = new BodyMemory(Limit, TimeProvider.System);
-        var others = await memory.EnterMessageAsync(Limit, CancellationToken.None);
-        var pages = new MeteredWatch((IRangeHistory)store.History, KeyRange.All, memory, time).WatchAsync(began, CancellationToken.None).GetAsyncEnumerator();
+        using var memory = TestMemory.Create(Limit, time);
+        var context = new DefaultHttpContext();
+        var others = await memory.EnterMessageAsync(context, Limit, CancellationToken.None);
+        var watch = new MeteredWatch(context, (IRangeHistory)store.History, KeyRange.All, memory, time);
+        var pages = watch.WatchAsync(began, CancellationToken.None).GetAsyncEnumerator();
         var waiting = pages.MoveNextAsync().AsTask();
 
         time.Advance(TimeSpan.FromSeconds(1));
@@ -28,7 +31,7 @@ public sealed class MeteredWatchTests
 
         (await waiting.WithPatience()).ShouldBeTrue();
         pages.Current.Changes.Select(change => change.Key).ShouldBe(["a", "b"]);
-        var all = memory.EnterMessageAsync(Limit, CancellationToken.None).AsTask();
+        var all = memory.EnterMessageAsync(context, Limit, CancellationToken.None).AsTask();
         all.IsCompleted.ShouldBeFalse();
         await pages.DisposeAsync();
         (await all.WithPatience()).Dispose();

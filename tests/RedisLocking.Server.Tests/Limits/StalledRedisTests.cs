@@ -1,6 +1,8 @@
 using System.Net;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Server.Bodies;
+using RedisLocking.Server.Problems;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.Server.Tests.Reserve;
 using RedisLocking.TestSupport;
@@ -51,11 +53,24 @@ public sealed class StalledRedisTests
         var service = await TestService.StartAsync(
             "Development",
             [$"Redis:ConnectionString={redis.ConnectionString}", "Store:OperationDeadline=1s"],
-            services => services.AddSingleton(_ => new BodyMemory(Budget * Filling.Megabyte, TimeProvider.System)));
+            services => services.AddSingleton(_ => TestMemory.Create(Budget * Filling.Megabyte, TimeProvider.System)));
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/kv/a")).Status == HttpStatusCode.NotFound, "it is connected");
         return service;
     }
 
-    private static async Task UntilFreeAsync(TestService service) =>
-        (await service.Services.GetRequiredService<BodyMemory>().EnterMessageAsync(Budget * Filling.Megabyte, CancellationToken.None).WithPatience()).Dispose();
+    private static Task UntilFreeAsync(TestService service) =>
+        Eventually.BecomesTrueAsync(() => IsFreeAsync(service.Services.GetRequiredService<BodyMemory>()), "the whole budget is available");
+
+    private static async Task<bool> IsFreeAsync(BodyMemory memory)
+    {
+        try
+        {
+            using var reservation = await memory.EnterAnswerAsync(new DefaultHttpContext(), Budget * Filling.Megabyte);
+            return true;
+        }
+        catch (ProblemException)
+        {
+            return false;
+        }
+    }
 }

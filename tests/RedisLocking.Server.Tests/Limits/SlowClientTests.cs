@@ -1,0 +1,118 @@
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Server.Bodies;
+using RedisLocking.Server.Tests.Hosting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Server.Tests.Limits;
+
+/// <summary>Clients that stop sending or receiving can't hold memory that other clients need.</summary>
+[Tier.Unit]
+public sealed class SlowClientTests : IAsyncLifetime
+{
+    private const int Megabyte = 1024 * 1024;
+    private const int Budget = 8 * Megabyte;
+    private const string AcceptEvents = "Accept: text/event-stream";
+
+    private static readonly string LargeValue = new('a', 1_000_000);
+
+    private readonly ManualTime _time = new();
+    private TestService _service = null!;
+
+    private BodyMemory Memory => _service.Services.GetRequiredService<BodyMemory>();
+
+    public async ValueTask InitializeAsync()
+    {
+        _service = await TestService.StartAsync("Development", [], services => services
+            .AddSingleton<TimeProvider>(_time)
+            .AddSingleton(_ => TestMemory.Create(Budget, _time))
+            .Configure<KestrelServerOptions>(DisableMinDataRate)
+            .Configure<SocketTransportOptions>(UseSmallSendBuffer));
+        await _service.Http.PutAsync("/v1/changes");
+        await _service.Http.PutAsync("/v1/kv/small", 1, ("If-None-Match", "*"));
+        await _service.Http.PutAsync("/v1/kv/large", LargeValue, ("If-None-Match", "*"));
+    }
+
+    public ValueTask DisposeAsync() => _service.DisposeAsync();
+
+    [Fact]
+    public async Task Stalled_download_is_aborted_when_another_request_needs_its_memory()
+    {
+        using var client = await StalledClient.StartAsync(_service, "GET /v1/kv/large");
+
+        await ShouldCompleteAfterDisconnectAsync(Memory.EnterAnswerAsync(new DefaultHttpContext(), Budget).AsTask());
+    }
+
+    [Fact]
+    public async Task Stalled_upload_is_aborted_when_another_request_needs_its_memory()
+    {
+        // The service sends 100 Continue when it starts to read the body, which is after it has reserved the memory.
+        using var client = await StalledClient.StartAsync(
+            _service, "PUT /v1/kv/large", "If-Match: *", "Content-Type: application/json", $"Content-Length: {Megabyte}", "Expect: 100-continue");
+
+        await ShouldCompleteAfterDisconnectAsync(Memory.EnterAsync(new DefaultHttpContext(), Budget).AsTask());
+    }
+
+    [Fact]
+    public async Task Stalled_listener_is_disconnected_when_another_listener_needs_its_memory()
+    {
+        using var client = await StalledClient.StartAsync(_service, "GET /v1/changes?key=large", AcceptEvents);
+        await _service.Http.PutAsync("/v1/kv/large", LargeValue, ("If-Match", "*"));
+        Task<MemoryReservation> queued = null!;
+        await Eventually.BecomesTrueAsync(TryQueueAsync, "the listener has reserved memory");
+
+        // The listener can still be between its reservation and the start of its transfer, so one step might not be enough.
+        await AdvanceUntilAsync(() => queued.IsCompleted);
+
+        (await queued).Dispose();
+
+        async Task<bool> TryQueueAsync()
+        {
+            queued = Memory.EnterMessageAsync(new DefaultHttpContext(), Budget, CancellationToken.None).AsTask();
+            if (!queued.IsCompleted)
+                return true;
+            (await queued).Dispose();
+            return false;
+        }
+    }
+
+    [Fact]
+    public async Task Values_can_be_read_while_listeners_use_their_whole_budget()
+    {
+        using var listeners = await Memory.EnterMessageAsync(new DefaultHttpContext(), Budget, CancellationToken.None);
+
+        (await _service.Http.GetAsync("/v1/kv/small")).Status.ShouldBe(HttpStatusCode.OK);
+    }
+
+    // Kestrel would abort an upload that sends nothing, but not one that sends 240 bytes per second.
+    private static void DisableMinDataRate(KestrelServerOptions options) => options.Limits.MinRequestBodyDataRate = null;
+
+    // With the default size, the operating system would buffer a whole response, and the write wouldn't block.
+    private static void UseSmallSendBuffer(SocketTransportOptions options) => options.CreateBoundListenSocket = endpoint =>
+    {
+        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+        socket.SendBufferSize = 4096;
+        return socket;
+    };
+
+    private async Task ShouldCompleteAfterDisconnectAsync(Task<MemoryReservation> queued)
+    {
+        queued.IsCompleted.ShouldBeFalse();
+        _time.Advance(MemoryBudget.MaxTransferTime);
+        (await queued.WithPatience()).Dispose();
+    }
+
+    private Task AdvanceUntilAsync(Func<bool> condition)
+    {
+        return Eventually.BecomesTrueAsync(AdvanceAndCheck, "the client is disconnected");
+
+        bool AdvanceAndCheck()
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return condition();
+        }
+    }
+}
