@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using RedisLocking.Server.Limits;
 
 namespace RedisLocking.Server.Streaming;
 
@@ -8,6 +9,12 @@ namespace RedisLocking.Server.Streaming;
 internal static class ServerSentEvents
 {
     public const string ContentType = "text/event-stream";
+
+    // A large event is written in chunks, so that the write timeout measures progress and the response buffer holds no copy of the event.
+    private const int ChunkSize = 32 * 1024;
+
+    /// <summary>How long a write can be blocked before the listener is disconnected.</summary>
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The interval of the comments. They show proxies that the stream is alive.</summary>
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(15);
@@ -51,13 +58,13 @@ internal static class ServerSentEvents
                 {
                     if (!await more)
                         return;
-                    await response.Body.WriteAsync(next.Current, leaving);
+                    await WriteAsync(response, next.Current, time, leaving);
                     more = next.MoveNextAsync().AsTask();
                 }
                 else
                 {
                     await beat;
-                    await response.Body.WriteAsync(": still here\n\n"u8.ToArray(), leaving);
+                    await WriteAsync(response, ": still here\n\n"u8.ToArray(), time, leaving);
                     beat = heartbeat.WaitForNextTickAsync(leaving).AsTask();
                 }
             }
@@ -73,5 +80,24 @@ internal static class ServerSentEvents
             await ((Task)more).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await next.DisposeAsync();
         }
+    }
+
+    private static async Task WriteAsync(HttpResponse response, byte[] message, TimeProvider time, CancellationToken leaving)
+    {
+        for (var offset = 0; offset < message.Length; offset += ChunkSize)
+        {
+            var chunk = message.AsMemory(offset, Math.Min(ChunkSize, message.Length - offset));
+            var write = response.Body.WriteAsync(chunk, leaving).AsTask();
+            await write.WaitAsync(WriteTimeout, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!write.IsCompleted)
+                Disconnect(response.HttpContext);
+            await write;
+        }
+    }
+
+    private static void Disconnect(HttpContext context)
+    {
+        var disconnect = context.RequestServices.GetRequiredService<SlowClients>().CreateDisconnectCallback(context);
+        disconnect();
     }
 }

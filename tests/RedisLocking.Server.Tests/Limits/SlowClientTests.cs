@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using RedisLocking.Server.Bodies;
+using RedisLocking.Server.Limits;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 
@@ -64,7 +65,6 @@ public sealed class SlowClientTests : IAsyncLifetime
         Task<MemoryReservation> queued = null!;
         await Eventually.BecomesTrueAsync(TryQueueAsync, "the listener has reserved memory");
 
-        // The listener can still be between its reservation and the start of its transfer, so one step might not be enough.
         await AdvanceUntilAsync(() => queued.IsCompleted);
 
         (await queued).Dispose();
@@ -77,6 +77,18 @@ public sealed class SlowClientTests : IAsyncLifetime
             (await queued).Dispose();
             return false;
         }
+    }
+
+    [Fact]
+    public async Task Stalled_listener_is_disconnected_after_the_write_timeout_without_memory_pressure()
+    {
+        var waiters = _service.Services.GetRequiredService<WaiterLimit>();
+        using var client = await StalledClient.StartAsync(_service, "GET /v1/changes?key=large", AcceptEvents);
+        waiters.Count.ShouldBe(1);
+
+        await _service.Http.PutAsync("/v1/kv/large", LargeValue, ("If-Match", "*"));
+
+        await AdvanceUntilAsync(() => waiters.Count == 0);
     }
 
     [Fact]
