@@ -42,6 +42,9 @@ internal sealed class BodyMemory : IDisposable
         _streams = new MemoryBudget(most, long.MaxValue, time, slowClients);
     }
 
+    /// <summary>Releases the memory of the request's body before the request completes. Call it when the parsed body is counted elsewhere.</summary>
+    public static void ReleaseBody(HttpContext context) => context.Features.Get<MemoryReservation>()?.Dispose();
+
     /// <summary>Reads the body.</summary>
     /// <exception cref="ProblemException">The server has too many large bodies.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpContext context)
@@ -96,6 +99,7 @@ internal sealed class BodyMemory : IDisposable
     {
         var reservation = await EnterAsync(context, bytes);
         reservation.StartTransfer();
+        context.Features.Set(reservation);
         return reservation;
     }
 }

@@ -17,8 +17,9 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
 {
     public async Task<IResult> ServeAsync(HttpContext context, KeyRange range, ChangePosition? after)
     {
-        if (!waiting.TryEnter())
-            return ServiceProblems.TooManyWait(context, waiting.Most);
+        using var admission = waiting.TryEnter(context);
+        if (admission is null)
+            return waiting.Reject(context);
         try
         {
             using var leaving = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
@@ -38,10 +39,6 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
             return ServiceProblems.Stopping(context);
-        }
-        finally
-        {
-            waiting.Leave();
         }
 
         return TypedResults.Empty;

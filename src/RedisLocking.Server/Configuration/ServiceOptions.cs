@@ -10,7 +10,7 @@ internal sealed class ServiceOptions
     public TimeSpan MaxWait { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>How many requests may wait for locks on this replica at the same time.</summary>
-    /// <value>1 to 100,000. Default: 10,000. More are refused with 429.</value>
+    /// <value>1 to 100,000. Default: 10,000. Further requests get 429, as do requests that exceed the memory limit for waiters.</value>
     public int MaxWaiting { get; set; } = 10_000;
 
     /// <summary>How many requests per second each API key may send to this replica. Callers without a key may send a hundredth of it.</summary>

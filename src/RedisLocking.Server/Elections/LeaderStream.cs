@@ -13,8 +13,9 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, Tim
 {
     public async Task<IResult> ServeAsync(HttpContext context, LockName name)
     {
-        if (!waiting.TryEnter())
-            return ServiceProblems.TooManyWait(context, waiting.Most);
+        using var admission = waiting.TryEnter(context);
+        if (admission is null)
+            return waiting.Reject(context);
         try
         {
             using var leaving = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
@@ -32,10 +33,6 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, Tim
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
             return ServiceProblems.Stopping(context);
-        }
-        finally
-        {
-            waiting.Leave();
         }
 
         return TypedResults.Empty;

@@ -1,17 +1,30 @@
 using Microsoft.Extensions.Options;
 using RedisLocking.Server.Configuration;
+using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Limits;
 
-/// <summary>Limits the number of requests that wait for locks, and ends all waits when the service stops.</summary>
-internal sealed class WaiterLimit(IOptions<ServiceOptions> options) : IDisposable
+/// <summary>Limits the number and the memory of long-running requests, which are waiters and streams. Cancels them when the service stops.</summary>
+/// <param name="maxCount">The maximum number of requests.</param>
+/// <param name="maxBytes">The maximum memory that they can retain.</param>
+internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
 {
+    /// <summary>The heap that a request retains for its connection, its pipeline and its queue entry. A waiter for a mutex was measured at 19 KB.</summary>
+    public const int BytesPerRequest = 20 * 1024;
+
+    // With the chart's default heap of 384 MB, this admits the default of 10,000 waiters and leaves room for the budgets of BodyMemory.
+    private const double HeapFraction = 0.6;
+
     private readonly CancellationTokenSource _closing = new();
+    private readonly Lock _gate = new();
     private int _count;
+    private long _bytes;
     private long _refused;
 
-    /// <summary>The largest number of waiting requests.</summary>
-    public int Most { get; } = options.Value.MaxWaiting;
+    public WaiterLimit(IOptions<ServiceOptions> options)
+        : this(options.Value.MaxWaiting, (long)(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes * HeapFraction))
+    {
+    }
 
     /// <summary>The current number of waiting requests.</summary>
     public int Count => Volatile.Read(ref _count);
@@ -22,20 +35,75 @@ internal sealed class WaiterLimit(IOptions<ServiceOptions> options) : IDisposabl
     /// <summary>Cancelled when all waits must end.</summary>
     public CancellationToken Closing => _closing.Token;
 
-    /// <summary>Adds a waiting request, which must call <see cref="Leave"/>. Returns false if there are too many.</summary>
-    public bool TryEnter()
+    /// <summary>Admits a request until the result is disposed. Returns null if it would exceed a limit.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="payloadBytes">The memory that the request retains in addition to its URL and headers.</param>
+    public Admission? TryEnter(HttpContext context, long payloadBytes = 0)
     {
-        if (Interlocked.Increment(ref _count) <= Most)
-            return true;
-        Leave();
-        Interlocked.Increment(ref _refused);
-        return false;
+        var requestBytes = EstimateBytes(context.Request);
+        return TryAdd(count: 1, requestBytes + payloadBytes) ? new Admission(this, requestBytes, payloadBytes) : null;
     }
 
-    public void Leave() => Interlocked.Decrement(ref _count);
+    /// <summary>Counts a request that wasn't admitted, and returns its 429 response.</summary>
+    public IResult Reject(HttpContext context)
+    {
+        Interlocked.Increment(ref _refused);
+
+        // An idle connection also retains memory, which no limit would count.
+        if (HttpProtocol.IsHttp11(context.Request.Protocol))
+            context.Response.Headers.Connection = "close";
+        return ServiceProblems.TooManyWait(context, maxCount);
+    }
 
     /// <summary>Ends all current waits, and refuses new ones.</summary>
     public Task CloseAsync() => _closing.CancelAsync();
 
     public void Dispose() => _closing.Dispose();
+
+    private static long EstimateBytes(HttpRequest request)
+    {
+        // The URL is retained three times: as received, decoded, and as route or query values.
+        var characters = 3L * ((request.Path.Value?.Length ?? 0) + (request.QueryString.Value?.Length ?? 0));
+        foreach (var (name, values) in request.Headers)
+            characters += name.Length + values.Sum(value => value?.Length ?? 0);
+        return BytesPerRequest + (characters * sizeof(char));
+    }
+
+    private bool TryAdd(int count, long bytes)
+    {
+        lock (_gate)
+        {
+            if (_count + count > maxCount || _bytes + bytes > maxBytes)
+                return false;
+            _count += count;
+            _bytes += bytes;
+            return true;
+        }
+    }
+
+    private void Remove(long bytes)
+    {
+        lock (_gate)
+        {
+            _count--;
+            _bytes -= bytes;
+        }
+    }
+
+    /// <summary>An admitted request. Dispose it exactly once.</summary>
+    internal sealed class Admission(WaiterLimit limit, long requestBytes, long payloadBytes) : IDisposable
+    {
+        private long _payloadBytes = payloadBytes;
+
+        /// <summary>Changes the size of the payload. Returns false, and changes nothing, if the new size would exceed the limit.</summary>
+        public bool TryResize(long newPayloadBytes)
+        {
+            if (!limit.TryAdd(count: 0, newPayloadBytes - _payloadBytes))
+                return false;
+            _payloadBytes = newPayloadBytes;
+            return true;
+        }
+
+        public void Dispose() => limit.Remove(requestBytes + _payloadBytes);
+    }
 }

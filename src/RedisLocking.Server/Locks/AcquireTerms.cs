@@ -10,6 +10,9 @@ internal sealed record AcquireTerms(LockForm Form, int Permits, TimeSpan Wait, L
     /// <summary>The value of the leader of an election. Null for other locks.</summary>
     public string? Value { get; init; }
 
+    /// <summary>The memory that the strings of the body retain during the wait.</summary>
+    public long RetainedBytes => sizeof(char) * ((long)(Value?.Length ?? 0) + (Options.Owner?.Length ?? 0));
+
     public static AcquireTerms Of(AcquireRequest request, TimeSpan maxWait)
     {
         TimeSpan? ttl = request.Ttl is null ? null : TtlOf(request.Ttl);

@@ -1,3 +1,4 @@
+using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Events;
 using RedisLocking.Server.Idempotency;
 using RedisLocking.Server.Leases;
@@ -25,9 +26,29 @@ internal sealed class Acquiring(
     public async Task<IResult> ServeAsync(HttpContext context, LockName name, AcquireTerms terms)
     {
         names.PointOut(context, name);
-        return IdempotencyKey.Of(context) is { } key
-            ? await idempotent.ServeAsync(key, name, terms.Describe(), terms.Wait, context, () => AcquireAsync(context, name, terms, isRepeatable: true))
-            : (await AcquireAsync(context, name, terms, isRepeatable: false)).Answer;
+        var key = IdempotencyKey.Of(context);
+        if (terms.Wait == TimeSpan.Zero)
+            return await ServeAdmittedAsync(context, name, terms, key);
+
+        // The limit is checked first, so that a rejected request writes nothing to Redis.
+        using var admission = waiting.TryEnter(context, terms.RetainedBytes);
+        if (admission is null)
+        {
+            // A retry needs no wait, and must not get 429 if the first request has acquired the lock.
+            var replay = key is null ? null : await idempotent.TryReplayAsync(key, name, terms, context);
+            return replay ?? waiting.Reject(context);
+        }
+
+        BodyMemory.ReleaseBody(context);
+        return await ServeAdmittedAsync(context, name, terms, key);
+    }
+
+    private async Task<IResult> ServeAdmittedAsync(HttpContext context, LockName name, AcquireTerms terms, IdempotencyKey? key)
+    {
+        if (key is not null)
+            return await idempotent.ServeAsync(key, name, terms, context, () => AcquireAsync(context, name, terms, isRepeatable: true));
+        var (_, result) = await AcquireAsync(context, name, terms, isRepeatable: false);
+        return result;
     }
 
     private async Task<(LeaseAnswer? Granted, IResult Answer)> AcquireAsync(HttpContext context, LockName name, AcquireTerms terms, bool isRepeatable)
@@ -62,8 +83,6 @@ internal sealed class Acquiring(
     {
         if (terms.Wait == TimeSpan.Zero)
             return (await terms.TryTakeAsync(locks, name, context.RequestAborted), null);
-        if (!waiting.TryEnter())
-            return (null, ServiceProblems.TooManyWait(context, waiting.Most));
         try
         {
             using var entry = requests.Add(name);
@@ -74,9 +93,10 @@ internal sealed class Acquiring(
         {
             return (null, ServiceProblems.Stopping(context));
         }
-        finally
+        catch (OperationCanceledException)
         {
-            waiting.Leave();
+            // Thousands of waiters can disconnect together. Rethrowing through the whole pipeline for each of them would delay other requests.
+            return (null, TypedResults.StatusCode(StatusCodes.Status499ClientClosedRequest));
         }
     }
 }

@@ -31,23 +31,19 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
     /// <param name="key">The key of the request.</param>
     /// <param name="name">The lock.</param>
     /// <param name="terms">The rest of the request. A repeated request has the same.</param>
-    /// <param name="wait">How long the request may wait.</param>
     /// <param name="context">The request.</param>
     /// <param name="acquire">Takes the lock.</param>
     public async Task<IResult> ServeAsync(
-        IdempotencyKey key, LockName name, string terms, TimeSpan wait, HttpContext context, Func<Task<(LeaseAnswer? Granted, IResult Answer)>> acquire)
+        IdempotencyKey key, LockName name, AcquireTerms terms, HttpContext context, Func<Task<(LeaseAnswer? Granted, IResult Answer)>> acquire)
     {
-        var asked = Fingerprint(name, terms);
+        var wait = terms.Wait;
+        var asked = Fingerprint(name, terms.Describe());
         var json = IdempotencyJson.Default.Record;
         var record = new RequestRecord(records, key, name, JsonSerializer.SerializeToUtf8Bytes(new Record(asked, Granted: null), json));
         var notRequested = $"Lock '{name}' was not requested: the {IdempotencyKey.Header} could not be recorded.";
         var (isRepeated, earlier) = await record.BeginAsync(json, wait + Allowance, notRequested, context.RequestAborted);
-
-        // The lease of a withdrawn request may still be there, but it is about to be released.
-        if (earlier is { Granted: not null } && earlier.Asked == asked && await record.IsMarkedAsync(notRequested, context.RequestAborted))
-            return ServiceProblems.RequestOver();
         if (earlier is not null)
-            return await RepeatAsync(earlier, asked, context);
+            return await ReplayAsync(record, earlier, asked, notRequested, context);
         if (isRepeated)
             throw new ProblemException(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, $"The record of this {IdempotencyKey.Header} cannot be read. Try again with another key.");
 
@@ -85,6 +81,23 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
         }
     }
 
+    /// <summary>Replays the response to a previous request with the same key, without writing to the store.</summary>
+    /// <returns>Null if there's no record, or if the store is unavailable.</returns>
+    public async Task<IResult?> TryReplayAsync(IdempotencyKey key, LockName name, AcquireTerms terms, HttpContext context)
+    {
+        var record = new RequestRecord(records, key, name, begun: []);
+        var ifUnavailable = $"Lock '{name}' was not requested: the record of the {IdempotencyKey.Header} could not be read.";
+        try
+        {
+            var previous = await record.FindAsync(IdempotencyJson.Default.Record, ifUnavailable, context.RequestAborted);
+            return previous is null ? null : await ReplayAsync(record, previous, Fingerprint(name, terms.Describe()), ifUnavailable, context);
+        }
+        catch (LockUnavailableException)
+        {
+            return null; // The caller rejects the request, and the client retries with the same key.
+        }
+    }
+
     /// <summary>Makes sure that the request with this key holds no lock and takes none, whether it has arrived or not.</summary>
     /// <remarks>
     /// The withdrawal writes the mark and then reads the record, and the request does the opposite. So at least one of them sees the other.
@@ -118,6 +131,14 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
         {
             return false; // The client most likely still waits. Otherwise the lease ends by its TTL.
         }
+    }
+
+    private async Task<IResult> ReplayAsync(RequestRecord record, Record previous, string fingerprint, string ifUnavailable, HttpContext context)
+    {
+        // The lease of a withdrawn request may still be there, but it is about to be released.
+        var hasAcquired = previous.Granted is not null && previous.Asked == fingerprint;
+        var isWithdrawn = hasAcquired && await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
+        return isWithdrawn ? ServiceProblems.RequestOver() : await RepeatAsync(previous, fingerprint, context);
     }
 
     private async Task<IResult> RepeatAsync(Record record, string asked, HttpContext context)

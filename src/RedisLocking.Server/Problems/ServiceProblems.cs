@@ -30,8 +30,10 @@ internal static class ServiceProblems
     public static ProblemHttpResult Stopping(HttpContext context) => Later(
         context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "This server is stopping", "The request was waiting, and has taken nothing. Try again, and another server will answer.");
 
-    public static ProblemHttpResult TooManyWait(HttpContext context, int most) => Later(
-        context, StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests, "Too many requests wait", $"{most} requests already wait for locks on this server, which is the limit. Try again later, or without a wait.");
+    public static ProblemHttpResult TooManyWait(HttpContext context, int maxCount) => Later(
+        context, StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests, "Too many requests wait",
+        $"This service instance has reached its limit of {maxCount} waiting requests and streams, or the memory limit for them. " +
+        "Try again later, or without a wait.");
 
     public static ProblemHttpResult TooManyListen(HttpContext context, int most) => Later(
         context, StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests, "Too many listen", $"{most} clients already listen to the events of this server, which is the limit. Try again later.");

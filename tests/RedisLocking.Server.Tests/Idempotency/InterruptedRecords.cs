@@ -5,6 +5,10 @@ namespace RedisLocking.Server.Tests.Idempotency;
 /// <summary>The records of a replica that loses its store at a chosen step.</summary>
 internal sealed class InterruptedRecords(IIdempotencyRecords inner) : IIdempotencyRecords
 {
+    private int _beginCount;
+
+    public int BeginCount => Volatile.Read(ref _beginCount);
+
     /// <summary>Runs when an outcome is about to be recorded. The argument writes it.</summary>
     public Func<Func<Task>, Task>? OnFinish { get; set; }
 
@@ -15,8 +19,11 @@ internal sealed class InterruptedRecords(IIdempotencyRecords inner) : IIdempoten
 
     private IIdempotencyRecords Store => IsAway ? throw new TimeoutException() : inner;
 
-    public async Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken) =>
-        await Store.BeginAsync(note, lasts, cancellationToken);
+    public async Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken)
+    {
+        Interlocked.Increment(ref _beginCount);
+        return await Store.BeginAsync(note, lasts, cancellationToken);
+    }
 
     public async Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken) => await Store.FindAsync(key, cancellationToken);
 
