@@ -26,6 +26,7 @@ internal sealed class BodyMemory : IDisposable
     private readonly MemoryBudget _bodies;
     private readonly MemoryBudget _answers;
     private readonly MemoryBudget _streams;
+    private readonly MemoryBudget _leaders;
 
     public BodyMemory(TimeProvider time, SlowClients slowClients)
         : this(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / PartOfMemory, time, slowClients)
@@ -40,6 +41,9 @@ internal sealed class BodyMemory : IDisposable
         // A request that waits to read a value has no body, so any number may wait.
         _answers = new MemoryBudget(most, long.MaxValue, time, slowClients);
         _streams = new MemoryBudget(most, long.MaxValue, time, slowClients);
+
+        // Elections must not depend on the clients of versioned values, or on their Redis server.
+        _leaders = new MemoryBudget(LeastLimit, long.MaxValue, time, slowClients);
     }
 
     /// <summary>Releases the memory of the request's body before the request completes. Call it when the parsed body is counted elsewhere.</summary>
@@ -84,6 +88,10 @@ internal sealed class BodyMemory : IDisposable
     /// <inheritdoc cref="EnterAsync"/>
     public ValueTask<MemoryReservation> EnterAnswerAsync(HttpContext context, long bytes) => _answers.TakeAsync(context, bytes);
 
+    /// <summary>Waits until the memory for reading a leader's value is available. This also limits the replies that Redis must buffer.</summary>
+    /// <inheritdoc cref="EnterAsync"/>
+    public ValueTask<MemoryReservation> EnterLeaderAsync(HttpContext context) => _leaders.TakeAsync(context, IElection.MaxValueBytes);
+
     /// <inheritdoc cref="MemoryBudget.TakeForStreamAsync"/>
     public ValueTask<MemoryReservation> EnterMessageAsync(HttpContext context, long bytes, CancellationToken cancellationToken) =>
         _streams.TakeForStreamAsync(context, bytes, cancellationToken);
@@ -93,6 +101,7 @@ internal sealed class BodyMemory : IDisposable
         _bodies.Dispose();
         _answers.Dispose();
         _streams.Dispose();
+        _leaders.Dispose();
     }
 
     private async ValueTask<MemoryReservation> StartUploadAsync(HttpContext context, long bytes)

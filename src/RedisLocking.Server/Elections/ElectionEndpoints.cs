@@ -48,13 +48,14 @@ internal static class ElectionEndpoints
         return await acquiring.ServeAsync(context, requested.Name, request.Terms(options.Value.MaxWait));
     }
 
-    private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockProvider locks, LeaderStream stream)
+    private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockProvider locks, LeaderStream stream, BodyMemory memory)
     {
         if (!context.User.MayUse(requested.Name.Value))
             return ServiceProblems.OtherPrefix();
         context.Response.Headers.Vary = "Accept";
         if (ServerSentEvents.IsWanted(context.Request))
             return await stream.ServeAsync(context, requested.Name);
+        await memory.EnterLeaderAsync(context);
         return await locks.Election(requested.Name).GetLeaderAsync(context.RequestAborted) is { } leader
             ? TypedResults.Ok(LeaderAnswer.Of(requested.Name, leader))
             : ServiceProblems.NobodyLeads();

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Diagnostics;
 using RedisLocking.Server.Limits;
 using RedisLocking.Server.Problems;
@@ -9,8 +11,11 @@ namespace RedisLocking.Server.Elections;
 /// Sends a listener the current leader, and then each change. A slow listener may miss states, but always gets the latest. The
 /// listeners of one election share their reads of the store. Each keeps a request open, so it counts as a waiting one.
 /// </summary>
-internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, TimeProvider time, ILogger<LeaderStream> logger)
+internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, BodyMemory memory, TimeProvider time, ILogger<LeaderStream> logger)
 {
+    // A stream retains the leader's value as a UTF-16 string and, while it's being sent, as an event and in the response buffer.
+    private const int BytesPerCharacter = 4;
+
     public async Task<IResult> ServeAsync(HttpContext context, LockName name)
     {
         using var admission = waiting.TryEnter(context);
@@ -22,8 +27,11 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, Tim
             var election = locks.Election(name);
 
             // Failures of the store, and a name that belongs to another kind of lock, can still be ordinary responses here.
-            await election.GetLeaderAsync(leaving.Token);
-            await ServerSentEvents.SendAsync(context.Response, election.ObserveAsync(leaving.Token).Select(change => Message(name, change)), time, leaving.Token);
+            var retainedBytes = await MeasureLeaderAsync(context, election, leaving.Token);
+            var fits = admission.TryResize(retainedBytes);
+            if (!fits)
+                return waiting.Reject(context);
+            await ServerSentEvents.SendAsync(context.Response, ObserveAsync(election, admission, leaving.Token), time, leaving.Token);
         }
         catch (LockUnavailableException ended) when (context.Response.HasStarted)
         {
@@ -36,6 +44,27 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, Tim
         }
 
         return TypedResults.Empty;
+    }
+
+    private static long GetRetainedBytes(LeaderInfo? leader) => (long)BytesPerCharacter * (leader?.Value.Length ?? 0);
+
+    private static async IAsyncEnumerable<byte[]> ObserveAsync(
+        IElection election, WaiterLimit.Admission admission, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (var change in election.ObserveAsync(cancellationToken))
+        {
+            // If the new value doesn't fit, the stream closes. The client gets 429 when it reconnects.
+            var fits = admission.TryResize(GetRetainedBytes(change.Leader));
+            if (!fits)
+                yield break;
+            yield return Message(election.Name, change);
+        }
+    }
+
+    private async Task<long> MeasureLeaderAsync(HttpContext context, IElection election, CancellationToken cancellationToken)
+    {
+        using var reservation = await memory.EnterLeaderAsync(context);
+        return GetRetainedBytes(await election.GetLeaderAsync(cancellationToken));
     }
 
     private static byte[] Message(LockName name, LeadershipChange change) => change.Leader is { } leader

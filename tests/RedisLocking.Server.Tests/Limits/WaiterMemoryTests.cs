@@ -103,6 +103,35 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
         Limit.Refused.ShouldBe(0);
     }
 
+    [Fact]
+    public async Task Leader_stream_gets_429_while_other_streams_retain_a_large_value()
+    {
+        await CampaignAsync(LargeValue);
+        await using var admitted = await _service.Http.ObserveAsync("billing");
+
+        var rejected = await _service.Http.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream"));
+
+        rejected.Status.ShouldBe(HttpStatusCode.TooManyRequests);
+        (await admitted.NextAsync()).ShouldNotBeNull().Data.GetProperty("value").GetString().ShouldBe(LargeValue);
+        (await _service.Http.GetAsync("/v1/elections/billing"))["value"].ShouldBe(LargeValue);
+    }
+
+    [Fact]
+    public async Task Leader_stream_closes_and_releases_its_memory_when_a_new_value_does_not_fit()
+    {
+        var leader = await CampaignAsync("small");
+        await using var stream = await _service.Http.ObserveAsync("billing");
+        (await stream.NextAsync()).ShouldNotBeNull();
+
+        using (ReserveAllExcept(2 * WaiterLimit.BytesPerRequest))
+        {
+            await _service.Http.PutAsync($"{leader.Lease}/value", new { value = LargeValue });
+            (await stream.NextAsync()).ShouldBeNull();
+        }
+
+        using var wholeBudget = ReserveAllExcept(0);
+    }
+
     private WaiterLimit.Admission ReserveAllExcept(int bytes) =>
         Limit.TryEnter(new DefaultHttpContext(), WaiterBudget - WaiterLimit.BytesPerRequest - bytes).ShouldNotBeNull();
 
