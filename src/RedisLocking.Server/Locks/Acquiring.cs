@@ -85,7 +85,7 @@ internal sealed class Acquiring(
             return (await terms.TryTakeAsync(locks, name, context.RequestAborted), null);
         try
         {
-            using var entry = requests.Add(name);
+            using var entry = requests.Add(name, terms.Form);
             using var leaving = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
             return (await terms.TryTakeAsync(locks, name, leaving.Token), null);
         }

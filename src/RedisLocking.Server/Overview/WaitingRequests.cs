@@ -1,40 +1,56 @@
 using System.Collections.Concurrent;
+using RedisLocking.Server.Events;
 using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Overview;
 
 /// <summary>
-/// Counts the requests of this replica that wait for each lock. In Redis, a process has one place in the queue of a mutex for all of its
-/// callers, so an operator would see one waiter instead of fifty requests.
+/// Counts the requests of this service instance that wait for each lock. Only the first waiters of a process have a queue entry in Redis,
+/// so an operator would otherwise see one waiter instead of fifty requests.
 /// </summary>
 internal sealed class WaitingRequests(StoreKind store)
 {
-    private readonly ConcurrentDictionary<string, int> _counts = new(StringComparer.Ordinal);
+    // The engine's limit of queue entries for the readers of one process.
+    private const int MaxReaderEntries = 64;
+
+    private readonly ConcurrentDictionary<(string Name, LockForm Form), int> _counts = [];
 
     /// <summary>Counts a request until it is disposed.</summary>
-    public IDisposable Add(LockName name)
+    public IDisposable Add(LockName name, LockForm form)
     {
-        _counts.AddOrUpdate(name.Value, 1, (_, count) => count + 1);
-        return new Entry(this, name.Value);
+        var key = (name.Value, form);
+        _counts.AddOrUpdate(key, 1, (_, count) => count + 1);
+        return new Entry(this, key);
     }
 
-    /// <summary>The same lock, with each waiting request of this replica counted.</summary>
-    public LockInfo Count(LockInfo one) =>
-        store.IsRedis && one is { Type: LockType.Mutex, Waiters: > 0 } && _counts.GetValueOrDefault(one.Name.Value) is > 1 and var here
-            ? one with { Waiters = one.Waiters - 1 + here }
-            : one;
-
-    private void Remove(string name)
+    /// <summary>Adds the requests of this instance that have no queue entry in Redis to the number of waiters.</summary>
+    public LockInfo Count(LockInfo info)
     {
-        while (_counts.TryGetValue(name, out var count))
+        if (!store.IsRedis || info.Waiters == 0)
+            return info;
+
+        // For a reader-writer lock, this is a lower bound: requests that are queued behind one without an entry have no entry either.
+        var withoutEntry = CountAbove(info.Name, LockForm.Mutex, maxEntries: 1)
+            + CountAbove(info.Name, LockForm.Election, maxEntries: 1)
+            + CountAbove(info.Name, LockForm.Semaphore, info.Permits ?? int.MaxValue)
+            + CountAbove(info.Name, LockForm.Write, maxEntries: 1)
+            + CountAbove(info.Name, LockForm.Read, MaxReaderEntries);
+        return info with { Waiters = info.Waiters + withoutEntry };
+    }
+
+    private int CountAbove(LockName name, LockForm form, int maxEntries) => Math.Max(0, _counts.GetValueOrDefault((name.Value, form)) - maxEntries);
+
+    private void Remove((string Name, LockForm Form) key)
+    {
+        while (_counts.TryGetValue(key, out var count))
         {
-            if (count > 1 ? _counts.TryUpdate(name, count - 1, count) : _counts.TryRemove(KeyValuePair.Create(name, count)))
+            if (count > 1 ? _counts.TryUpdate(key, count - 1, count) : _counts.TryRemove(KeyValuePair.Create(key, count)))
                 return;
         }
     }
 
-    private sealed class Entry(WaitingRequests requests, string name) : IDisposable
+    private sealed class Entry(WaitingRequests requests, (string Name, LockForm Form) key) : IDisposable
     {
-        public void Dispose() => requests.Remove(name);
+        public void Dispose() => requests.Remove(key);
     }
 }
