@@ -8,8 +8,8 @@ namespace RedisLocking.Server.Locks;
 /// <param name="Type"><c>mutex</c>, <c>readWrite</c>, <c>semaphore</c> or <c>election</c>.</param>
 /// <param name="Holders">The holders. Those whose leases end first come first. At most 100.</param>
 /// <param name="HolderCount">The number of holders.</param>
-/// <param name="Waiters">The number of waiters. For a mutex, each process counts once for all of its callers.</param>
-/// <param name="Queue">The waiters in their order. At most 100, and only in the response for a single lock.</param>
+/// <param name="Waiters">The requests that wait at this service instance, plus the queue entries of other instances and processes.</param>
+/// <param name="Queue">The queue entries in order. One entry can represent multiple requests. At most 100, and only in the response for a single lock.</param>
 /// <param name="Permits">How many may hold the lock at the same time, if it is a semaphore.</param>
 internal sealed record LockAnswer(
     string Name, [property: AllowedValues("mutex", "readWrite", "semaphore", "election")] string Type, IReadOnlyList<HolderAnswer> Holders, int HolderCount, int Waiters, IReadOnlyList<WaiterAnswer> Queue, int? Permits)

@@ -71,7 +71,8 @@ export function openLocks(route, { follow, refresh }) {
     const shown = locks.length < count && !view.isGrouped ? ` The first ${number(locks.length)} are shown.` : "";
     const age = readAt === null ? Infinity : ageOf(Date.parse(readAt));
     const rest = readAt === null ? ", while the list of all locks is still being read" : !isComplete ? ". There are more locks than this server lists" : age > oldAfter ? `; the list of all locks is from ${time(new Date(readAt))}` : "";
-    return `${many(count, "lock")}, ${many(waiters, "waiter")}.${shown} Read at ${time(new Date())}${rest}.`;
+    const scope = waiters > 0 ? " Waiter counts are per service instance." : "";
+    return `${many(count, "lock")}, ${many(waiters, "waiter")}.${shown} Read at ${time(new Date())}${rest}.${scope}`;
   }
 
   function change(wish) {

@@ -5,6 +5,7 @@ import { ageNodes, ownerNodes, placeNodes } from "./holder.js";
 import { makeRow, makeTable } from "./table.js";
 
 const columns = [["Owner", "who-cell"], ["Where", "place"], ["Waiting for", "number"]];
+const countingNote = "The count is per service instance. Each row is a queue entry of an instance or process, and can represent multiple requests.";
 
 export function waitersTable() {
   const table = makeTable("Who waits, the next first", columns);
@@ -18,9 +19,9 @@ export function waitersTable() {
       table.body.replaceChildren(...queue.map(waiter => makeRow(table, [ownerNodes(waiter), placeNodes(waiter), ageNodes(waiter)])));
     }
     table.element.hidden = queue.length === 0;
-    const unnamed = waiters - queue.length;
-    say(note, waiters === 0 ? "Nobody." : unnamed > 0 ? `And ${many(unnamed, "other")} behind them.` : "");
-    note.hidden = note.textContent === "";
+    const unlisted = waiters - queue.length;
+    const more = unlisted > 0 ? `${many(unlisted, "more waiter")} not listed. ` : "";
+    say(note, waiters === 0 ? "Nobody." : more + countingNote);
   }
 
   table.element.hidden = true;
