@@ -31,8 +31,16 @@ internal sealed class Turns(Run run)
     }
 
     // A reply confirms only the entries that its request refers to, as of the time the request was sent.
-    private bool Confirms(CompletedCall completed, Hold hold, TimeSpan releasedAt) =>
-        completed.SentAt + Scenario.LocalPassBudget >= releasedAt && completed.Call.Ids.Any(id => id.TrimEnd('?') == hold.Id);
+    private bool Confirms(CompletedCall completed, Hold hold, TimeSpan releasedAt)
+    {
+        var isRecent = completed.SentAt + Scenario.LocalPassBudget >= releasedAt;
+        if (!isRecent || !completed.Call.Ids.Any(id => id.TrimEnd('?') == hold.Id))
+            return false;
+
+        var isInRedis = Holders.EndOf(run, hold.Keys.Lock, hold.Id) is not null;
+        var ranAfterLoss = !isInRedis && completed.RanAt > run.History.ForgottenAt(hold);
+        return !ranAfterLoss;
+    }
 
     // The turn begins with the grant, and again with each answer that Redis gave before the other process came. A quorum has no queue.
     private TimeSpan? TurnBegan(Tenure first, RedisLease lease) =>

@@ -100,6 +100,8 @@ internal sealed class Connection(Run run, Process process, Server server)
             var (reply, ranAt) = (server.Run(call, process.IsOlder), run.Now);
             run.Trace?.Invoke($"    {server.Name} runs {call}: {Describe(reply)}");
             run.History.OnCall(server, call);
+            if (Scenario.LosesPermits && call.Script?.Operation is "acquire" or "ask" && Scenario.Happens(Fault.Failover))
+                server.FailOverAfter(run.Dice.UpTo(8 * Scenario.Latency));
             if (Way(Scenario.KeepsOrder, ref _lastToProcess) is { } way)
                 process.After(way, () => Answer(reply, ranAt));
         }

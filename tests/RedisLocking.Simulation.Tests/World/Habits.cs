@@ -16,17 +16,19 @@ internal sealed class Habits(Run run, Process process, int number)
 
     private bool IsImpatient => Scenario.Load == Load.Impatient;
 
+    private bool KeepsSemaphoreBusy => Scenario.Load == Load.Saturated && process.Name == 'A';
+
     public int Turns() => Scenario.Load switch
     {
         Load.Herd => 1,
         Load.Backlog => 2,
-        Load.Impatient => 6,
+        Load.Impatient or Load.Saturated => 6,
         Load.Crowded => Dice.Between(1, 5),
         _ => Dice.Between(1, 3),
     };
 
     public TimeSpan Rest() =>
-        Scenario.Load is Load.Herd or Load.Backlog || Dice.Chance(IsCrowded || IsImpatient ? 0.8 : 0.5)
+        Scenario.Load is Load.Herd or Load.Backlog || KeepsSemaphoreBusy || Dice.Chance(IsCrowded || IsImpatient ? 0.8 : 0.5)
             ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2));
 
     public bool UsesSession() => Scenario.HasSessions && Dice.Chance(0.6);
@@ -39,7 +41,7 @@ internal sealed class Habits(Run run, Process process, int number)
         var names = Scenario.HasAllOf
             ? Dice.OneOf<string[]>([World.Request.Main], [World.Request.Second], [World.Request.Second, World.Request.Main])
             : [World.Request.Main];
-        var isPlain = Scenario.Load == Load.Backlog;
+        var isPlain = Scenario.Load is Load.Backlog or Load.Saturated;
         var options = new LeaseOptions
         {
             Ttl = Scenario.HasMixedTtls && !isPlain ? Scenario.Ttl - TimeSpan.FromMilliseconds(Dice.Between(0, 2)) : null,
@@ -51,7 +53,7 @@ internal sealed class Habits(Run run, Process process, int number)
 
     public TimeSpan Wait() => Scenario.Load switch
     {
-        Load.Patient or Load.Backlog => Timeout.InfiniteTimeSpan,
+        Load.Patient or Load.Backlog or Load.Saturated => Timeout.InfiniteTimeSpan,
         Load.Impatient when Dice.Chance(0.5) => TimeSpan.Zero,
         Load.Upgrading => Dice.UpTo(TimeSpan.FromSeconds(3)),
         _ => Dice.OneOf(TimeSpan.Zero, GivingUpTime(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan),
@@ -75,6 +77,7 @@ internal sealed class Habits(Run run, Process process, int number)
             Load.Patient => Dice.UpTo(TimeSpan.FromSeconds(8)),
             Load.Herd => 2 * Scenario.Ttl,
             Load.Backlog => Scenario.LocalPassBudget,
+            Load.Saturated => Dice.UpTo(2 * Scenario.Latency),
             Load.Crowded or Load.Impatient when Dice.Chance(0.85) => Dice.UpTo(Scenario.Latency),
             _ => Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, longest), longest - Dice.UpTo(longest / 2)),
         };

@@ -104,6 +104,7 @@ internal sealed class Run
     {
         Load.Herd => process.Name == 'A' ? 40 : 0,
         Load.Backlog => process.Name == 'A' ? 100 : 1,
+        Load.Saturated => process.Name == 'A' ? 10 : Dice.Between(0, 1),
         Load.Impatient => process.Name == 'A' ? 1 : Dice.OneOf(0, 0, 0, 1),
         _ => Dice.Between(1, Scenario.Load == Load.Crowded ? 5 : 3),
     };

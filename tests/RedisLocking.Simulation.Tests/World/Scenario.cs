@@ -21,15 +21,16 @@ internal sealed class Scenario
         var usesIdempotency = secondDice.Chance(0.1);
         StopsSlowly = secondDice.Chance(0.5);
         ClosesSessionLast = secondDice.Chance(0.3);
-        var losesPermits = secondDice.Chance(0.5);
         (StallsHandOffs, FillsMemory, PassesPermits) = (seed % 50 == 0, seed % 50 == 25, seed % 50 == 10);
-        Load = StallsHandOffs ? Load.Patient : FillsMemory ? Load.Few : PassesPermits ? Load.Crowded
+        LosesPermits = seed % 100 == 30;
+        Load = StallsHandOffs ? Load.Patient : FillsMemory ? Load.Few : LosesPermits ? Load.Saturated : PassesPermits ? Load.Crowded
             : dice.Chance(0.004) ? Load.Herd : dice.Chance(0.01) ? Load.Backlog
             : dice.Chance(0.02) ? Load.Upgrading : dice.Chance(0.06) ? Load.Impatient
             : dice.Chance(0.04) ? Load.Patient : dice.Chance(0.3) ? Load.Crowded : Load.Few;
         var upgrades = Load == Load.Upgrading;
-        IsQuorum = !upgrades && !StallsHandOffs && !FillsMemory && !PassesPermits && dice.Chance(0.12);
-        Permits = upgrades ? 1 : FillsMemory ? dice.Between(1, 3) : PassesPermits ? dice.Between(2, 3)
+        var needsMultiplePermits = PassesPermits || LosesPermits;
+        IsQuorum = !upgrades && !StallsHandOffs && !FillsMemory && !needsMultiplePermits && dice.Chance(0.12);
+        Permits = upgrades ? 1 : FillsMemory ? dice.Between(1, 3) : needsMultiplePermits ? dice.Between(2, 3)
             : IsQuorum ? null : dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
         HasReaders = upgrades || (Permits == 1 && dice.Chance(0.7));
         HasExchanges = upgrades || (HasReaders && dice.Chance(0.5));
@@ -39,7 +40,7 @@ internal sealed class Scenario
         HasMixedTtls = dice.Chance(0.2);
         Ttl = TimeSpan.FromMilliseconds(Load switch { Load.Patient or Load.Upgrading => 30_000, Load.Herd => 300, _ => dice.OneOf(300, 3000, 30_000) });
         MaxHold = Load != Load.Herd && dice.Chance(0.3) ? Ttl + dice.UpTo(Ttl) : null;
-        MinHold = Load != Load.Backlog && dice.Chance(0.2)
+        MinHold = Load is not (Load.Backlog or Load.Saturated) && dice.Chance(0.2)
             ? dice.Scale(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2)) : null;
         HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
         ReleasesInBackground = upgrades || dice.Chance(HasExchanges ? 0.6 : 0.25);
@@ -47,7 +48,8 @@ internal sealed class Scenario
         LocalPassBudget = TimeSpan.FromMilliseconds(Load switch
         {
             Load.Backlog => 0.005,
-            _ when PassesPermits => secondDice.OneOf(2, 500, 500),
+            Load.Saturated => secondDice.OneOf(2, 30, 500),
+            _ when PassesPermits => 500,
             _ => dice.OneOf(0, 2, 2, 500),
         });
         MaxOutage = TimeSpan.FromSeconds(dice.OneOf(0, 3, 30));
@@ -59,7 +61,8 @@ internal sealed class Scenario
         var possible = Load switch
         {
             _ when StallsHandOffs => [Fault.Pause],
-            _ when PassesPermits => [losesPermits ? Fault.Failover : Fault.Late],
+            Load.Saturated => secondDice.OneOf<Fault[]>([Fault.Failover], [Fault.Failover], [Fault.Failover, Fault.Late]),
+            _ when PassesPermits => [Fault.Late],
             _ when FillsMemory => [Fault.FullMemory],
             Load.Herd or Load.Impatient => [],
             Load.Upgrading => [Fault.LateMessage],
@@ -75,8 +78,11 @@ internal sealed class Scenario
     /// <summary>Whether a release pauses the process at the head of the queue. The next one must then end its claim, also without an alert.</summary>
     public bool StallsHandOffs { get; }
 
-    /// <summary>Whether permits pass on inside each process while replies are late, or while a failover loses some of the permits.</summary>
+    /// <summary>Whether permits pass on inside each process while answers are late. Their tokens must still rise.</summary>
     public bool PassesPermits { get; }
+
+    /// <summary>Whether a replica stops following between two grants, so that a failover keeps one passing permit and loses another.</summary>
+    public bool LosesPermits { get; }
 
     /// <summary>Whether a full memory is the only fault, so that permits must last through it.</summary>
     public bool FillsMemory { get; }
@@ -174,6 +180,9 @@ internal enum Load
 
     /// <summary>More workers, with short holds, so that waiters lack a place in Redis and locks pass inside a process.</summary>
     Crowded,
+
+    /// <summary>Many workers of one process keep a semaphore busy with short holds, so that multiple permits pass concurrently.</summary>
+    Saturated,
 
     /// <summary>Holds are long and waits have no end, so that waiters become quiet.</summary>
     Patient,
