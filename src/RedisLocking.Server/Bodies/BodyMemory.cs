@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http.Features;
-using RedisLocking.Server.Limits;
 using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Bodies;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.RateLimiting;
 using RedisLocking.Optimistic.Calls;
-using RedisLocking.Server.Limits;
 using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Bodies;

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using RedisLocking.Server.Limits;
+using RedisLocking.Server.Bodies;
 
 namespace RedisLocking.Server.Streaming;
 

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RedisLocking.Server.Bodies;
-using RedisLocking.Server.Limits;
 using RedisLocking.Server.Problems;
 using RedisLocking.TestSupport;
 

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using RedisLocking.Server.Bodies;
-using RedisLocking.Server.Limits;
 
 namespace RedisLocking.Server.Tests.Limits;
 

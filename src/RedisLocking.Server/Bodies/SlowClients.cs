@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http.Features;
 using RedisLocking.Server.Diagnostics;
 
-namespace RedisLocking.Server.Limits;
+namespace RedisLocking.Server.Bodies;
 
 /// <summary>Disconnects clients that hold memory because they send or receive too slowly.</summary>
 /// <remarks>Kestrel's minimum data rate isn't sufficient, because its 240 bytes per second allow more than an hour for 1 MB.</remarks>
