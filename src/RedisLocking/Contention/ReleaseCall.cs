@@ -64,10 +64,11 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, Hold hold, TaskCo
         if (answer is not null)
         {
             coordinator.Host.ReleaseFailed(hold, failure);
-            answer.SetException(new LockUnavailableException(
-                hold.Keys.Name,
-                $"The release of lock '{hold.Keys.Name}' was not confirmed: {failure.Message}. The lock is freed as soon as Redis answers, by its TTL at the latest.",
-                failure));
+            var outcome = coordinator.Host.IsClosing
+                ? "The provider has been disposed, so the lock might stay held until its TTL expires. Release leases before you dispose their provider."
+                : "The lock is freed as soon as Redis answers, by its TTL at the latest.";
+            var message = $"The release of lock '{hold.Keys.Name}' was not confirmed: {failure.Message}. {outcome}";
+            answer.SetException(new LockUnavailableException(hold.Keys.Name, message, failure));
             _ = answer.Task.Exception; // Marks the exception as observed, because the holder may not await the task.
         }
 

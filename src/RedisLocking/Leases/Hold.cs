@@ -221,7 +221,7 @@ internal sealed class Hold : BatchedCall, IScheduled
     {
         Lose(LossCause.Refused);
 
-        // A hold that a shutdown has ended still awaits its release, which must report this loss.
+        // During a shutdown, the hold is already over but still awaits its release, which must report this loss.
         if (LossCause.Of(_loss) == LossCause.Shutdown)
             Interlocked.Or(ref _state, Lost);
     }

@@ -38,7 +38,8 @@ public sealed class ShutdownTests(RedisServerFixture redis)
 
         lease.Lost.IsCancellationRequested.ShouldBeTrue();
         (await redis.Server.CliAsync("GET", $"{_prefix}:{{order:42}}")).Text.ShouldBe(lease.LeaseId);
-        await Should.ThrowAsync<LockUnavailableException>(async () => await lease.ReleaseAsync());
+        var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await lease.ReleaseAsync());
+        failure.Message.ShouldContain("might stay held until its TTL expires");
         await lease.DisposeAsync();
     }
 
