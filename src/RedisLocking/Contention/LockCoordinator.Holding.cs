@@ -18,6 +18,9 @@ internal partial class LockCoordinator : IHoldOwner
     /// </summary>
     private TaskCompletionSource<bool>? _openRelease;
 
+    /// <summary>Whether the holder of the last lease still waits for the result of its release.</summary>
+    public bool HasOpenRelease => _openRelease is not null;
+
     /// <summary>For how long a grant vouches for its hold. See the remarks of <see cref="Hold"/>.</summary>
     private TimeSpan FirstTtl => Session?.Ttl ?? _terms.Ttl;
 

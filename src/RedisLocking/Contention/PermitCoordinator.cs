@@ -59,9 +59,6 @@ internal sealed class PermitCoordinator : LockCoordinator
     /// <summary>Whether a lease of its hold would begin with at least half of the TTL.</summary>
     public bool HasTimeLeftAt(TimeSpan now) => Hold_NeedsGate() is { } hold && !hold.IsOverAt(now) && !hold.IsShortAt(now);
 
-    /// <summary>Whether its idle hold can still go to a waiter, now or after another reply. Otherwise it must return to Redis.</summary>
-    public bool MayStayIdleAt(TimeSpan now) => HasTimeLeftAt(now) && (IsConfirmed || Turn.MayPassAt(now));
-
     /// <summary>
     /// Whether a request that is sent now should also confirm its hold. A confirmation is valid only for the budget, so a lease that has
     /// already run for longer probably wouldn't use it. Omitting such leases keeps the request small for a semaphore with many permits.

@@ -72,7 +72,7 @@ internal sealed partial class PermitQueue
                 continue;
 
             // The answer may be old, for example after a pause of this process.
-            if (failure is not null || !coordinator.MayStayIdleAt(now))
+            if (failure is not null || !coordinator.HasTimeLeftAt(now))
             {
                 Drop_NeedsGate(coordinator);
             }
@@ -80,6 +80,11 @@ internal sealed partial class PermitQueue
             {
                 Detach_NeedsGate(coordinator);
                 Add_NeedsGate(coordinator, Give_NeedsGate(coordinator, group, token, now));
+            }
+            else if (coordinator.HasOpenRelease)
+            {
+                // A release waits for at most one request for tokens, so that it completes within two calls.
+                Drop_NeedsGate(coordinator);
             }
         }
 
