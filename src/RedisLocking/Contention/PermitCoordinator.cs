@@ -49,6 +49,9 @@ internal sealed class PermitCoordinator : LockCoordinator
     /// <summary>Whether its hold may be named in a call for tokens. That call sets the full TTL, which must not prolong a longest hold.</summary>
     public bool MayFetch => IsIdle || (MayPassAt(Now) && Hold_NeedsGate()!.For.MaxHold is null);
 
+    /// <summary>Whether its queue has a request for tokens in flight. Tests wait for the reply before they advance the clock.</summary>
+    public bool AreTokensExpected => _queue.AreTokensExpected;
+
     protected override bool HadBlockedCaller => base.HadBlockedCaller || _queue.HadBlockedCaller;
 
     protected override ref WaiterList Waiters => ref Group is { } group ? ref group.Waiters : ref base.Waiters;

@@ -23,6 +23,9 @@ internal sealed partial class PermitQueue
     /// <summary>Whether a hold that is in use will need an answer before it can pass on.</summary>
     private bool _needsAnswer;
 
+    /// <summary>Whether a request for tokens is in flight.</summary>
+    public bool AreTokensExpected => _tokens.AreExpected;
+
     /// <summary>Redis has granted the lock to a place.</summary>
     public Step OnGranted_NeedsGate(PermitCoordinator coordinator, bool hasWaited, TimeSpan now)
     {

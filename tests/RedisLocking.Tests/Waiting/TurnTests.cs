@@ -1,3 +1,4 @@
+using RedisLocking.Contention;
 using RedisLocking.Leases;
 using RedisLocking.Tests.Permits;
 using RedisLocking.TestSupport;
@@ -36,6 +37,9 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
         {
             await using var lease = (RedisLease)await caller;
             holds.Add(lease.Hold);
+
+            // The work takes longer than a round trip, so a confirmation that was sent at its start arrives before the release.
+            await Eventually.BecomesTrueAsync(() => !AreTokensExpected(lease.Hold), "the confirmation has arrived");
             Time.Advance(TimeSpan.FromMilliseconds(turn.Work));
         }
 
@@ -103,6 +107,8 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
             lease.Hold.ShouldNotBe(first.Hold);
         }
     }
+
+    private static bool AreTokensExpected(Hold hold) => hold.Owner is PermitCoordinator permit ? permit.AreTokensExpected : hold.Tokens.AreExpected;
 
     private Task<Peer> OpenAsync(double maxTurn) => Peer.OpenAsync(Server, Prefix, options => options.MaxTurn = TimeSpan.FromMilliseconds(maxTurn), Time);
 
