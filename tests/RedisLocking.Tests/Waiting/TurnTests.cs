@@ -99,13 +99,15 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeers(redis)
         Time.Advance(new RedisLockOptions().LocalPassBudget);
 
         await first.DisposeAsync();
-        await UseAsync(WaitAsync(Elsewhere, kind));
+        var other = UseAsync(WaitAsync(Elsewhere, kind));
 
         foreach (var caller in callers.Skip(1))
         {
             await using var lease = (RedisLease)await caller;
             lease.Hold.ShouldNotBe(first.Hold);
         }
+
+        await other;
     }
 
     private static bool AreTokensExpected(Hold hold) => hold.Owner is PermitCoordinator permit ? permit.AreTokensExpected : hold.Tokens.AreExpected;
