@@ -5,25 +5,24 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Optimistic.Tests;
 
 [Tier.Redis]
-public sealed class StoreMetricsTests : IAsyncLifetime
+public sealed class StoreMetricsTests : DedicatedRedisTestBase
 {
     private readonly Measurements _measured = new();
-    private RedisServer _server = null!;
     private ServiceProvider _services = null!;
 
     private IVersionedStore Store => _services.GetRequiredService<IVersionedStore>();
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
+        await base.InitializeAsync();
         _services = new ServiceCollection().AddSingleton<IMeterFactory>(_measured)
-            .AddRedisOptimisticStore(_server.ConnectionString, options => options.OperationDeadline = Patience.ForCall).BuildServiceProvider();
+            .AddRedisOptimisticStore(Server.ConnectionString, options => options.OperationDeadline = Patience.ForCall).BuildServiceProvider();
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _services.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.DisposeAsync();
         _measured.Dispose();
     }
 
@@ -32,7 +31,7 @@ public sealed class StoreMetricsTests : IAsyncLifetime
     {
         await Store.PutAsync("a", 1);
         await Store.Sequence("invoice").NextAsync(1);
-        await _server.CliAsync("SET", "store:{b}", "of another program");
+        await Server.CliAsync("SET", "store:{b}", "of another program");
         await Should.ThrowAsync<StoreUnavailableException>(async () => await Store.PutAsync("b", 1));
 
         (Calls("transact", "answered"), Calls("sequence", "answered"), Calls("transact", "failed")).ShouldBe((1, 1, 1));

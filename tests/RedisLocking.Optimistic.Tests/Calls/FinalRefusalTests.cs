@@ -4,29 +4,27 @@ namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>The first copy of a call arrives after the second was refused, when the reason for the refusal is gone.</summary>
 [Tier.System]
-public sealed class FinalRefusalTests : IAsyncLifetime
+public sealed class FinalRefusalTests : DedicatedRedisTestBase
 {
-    private RedisServer _server = null!;
     private TcpProxy _network = null!;
     private RedisVersionedStore _store = null!;
     private RedisVersionedStore _elsewhere = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _network = TcpProxy.Start(_server.Port);
-        _store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromSeconds(30) });
-        _elsewhere = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await base.InitializeAsync();
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
+        _store = DisposeAfterTest(
+            new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromSeconds(30) }));
+        _elsewhere = DisposeAfterTest(
+            new RedisVersionedStore(new RedisStoreOptions { ConnectionString = Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) }));
         await _store.PutAsync("seat:7", "bob").WithPatience();
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _network.PassReplies();
-        await _store.DisposeAsync();
-        await _elsewhere.DisposeAsync();
-        await _network.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     [Fact]
@@ -96,7 +94,7 @@ public sealed class FinalRefusalTests : IAsyncLifetime
     [Fact]
     public async Task A_full_server_still_reports_a_conflict_and_an_error_after_a_lost_copy_leaves_the_outcome_unknown()
     {
-        await _server.CliAsync("CONFIG", "SET", "maxmemory", "1");
+        await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
 
         await Should.ThrowAsync<VersionConflictException>(() => _elsewhere.PutAsync("seat:7", "ann", Expected.Absent).WithPatience());
         _network.DetainNextRequestContaining("seat:8");

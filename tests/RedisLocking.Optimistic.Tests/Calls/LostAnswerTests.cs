@@ -4,29 +4,20 @@ namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>Connections that are cut between the change and its answer: what was asked for happens once, and is answered.</summary>
 [Tier.System]
-public sealed class LostAnswerTests : IAsyncLifetime
+public sealed class LostAnswerTests : DedicatedRedisTestBase
 {
-    private RedisServer _server = null!;
     private TcpProxy _network = null!;
     private RedisVersionedStore _store = null!;
     private RedisVersionedStore _elsewhere = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _network = TcpProxy.Start(_server.Port);
-        _store = new RedisVersionedStore(Options(_network.Endpoint));
-        _elsewhere = new RedisVersionedStore(Options(_server.ConnectionString));
+        await base.InitializeAsync();
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
+        _store = DisposeAfterTest(new RedisVersionedStore(Options(_network.Endpoint)));
+        _elsewhere = DisposeAfterTest(new RedisVersionedStore(Options(Server.ConnectionString)));
         await _store.PutAsync("connect", 1);
         await _elsewhere.PutAsync("connect", 2);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _store.DisposeAsync();
-        await _elsewhere.DisposeAsync();
-        await _network.DisposeAsync();
-        await _server.DisposeAsync();
     }
 
     [Fact]

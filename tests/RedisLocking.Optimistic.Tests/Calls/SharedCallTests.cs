@@ -4,30 +4,22 @@ namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>Calls that travel together: each is made or fails by itself.</summary>
 [Tier.System]
-public sealed class SharedCallTests : IAsyncLifetime
+public sealed class SharedCallTests : DedicatedRedisTestBase
 {
     private const int InFlight = 2;
     private const int MaxInFlight = 64;
     private const int Waiting = 60;
 
-    private RedisServer _server = null!;
     private TcpProxy _network = null!;
     private RedisVersionedStore _store = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _network = TcpProxy.Start(_server.Port);
-        _store = Store(TimeSpan.FromSeconds(30));
+        await base.InitializeAsync();
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
+        _store = DisposeAfterTest(Store(TimeSpan.FromSeconds(30)));
         await _store.PutAsync("connect", 1);
         await _store.Sequence("connect").NextAsync();
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _store.DisposeAsync();
-        await _network.DisposeAsync();
-        await _server.DisposeAsync();
     }
 
     [Fact]
@@ -49,7 +41,7 @@ public sealed class SharedCallTests : IAsyncLifetime
     [Fact]
     public async Task One_that_fails_is_told_so_and_the_others_are_made()
     {
-        await _server.CliAsync("SET", "store:{key:7}", "x");
+        await Server.CliAsync("SET", "store:{key:7}", "x");
         await _store.PutAsync("key:9", "text");
         _network.HoldReplies();
         var calls = Enumerable.Range(0, InFlight + Waiting).Select(key => _store.Txn()

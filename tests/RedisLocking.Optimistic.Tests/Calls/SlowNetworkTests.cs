@@ -4,31 +4,28 @@ namespace RedisLocking.Optimistic.Tests.Calls;
 
 /// <summary>Answers that take most of the default deadline of 2 s, on a clock that the test moves.</summary>
 [Tier.System]
-public sealed class SlowNetworkTests : IAsyncLifetime
+public sealed class SlowNetworkTests : DedicatedRedisTestBase
 {
     private readonly ManualTime _time = new();
-    private RedisServer _server = null!;
     private TcpProxy _network = null!;
     private RedisVersionedStore _store = null!;
     private RedisVersionedStore _elsewhere = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _network = TcpProxy.Start(_server.Port);
-        _store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint }, _time);
-        _elsewhere = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        await base.InitializeAsync();
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
+        _store = DisposeAfterTest(new RedisVersionedStore(new RedisStoreOptions { ConnectionString = _network.Endpoint }, _time));
+        _elsewhere = DisposeAfterTest(
+            new RedisVersionedStore(new RedisStoreOptions { ConnectionString = Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) }));
         await _store.PutAsync("a", 1).WithPatience();
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _network.PassRequests();
         _network.PassReplies();
-        await _store.DisposeAsync();
-        await _elsewhere.DisposeAsync();
-        await _network.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     [Fact]
@@ -54,7 +51,7 @@ public sealed class SlowNetworkTests : IAsyncLifetime
 
         var taking = _store.Sequence("invoice").NextAsync().AsTask();
 
-        await Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("EXISTS", "store:sequence:{invoice}")).Number == 1, "the script has run");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", "store:sequence:{invoice}")).Number == 1, "the script has run");
         _network.PassReplies();
         (await taking.WithPatience()).First.ShouldBe(1);
     }

@@ -4,28 +4,19 @@ namespace RedisLocking.Optimistic.Tests.History;
 
 /// <summary>Watches whose connection breaks, or that hear no messages.</summary>
 [Tier.Redis]
-public sealed class WatchOutageTests : IAsyncLifetime
+public sealed class WatchOutageTests : DedicatedRedisTestBase
 {
-    private RedisServer _server = null!;
     private TcpProxy _network = null!;
     private RedisVersionedStore _watcher = null!;
     private RedisVersionedStore _writer = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _network = TcpProxy.Start(_server.Port);
-        _watcher = Open(_network.Endpoint);
-        _writer = Open(_server.ConnectionString);
+        await base.InitializeAsync();
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
+        _watcher = DisposeAfterTest(Open(_network.Endpoint));
+        _writer = DisposeAfterTest(Open(Server.ConnectionString));
         await _writer.History.EnableAsync(new HistoryLimits());
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _watcher.DisposeAsync();
-        await _writer.DisposeAsync();
-        await _network.DisposeAsync();
-        await _server.DisposeAsync();
     }
 
     [Fact]
@@ -49,7 +40,7 @@ public sealed class WatchOutageTests : IAsyncLifetime
     public async Task A_change_without_a_message_is_found_by_the_next_look()
     {
         var began = (await _writer.PutAsync("a", 0)).ModifyRevision;
-        await _server.CliAsync("ACL", "SETUSER", "default", "resetchannels");
+        await Server.CliAsync("ACL", "SETUSER", "default", "resetchannels");
         var watch = _watcher.WatchAsync<int>(KeyRange.All, began).Take(2).ToListAsync().AsTask();
 
         await _writer.PutAsync("a", 1);
@@ -80,7 +71,7 @@ public sealed class WatchOutageTests : IAsyncLifetime
         await _writer.PutAsync("a", 1);
         await using var watch = _watcher.WatchAsync<int>(KeyRange.All, began).GetAsyncEnumerator();
         (await watch.MoveNextAsync().WithPatience()).ShouldBeTrue();
-        await _server.CliAsync("CLIENT", "PAUSE", "2000");
+        await Server.CliAsync("CLIENT", "PAUSE", "2000");
         var waiting = watch.MoveNextAsync().AsTask();
 
         await _watcher.DisposeAsync();

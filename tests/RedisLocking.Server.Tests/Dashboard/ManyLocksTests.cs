@@ -8,27 +8,20 @@ namespace RedisLocking.Server.Tests.Dashboard;
 /// <summary>A service with 100,000 locks that applications hold. It runs alone, because it would take the processor from the pages of other tests.</summary>
 [Tier.System]
 [Collection(nameof(Crowds))]
-public sealed class ManyLocksTests(DashboardBrowser browser) : IAsyncLifetime
+public sealed class ManyLocksTests(DashboardBrowser browser) : DedicatedRedisTestBase
 {
     private const string Hold = "for i = 1, 100000 do redis.call('SET', 'many:{order:' .. i .. '}', 'v1/web-1/12/worker-' .. i % 10 .. '/aaaaaaaaaaaa/' .. i, 'PX', 3600000) end";
 
     // On a busy machine, the service reads so many locks for longer than the minute that a page usually gets.
     private const int UntilAllAreRead = 300_000;
 
-    private RedisServer _redis = null!;
     private DashboardService _service = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _redis = await RedisServer.StartAsync();
-        await _redis.CliAsync("EVAL", Hold, "0");
-        _service = await DashboardService.StartOpenAsync(_redis, "Redis:KeyPrefix=many");
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _service.DisposeAsync();
-        await _redis.DisposeAsync();
+        await base.InitializeAsync();
+        await Server.CliAsync("EVAL", Hold, "0");
+        _service = DisposeAfterTest(await DashboardService.StartOpenAsync(Server, "Redis:KeyPrefix=many"));
     }
 
     [Fact]

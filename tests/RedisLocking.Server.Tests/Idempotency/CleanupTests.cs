@@ -9,35 +9,32 @@ namespace RedisLocking.Server.Tests.Idempotency;
 
 /// <summary>One replica loses Redis in the middle of a request. It finishes what it has begun when Redis is back.</summary>
 [Tier.System]
-public sealed class CleanupTests : IAsyncLifetime
+public sealed class CleanupTests : DedicatedRedisTestBase
 {
     private static readonly object Long = new { ttl = "10m" };
     private static readonly (string, string) Key = ("Idempotency-Key", "first");
 
     private readonly RecordedLog _log = new(LogLevel.Information);
-    private RedisServer _redis = null!;
     private TcpProxy _network = null!;
     private TestService _cut = null!, _other = null!;
 
     private InterruptedRecords Records => (InterruptedRecords)_cut.Services.GetRequiredService<IIdempotencyRecords>();
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _redis = await RedisServer.StartAsync();
-        _network = TcpProxy.Start(_redis.Port);
-        _other = await TestService.StartAsync([$"Redis:ConnectionString={_redis.ConnectionString}", .. TestService.LongDeadlines]);
+        await base.InitializeAsync();
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
+        _other = DisposeAfterTest(await TestService.StartAsync([$"Redis:ConnectionString={Server.ConnectionString}", .. TestService.LongDeadlines]));
         _cut = await TestService.StartAsync("Development", [$"Redis:ConnectionString={_network.Endpoint}", TestService.ShortDeadline], services => services
             .AddSingleton<ILoggerFactory>(_log)
             .AddSingleton<IIdempotencyRecords>(provider => new InterruptedRecords(ActivatorUtilities.CreateInstance<RedisIdempotencyRecords>(provider))));
         await Eventually.BecomesTrueAsync(async () => (await _cut.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "the replica is connected");
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _cut.DisposeAsync();
-        await _other.DisposeAsync();
-        await _network.DisposeAsync();
-        await _redis.DisposeAsync();
+        await base.DisposeAsync();
         _log.Dispose();
     }
 

@@ -8,7 +8,7 @@ namespace RedisLocking.Server.Tests.Idempotency;
 
 /// <summary>The connection is cut under a call for the record of a request, and its first copy arrives late.</summary>
 [Tier.System]
-public sealed class LateRecordTests : IAsyncLifetime
+public sealed class LateRecordTests : DedicatedRedisTestBase
 {
     private const string Key = "order-42";
 
@@ -16,26 +16,23 @@ public sealed class LateRecordTests : IAsyncLifetime
 
     private readonly RequestNote _request = new(Key, [1]), _other = new(Key, [2]);
     private readonly Cleanups _cleanups = new(TimeProvider.System, NullLogger<Cleanups>.Instance);
-    private RedisServer _server = null!;
     private TcpProxy _network = null!;
     private StoreConnection _connection = null!;
     private RedisIdempotencyRecords _records = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _network = TcpProxy.Start(_server.Port);
+        await base.InitializeAsync();
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
         var options = new RedisLockOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromMinutes(1) };
-        _connection = new StoreConnection(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance);
+        _connection = DisposeAfterTest(new StoreConnection(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance));
         _records = new RedisIdempotencyRecords(_connection, _cleanups);
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _cleanups.Dispose();
-        await _connection.DisposeAsync();
-        await _network.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     [Fact]
@@ -98,7 +95,7 @@ public sealed class LateRecordTests : IAsyncLifetime
         await BeginAsync(_request);
         await _records.ForgetAsync(_request).WithPatience();
 
-        (await _server.CliAsync("DBSIZE")).Number.ShouldBe(0);
+        (await Server.CliAsync("DBSIZE")).Number.ShouldBe(0);
     }
 
     private Task<byte[]?> BeginAsync(RequestNote note) => _records.BeginAsync(note, Hour, CancellationToken.None).WithPatience();

@@ -9,29 +9,21 @@ namespace RedisLocking.Server.Tests.Idempotency;
 
 /// <summary>When a lease has ended, small marks replace the records of its requests, and give a repetition the same result.</summary>
 [Tier.Redis]
-public sealed class RecordMemoryTests : IAsyncLifetime
+public sealed class RecordMemoryTests : DedicatedRedisTestBase
 {
     private static readonly string[] Settings = ["Redis:KeyPrefix=locks"];
     private static readonly (string, string) Key = ("Idempotency-Key", "k");
 
-    private RedisServer _server = null!;
     private ConnectionMultiplexer _redis = null!;
     private TestService _service = null!;
 
     private IIdempotencyRecords Records => _service.Services.GetRequiredService<IIdempotencyRecords>();
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _redis = await ConnectionMultiplexer.ConnectAsync($"{_server.ConnectionString},allowAdmin=true");
-        _service = await TestService.StartAsync(_server, Settings);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _service.DisposeAsync();
-        await _redis.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _redis = DisposeAfterTest(await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},allowAdmin=true"));
+        _service = DisposeAfterTest(await TestService.StartAsync(Server, Settings));
     }
 
     [Theory]
@@ -43,7 +35,7 @@ public sealed class RecordMemoryTests : IAsyncLifetime
     [InlineData("elections", "release")]
     public async Task After_the_end_of_a_lease_its_records_go_and_a_late_request_takes_nothing(string route, string end)
     {
-        await using var other = end == "release at another replica" ? await TestService.StartAsync(_server, Settings) : null;
+        await using var other = end == "release at another replica" ? await TestService.StartAsync(Server, Settings) : null;
         object body = route == "elections" ? new { value = "me" } : new { ttl = end == "expiry" ? "100ms" : "24h" };
         var granted = await _service.Http.PostAsync($"/v1/{route}/a", body, Key);
         var isReleased = end.StartsWith("release", StringComparison.Ordinal);
@@ -80,7 +72,7 @@ public sealed class RecordMemoryTests : IAsyncLifetime
     public async Task A_release_frees_its_record_in_a_full_Redis_too()
     {
         var granted = await _service.Http.PostAsync("/v1/locks/a", body: null, Key);
-        await _server.CliAsync("CONFIG", "SET", "maxmemory", "1");
+        await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
 
         (await _service.Http.DeleteAsync(granted.Lease, Key)).Status.ShouldBe(HttpStatusCode.NoContent);
 

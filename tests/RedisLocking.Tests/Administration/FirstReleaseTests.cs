@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Administration;
 
 /// <summary>Forced releases among processes of this version and of the first release, whose messages do not say in which logical database a lock was.</summary>
 [Tier.Redis]
-public sealed class FirstReleaseTests : IAsyncLifetime
+public sealed class FirstReleaseTests : DedicatedRedisTestBase
 {
     private const string Name = "document:42";
     private const string Key = "locks:{document:42}";
@@ -15,12 +15,6 @@ public sealed class FirstReleaseTests : IAsyncLifetime
     // Renewals come every twenty minutes: a holder that knows before was told.
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
 
-    private RedisServer _server = null!;
-
-    public async ValueTask InitializeAsync() => _server = await RedisServer.StartAsync();
-
-    public ValueTask DisposeAsync() => _server.DisposeAsync();
-
     [Theory]
     [InlineData(0)]
     [InlineData(3)]
@@ -28,7 +22,7 @@ public sealed class FirstReleaseTests : IAsyncLifetime
     {
         await using var peer = await OpenAsync(database);
         await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await using var administrator = await _server.ConnectAsync();
+        await using var administrator = await Server.ConnectAsync();
         await administrator.SendAsync("SELECT", database.ToString(CultureInfo.InvariantCulture));
 
         await administrator.SendAsync("DEL", Key);
@@ -43,12 +37,12 @@ public sealed class FirstReleaseTests : IAsyncLifetime
     {
         await using var peer = await OpenAsync(database: 1);
         await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
-        var before = await _server.ScriptsRunAsync();
+        var before = await Server.ScriptsRunAsync();
 
-        await using (var administrator = await _server.ConnectAsync())
+        await using (var administrator = await Server.ConnectAsync())
             await PublishAsync(administrator, lease);
 
-        await _server.UntilAskedAsync(before);
+        await Server.UntilAskedAsync(before);
         await peer.Locks.Administration.FindAsync(Name).WithPatience(); // Answered after the question before it.
         lease.ThrowIfLost();
     }
@@ -58,7 +52,7 @@ public sealed class FirstReleaseTests : IAsyncLifetime
     public async Task It_understands_what_this_version_takes_away()
     {
         await using var peer = await OpenAsync(database: 3);
-        await using var holder = await _server.ConnectAsync();
+        await using var holder = await Server.ConnectAsync();
         await holder.SendAsync("SUBSCRIBE", Channel);
         await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithPatience();
 
@@ -79,13 +73,13 @@ public sealed class FirstReleaseTests : IAsyncLifetime
     private async Task<Peer> OpenAsync(int database)
     {
         var peer = await Peer.OpenAsync(
-            _server,
+            Server,
             configure: options =>
             {
                 options.ConnectionString += $",defaultDatabase={database}";
                 options.Ttl = Ttl;
             });
-        await Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 1, "the process hears of forced releases");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 1, "the process hears of forced releases");
         return peer;
     }
 }

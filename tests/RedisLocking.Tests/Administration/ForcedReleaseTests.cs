@@ -7,7 +7,7 @@ namespace RedisLocking.Tests.Administration;
 
 /// <summary>Locks that are taken away: who is told, who is let in, and what is left alone.</summary>
 [Tier.Redis, NotOnGarnet]
-public sealed class ForcedReleaseTests : IAsyncLifetime
+public sealed class ForcedReleaseTests : DedicatedRedisTestBase
 {
     private const string Name = "document:42";
     private const string Key = "locks:{document:42}";
@@ -17,22 +17,14 @@ public sealed class ForcedReleaseTests : IAsyncLifetime
     // Renewals come every twenty minutes: who knows before, was told.
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
 
-    private RedisServer _server = null!;
     private Peer _administrator = null!, _peer = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _administrator = await Peer.OpenAsync(_server);
-        _peer = await Peer.OpenAsync(_server, configure: options => options.Ttl = Ttl);
-        await Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both processes hear of forced releases");
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _administrator.DisposeAsync();
-        await _peer.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _administrator = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _peer = DisposeAfterTest(await Peer.OpenAsync(Server, configure: options => options.Ttl = Ttl));
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both processes hear of forced releases");
     }
 
     [Theory]
@@ -48,7 +40,7 @@ public sealed class ForcedReleaseTests : IAsyncLifetime
         await lease.Lost.CancelledAsync();
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("an administrator took the lock away");
         (await lease.ReleaseAsync().WithPatience()).ShouldBeFalse();
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
@@ -73,7 +65,7 @@ public sealed class ForcedReleaseTests : IAsyncLifetime
         var lease = await _peer.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = _peer.Locks.RivalOf(kind, Name).AcquireAsync(Long).AsTask();
         var other = _administrator.Locks.RivalOf(kind, Name).AcquireAsync(Long).AsTask();
-        await _server.UntilQueuedAsync(Key, places: kind == "mutex" ? 1 : 2);
+        await Server.UntilQueuedAsync(Key, places: kind == "mutex" ? 1 : 2);
 
         var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience()).ShouldNotBeNull();
 
@@ -86,7 +78,7 @@ public sealed class ForcedReleaseTests : IAsyncLifetime
         }
 
         await lease.DisposeAsync();
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
@@ -103,20 +95,20 @@ public sealed class ForcedReleaseTests : IAsyncLifetime
             await reader.DisposeAsync();
         }
 
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
     public async Task What_is_no_lock_is_left_alone()
     {
-        await _server.CliAsync("SET", Key, "somebody's");
+        await Server.CliAsync("SET", Key, "somebody's");
         (await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience())).Name.Value.ShouldBe(Name);
         await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.FindAsync(Name).WithPatience());
 
-        await _server.CliAsync("DEL", Key);
-        await _server.CliAsync("HSET", Key, "field", "somebody's");
+        await Server.CliAsync("DEL", Key);
+        await Server.CliAsync("HSET", Key, "field", "somebody's");
         await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.ForceReleaseAsync(Name).WithPatience());
         await Should.ThrowAsync<LockUnavailableException>(() => _administrator.Locks.Administration.FindAsync(Name).WithPatience());
-        (await _server.CliAsync("HGET", Key, "field")).Text.ShouldBe("somebody's");
+        (await Server.CliAsync("HGET", Key, "field")).Text.ShouldBe("somebody's");
     }
 }

@@ -6,23 +6,16 @@ namespace RedisLocking.Tests.Administration;
 
 /// <summary>What a listing of the locks in Redis shows.</summary>
 [Tier.Redis]
-public sealed class ListTests : IAsyncLifetime
+public sealed class ListTests : DedicatedRedisTestBase
 {
-    private RedisServer _server = null!;
     private Peer _peer = null!;
 
     private ILockAdministration Administration => _peer.Locks.Administration;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _peer = await Peer.OpenAsync(_server);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _peer.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _peer = DisposeAfterTest(await Peer.OpenAsync(Server));
     }
 
     [Fact]
@@ -32,7 +25,7 @@ public sealed class ListTests : IAsyncLifetime
         var waiting = Task.Run(() => _peer.Locks.ReadLock("order:2").AcquireAsync(TimeSpan.Zero).AsTask());
         await using var reader = await waiting.WithPatience();
         foreach (var key in (string[])["locks:{order:3}", "locks:{}", "locks:{order:4}:queue", "locks:order:5}", "other:{order:6}"])
-            await _server.CliAsync("SET", key, "somebody's");
+            await Server.CliAsync("SET", key, "somebody's");
 
         var found = await Administration.ListAllAsync("order:").ToArrayAsync();
 
@@ -86,7 +79,7 @@ public sealed class ListTests : IAsyncLifetime
     public async Task Holders_whose_leases_have_ended_and_whom_nobody_has_taken_out_are_not_shown()
     {
         await using var lasting = await _peer.Locks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithPatience();
-        await _server.CliAsync("ZADD", "locks:{smtp}", "1", "v1/dead/1/aaaaaaaaaaaa/1s5");
+        await Server.CliAsync("ZADD", "locks:{smtp}", "1", "v1/dead/1/aaaaaaaaaaaa/1s5");
 
         var found = (await Administration.FindAsync("smtp").WithPatience()).ShouldNotBeNull();
 
@@ -94,7 +87,7 @@ public sealed class ListTests : IAsyncLifetime
         found.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(lasting.LeaseId);
     }
 
-    private async Task HoldAsync(string prefix, int count) => await _server.CliAsync(
+    private async Task HoldAsync(string prefix, int count) => await Server.CliAsync(
         "EVAL",
         "for i = 1, ARGV[2] do redis.call('SET', 'locks:{' .. ARGV[1] .. ':' .. i .. '}', 'v1/web-1/12/aaaaaaaaaaaa/' .. i, 'PX', 3600000) end",
         "0",

@@ -8,25 +8,17 @@ namespace RedisLocking.Tests.DetachedLeases;
 
 /// <summary>Detached leases as Redis has them, beside waiters and transactions.</summary>
 [Tier.Redis]
-public sealed class DetachedInRedisTests : IAsyncLifetime
+public sealed class DetachedInRedisTests : DedicatedRedisTestBase
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    private RedisServer _server = null!;
     private Peer _others = null!, _peer = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _others = await Peer.OpenAsync(_server);
-        _peer = await Peer.OpenAsync(_server);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _others.DisposeAsync();
-        await _peer.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _others = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _peer = DisposeAfterTest(await Peer.OpenAsync(Server));
     }
 
     [Fact]
@@ -34,10 +26,10 @@ public sealed class DetachedInRedisTests : IAsyncLifetime
     {
         var handle = await (await _peer.Locks.Mutex("document:42", new LeaseOptions { Owner = "ann/1" }).AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(Long).WithPatience();
 
-        var value = (await _server.CliAsync("GET", "locks:{document:42}")).Text!;
+        var value = (await Server.CliAsync("GET", "locks:{document:42}")).Text!;
         value.ShouldMatch("^v1/~detached/0/ann%2F1/[0-9a-f]{32}/[0-9]+$");
         value.ShouldEndWith($"/{_others.Locks.Attach(handle).FencingToken}");
-        (await _server.CliAsync("PTTL", "locks:{document:42}")).Number.ShouldBeInRange(1, (long)Long.TotalMilliseconds);
+        (await Server.CliAsync("PTTL", "locks:{document:42}")).Number.ShouldBeInRange(1, (long)Long.TotalMilliseconds);
     }
 
     [Fact]
@@ -46,7 +38,7 @@ public sealed class DetachedInRedisTests : IAsyncLifetime
         var lease = await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = _peer.Locks.Mutex("document:42").AcquireAsync(Long).AsTask();
         var handle = await lease.DetachAsync(Long).WithPatience();
-        await _server.UntilQueuedAsync("locks:{document:42}");
+        await Server.UntilQueuedAsync("locks:{document:42}");
         waiting.IsCompleted.ShouldBeFalse();
 
         (await _others.Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -60,7 +52,7 @@ public sealed class DetachedInRedisTests : IAsyncLifetime
     {
         var handle = await (await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithPatience()).DetachAsync(Long).WithPatience();
         await using var lease = await _others.Locks.Attach(handle).HoldAsync().WithPatience();
-        using var redis = await TransactionClient.ConnectAsync(_server);
+        using var redis = await TransactionClient.ConnectAsync(Server);
 
         (await TrySaveAsync(redis, lease)).ShouldBeTrue();
 
@@ -81,7 +73,7 @@ public sealed class DetachedInRedisTests : IAsyncLifetime
 
         (await _others.Locks.RivalOf(kind, "document:42").TryAcquireAsync()).ShouldBeNull();
         (await _others.Locks.Attach(handle).ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
@@ -95,7 +87,7 @@ public sealed class DetachedInRedisTests : IAsyncLifetime
         (await _others.Locks.ReadLock("catalog").TryAcquireAsync()).ShouldBeNull();
         await using (var held = await _others.Locks.Attach(handle).HoldAsync().WithPatience())
             Should.Throw<InvalidOperationException>(() => held.DowngradeAsync().AsTask());
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     private static async Task<bool> TrySaveAsync(ConnectionMultiplexer redis, ILockLease lease)

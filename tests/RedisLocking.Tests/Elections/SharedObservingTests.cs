@@ -5,7 +5,7 @@ namespace RedisLocking.Tests.Elections;
 
 /// <summary>The observers of one election share their calls. The clock stands still, so no interval makes up for a look that was missed.</summary>
 [Tier.Redis]
-public sealed class SharedObservingTests : IAsyncLifetime
+public sealed class SharedObservingTests : DedicatedRedisTestBase
 {
     private const string Lock = "locks:{billing}", Channel = "locks:wake:leader:" + Lock;
 
@@ -13,24 +13,22 @@ public sealed class SharedObservingTests : IAsyncLifetime
 
     private readonly ManualTime _time = new();
     private readonly RecordedLog _log = new(LogLevel.Warning);
-    private RedisServer _server = null!;
     private TcpProxy _proxy = null!;
     private RedisLockProvider _locks = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _proxy = TcpProxy.Start(_server.Port);
-        _locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = _proxy.Endpoint, OperationDeadline = Patience.ForCall }, _time, _log);
+        await base.InitializeAsync();
+        _proxy = DisposeAfterTest(TcpProxy.Start(Server.Port));
+        _locks = DisposeAfterTest(
+            new RedisLockProvider(new RedisLockOptions { ConnectionString = _proxy.Endpoint, OperationDeadline = Patience.ForCall }, _time, _log));
         await LeadSilentlyAsync("a");
         await _locks.Election("billing").GetLeaderAsync().WithPatience();
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        await _locks.DisposeAsync();
-        await _proxy.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.DisposeAsync();
         _log.Dispose();
     }
 
@@ -83,9 +81,9 @@ public sealed class SharedObservingTests : IAsyncLifetime
         await using var waiting = await ObserveAsync("a");
         await using var slow = await ObserveAsync("a");
         var next = NextAsync(waiting);
-        await _server.CliAsync("SET", Lock, "v1/other/1/random/1");
+        await Server.CliAsync("SET", Lock, "v1/other/1/random/1");
         await HoldLookAsync();
-        await _server.CliAsync("DEL", Lock);
+        await Server.CliAsync("DEL", Lock);
 
         var late = ObserveAsync(null);
         _proxy.PassReplies();
@@ -153,13 +151,13 @@ public sealed class SharedObservingTests : IAsyncLifetime
         await using var slow = await ObserveAsync("a");
         await LeadSilentlyAsync("b");
         await using var fast = await ObserveAsync("b");
-        await _server.CliAsync("ACL", "SETUSER", "default", "-evalsha");
+        await Server.CliAsync("ACL", "SETUSER", "default", "-evalsha");
         await TellAsync();
         await Eventually.BecomesTrueAsync(() => _log.Count("is unknown now") == 1, "the failed look was logged");
 
         var next = NextAsync(slow);
         next.IsCompleted.ShouldBeFalse();
-        await _server.CliAsync("ACL", "SETUSER", "default", "+evalsha");
+        await Server.CliAsync("ACL", "SETUSER", "default", "+evalsha");
         await TellAsync();
 
         (await next).ShouldBe("b");
@@ -224,7 +222,7 @@ public sealed class SharedObservingTests : IAsyncLifetime
 
         // The reader, its timer and its subscription would each keep the name.
         await CollectedAsync(name);
-        await Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 0, "the subscription has ended");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 0, "the subscription has ended");
     }
 
     private static Task CollectedAsync(WeakReference reference) => Eventually.BecomesTrueAsync(
@@ -252,11 +250,11 @@ public sealed class SharedObservingTests : IAsyncLifetime
     private async Task LeadSilentlyAsync(string value)
     {
         const string Id = "v1/other/1/random/1e";
-        await _server.CliAsync("SET", Lock, Id);
-        await _server.CliAsync("HSET", Lock + ":leader", "id", Id, "token", "5", "since", "1", "revision", "1", "value", value);
+        await Server.CliAsync("SET", Lock, Id);
+        await Server.CliAsync("HSET", Lock + ":leader", "id", Id, "token", "5", "since", "1", "revision", "1", "value", value);
     }
 
-    private Task<RedisReply> TellAsync() => _server.CliAsync("PUBLISH", Channel, "v1");
+    private Task<RedisReply> TellAsync() => Server.CliAsync("PUBLISH", Channel, "v1");
 
     /// <summary>Returns when Redis has run a look whose answer the proxy holds back.</summary>
     private async Task HoldLookAsync()
@@ -270,5 +268,5 @@ public sealed class SharedObservingTests : IAsyncLifetime
     }
 
     private async Task<int> CallsAsync(string command) =>
-        int.Parse((await _server.CliAsync("INFO", "commandstats")).Text!.Split($"cmdstat_{command}:calls=")[1].Split(',')[0], provider: null);
+        int.Parse((await Server.CliAsync("INFO", "commandstats")).Text!.Split($"cmdstat_{command}:calls=")[1].Split(',')[0], provider: null);
 }

@@ -4,29 +4,21 @@ namespace RedisLocking.Tests.Idempotency;
 
 /// <summary>The connection is cut under a call of the answer store.</summary>
 [Tier.System]
-public sealed class CutAnswerStoreTests : IAsyncLifetime
+public sealed class CutAnswerStoreTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{a}:answer";
 
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
     private static readonly byte[] Request = [1], Answer = [2], LaterAnswer = [3];
 
-    private RedisServer _server = null!;
     private TcpProxy _network = null!;
     private RedisLockProvider _locks = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _network = TcpProxy.Start(_server.Port);
-        _locks = Providers.Open(_network.Endpoint, options => options.OperationDeadline = TimeSpan.FromSeconds(30));
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _locks.DisposeAsync();
-        await _network.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
+        _locks = DisposeAfterTest(Providers.Open(_network.Endpoint, options => options.OperationDeadline = TimeSpan.FromSeconds(30)));
     }
 
     [Fact]
@@ -64,11 +56,11 @@ public sealed class CutAnswerStoreTests : IAsyncLifetime
     {
         var first = _network.DetainNextRequestContaining(Key);
         await _locks.Answers.BeginAsync("a", new(5), Request, Day).WithPatience();
-        await _server.CliAsync("EXPIRE", Key, "3600");
+        await Server.CliAsync("EXPIRE", Key, "3600");
 
         await first.DeliverAsync().WithPatience();
 
-        (await _server.CliAsync("TTL", Key)).Number.ShouldBeInRange(1, 3600);
+        (await Server.CliAsync("TTL", Key)).Number.ShouldBeInRange(1, 3600);
     }
 
     private async Task KeepAsync(long token, byte[] answer) => (await _locks.Answers.KeepAsync(new("a", new(token), Request, answer, Day)).WithPatience()).ShouldBeTrue();

@@ -6,36 +6,34 @@ namespace RedisLocking.Tests.Jobs;
 
 /// <summary>The calls of a job are lost, repeated or late, and its lock is gone without the holder knowing it.</summary>
 [Tier.Redis]
-public sealed class JobFaultTests : IAsyncLifetime
+public sealed class JobFaultTests : DedicatedRedisTestBase
 {
     private const string Lock = "locks:{report}", Record = "locks:{report}:job";
 
     private static readonly DateTimeOffset Monday = new(2024, 1, 1, 2, 0, 0, TimeSpan.Zero);
 
-    private RedisServer _server = null!;
     private TcpProxy _network = null!;
     private RedisLockProvider _locks = null!;
 
     private IJobRecords Records => JobRecords.Of(_locks);
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _network = TcpProxy.Start(_server.Port);
+        await base.InitializeAsync();
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
         _locks = Providers.Open(_network.Endpoint, options => (options.OperationDeadline, options.Ttl) = (TimeSpan.FromSeconds(8), TimeSpan.FromMinutes(5)));
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _locks.Dispose();
-        await _network.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     [Fact]
     public async Task Redis_refuses_the_completion_of_a_holder_that_does_not_know_of_its_loss()
     {
-        var call = _locks.Job("report").RunOnceAsync(Monday, (_, _) => _server.CliAsync("DEL", Lock));
+        var call = _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", Lock));
 
         (await Should.ThrowAsync<LockLostException>(call)).Message.ShouldBe("The lease of job 'report' was lost before its run for 2024-01-01 02:00:00Z was recorded as complete.");
         (await StatusAsync()).LastCompleted.ShouldBeNull();
@@ -54,7 +52,7 @@ public sealed class JobFaultTests : IAsyncLifetime
         (await Records.CompleteAsync(lease, Monday, default).WithPatience()).ShouldBeTrue();
         await cut.WithPatience();
 
-        await _server.CliAsync("DEL", Lock);
+        await Server.CliAsync("DEL", Lock);
         (await Records.CompleteAsync(lease, Monday, default).WithPatience()).ShouldBeTrue();
         (await StatusAsync()).Attempts.ShouldBe(1);
     }
@@ -96,7 +94,7 @@ public sealed class JobFaultTests : IAsyncLifetime
     [Fact]
     public async Task A_completion_does_not_need_the_beginning_that_a_failover_has_lost()
     {
-        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => _server.CliAsync("DEL", Record)).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", Record)).WithPatience()).ShouldBe(JobOutcome.Completed);
 
         var status = await StatusAsync();
         (status.LastStarted, status.LastCompleted).ShouldBe((Monday, Monday));
@@ -106,21 +104,21 @@ public sealed class JobFaultTests : IAsyncLifetime
     [NotOnGarnet]
     public async Task A_call_outlasts_a_failed_read_and_a_failed_beginning_and_counts_one_attempt()
     {
-        await _server.CliAsync("ACL", "SETUSER", "default", "-hmget");
+        await Server.CliAsync("ACL", "SETUSER", "default", "-hmget");
         var call = _locks.Job("report", new() { MaxAttempts = 1 }).RunOnceAsync(Monday, (_, _) => Task.CompletedTask);
         await Eventually.BecomesTrueAsync(async () => call.IsCompleted || await RefusalsAsync() >= 3, "the read and two beginnings have failed");
 
-        await _server.CliAsync("ACL", "SETUSER", "default", "+hmget");
+        await Server.CliAsync("ACL", "SETUSER", "default", "+hmget");
 
         (await call.WithPatience()).ShouldBe(JobOutcome.Completed);
 
-        async Task<long> RefusalsAsync() => (await _server.CliAsync("ACL", "LOG")).Items.Sum(entry => entry.Items[1].Number);
+        async Task<long> RefusalsAsync() => (await Server.CliAsync("ACL", "LOG")).Items.Sum(entry => entry.Items[1].Number);
     }
 
     [Fact]
     [NotOnGarnet]
     public async Task A_Redis_that_became_full_during_the_run_records_its_completion() =>
-        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => _server.CliAsync("CONFIG", "SET", "maxmemory", "1")).WithPatience()).ShouldBe(JobOutcome.Completed);
+        (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("CONFIG", "SET", "maxmemory", "1")).WithPatience()).ShouldBe(JobOutcome.Completed);
 
     [Fact]
     public async Task What_a_job_stores_does_not_grow_with_its_runs_and_ends_after_400_days()
@@ -133,10 +131,10 @@ public sealed class JobFaultTests : IAsyncLifetime
             await job.RunOnceAsync(Monday.AddHours(hour), (_, _) => Task.CompletedTask).WithPatience();
 
         (await StoredAsync()).ShouldBe(afterOne);
-        TimeSpan.FromSeconds((await _server.CliAsync("TTL", Record)).Number).ShouldBe(TimeSpan.FromDays(400), tolerance: TimeSpan.FromHours(1));
+        TimeSpan.FromSeconds((await Server.CliAsync("TTL", Record)).Number).ShouldBe(TimeSpan.FromDays(400), tolerance: TimeSpan.FromHours(1));
 
         async Task<(long Keys, int Characters)> StoredAsync() =>
-            ((await _server.CliAsync("KEYS", Lock + "*")).Items.Count, (await _server.CliAsync("HGETALL", Record)).Texts.Sum(text => text!.Length));
+            ((await Server.CliAsync("KEYS", Lock + "*")).Items.Count, (await Server.CliAsync("HGETALL", Record)).Texts.Sum(text => text!.Length));
     }
 
     private async Task<JobLease> AcquireAsync() => JobLease.Of(await _locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithPatience());

@@ -7,7 +7,7 @@ namespace RedisLocking.Tests.Jobs;
 
 /// <summary>The record of a job among applications, and among processes of 0.3.0, which write version 1.</summary>
 [Tier.Redis]
-public sealed class JobRecordTests : IAsyncLifetime
+public sealed class JobRecordTests : DedicatedRedisTestBase
 {
     private const string Record = "locks:{report}:job";
 
@@ -15,29 +15,28 @@ public sealed class JobRecordTests : IAsyncLifetime
     private static readonly JobScheduler Shop = new("Shop");
 
     private readonly RecordedLog _log = new(LogLevel.Warning);
-    private RedisServer _server = null!;
     private RedisLockProvider _locks = null!;
 
     private IDistributedJob Job => _locks.Job("report", new() { Scheduler = Shop });
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        var options = new RedisLockOptions { ConnectionString = _server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
+        await base.InitializeAsync();
+        var options = new RedisLockOptions { ConnectionString = Server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) };
         _locks = new RedisLockProvider(options, loggerFactory: _log);
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _locks.Dispose();
         _log.Dispose();
-        await _server.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     [Fact]
     public async Task A_record_of_version_1_opens_whole_and_keeps_its_fields_in_version_2()
     {
-        await _server.CliAsync("HMSET", Record, "since", "1704000000123");
+        await Server.CliAsync("HMSET", Record, "since", "1704000000123");
         await CompleteAsVersion1Async("1704074400");
 
         var status = await Job.GetStatusAsync().WithPatience();
@@ -46,7 +45,7 @@ public sealed class JobRecordTests : IAsyncLifetime
         (await Job.RunOnceAsync(Monday, Succeed).WithPatience()).ShouldBe(JobOutcome.AlreadyCompleted);
         (await Job.RunOnceAsync(Tuesday, Succeed).WithPatience()).ShouldBe(JobOutcome.Completed);
 
-        (await _server.CliAsync("HMGET", Record, "version", "started", "attempts", "completed", "since")).Texts.ShouldBe(
+        (await Server.CliAsync("HMGET", Record, "version", "started", "attempts", "completed", "since")).Texts.ShouldBe(
             ["2", "1704160800", "1", "1704160800", "1704000000123"]);
     }
 
@@ -65,12 +64,12 @@ public sealed class JobRecordTests : IAsyncLifetime
     [Fact]
     public async Task A_later_version_keeps_its_number_and_may_add_lines()
     {
-        await _server.CliAsync("HMSET", Record, "version", "3", "scheduler", "Shop\n\n\nmore");
+        await Server.CliAsync("HMSET", Record, "version", "3", "scheduler", "Shop\n\n\nmore");
 
         await Job.RunOnceAsync(Monday, Succeed).WithPatience();
 
         (await Job.GetStatusAsync().WithPatience()).Scheduler.ShouldBe(Shop);
-        (await _server.CliAsync("HMGET", Record, "version")).Texts.ShouldBe(["3"]);
+        (await Server.CliAsync("HMGET", Record, "version")).Texts.ShouldBe(["3"]);
     }
 
     [Fact]
@@ -81,9 +80,9 @@ public sealed class JobRecordTests : IAsyncLifetime
         Task<JobOutcome> waiting = null!;
         await Job.RunOnceAsync(Monday, async (_, _) =>
         {
-            var before = await _server.ScriptsRunAsync();
+            var before = await Server.ScriptsRunAsync();
             waiting = OutsideOfTheFlow.RunAsync(() => billing.RunOnceAsync(Monday, Succeed, CancellationToken.None));
-            await Eventually.BecomesTrueAsync(async () => await _server.ScriptsRunAsync() > before, "the other application has read the record");
+            await Eventually.BecomesTrueAsync(async () => await Server.ScriptsRunAsync() > before, "the other application has read the record");
         }).WithPatience();
 
         (await waiting.WithPatience()).ShouldBe(JobOutcome.AlreadyCompleted);
@@ -98,7 +97,7 @@ public sealed class JobRecordTests : IAsyncLifetime
     private static Task Succeed(JobRun run, CancellationToken cancellationToken) => Task.CompletedTask;
 
     // The command of complete.lua in 0.3.0.
-    private async Task CompleteAsVersion1Async(string occurrence) => await _server.CliAsync(
+    private async Task CompleteAsVersion1Async(string occurrence) => await Server.CliAsync(
         "HMSET", Record, "started", occurrence, "attempts", "2", "holder", "old/1", "token", "7", "completed", occurrence, "winner", "7", "success",
         "1704074401500");
 }

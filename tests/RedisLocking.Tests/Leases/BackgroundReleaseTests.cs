@@ -12,7 +12,7 @@ namespace RedisLocking.Tests.Leases;
 
 /// <summary>With <see cref="RedisLockOptions.ReleaseInBackground"/>, disposal does not wait for Redis, and nothing else changes for the process.</summary>
 [Tier.System]
-public sealed class BackgroundReleaseTests : IAsyncLifetime
+public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
 {
     private const string Name = "order:42";
     private const string Key = "locks:{order:42}";
@@ -25,27 +25,25 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
 
     private readonly Measurements _measured = new();
     private readonly RecordedLog _log = new(LogLevel.Warning);
-    private RedisServer _server = null!;
     private TcpProxy _network = null!;
     private RedisLockProvider _locks = null!;
     private ILockSession? _session;
 
     public static TheoryData<string> Kinds => ["mutex", "reader", "writer", "semaphore", "leader", "of a session", "all of"];
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _network = TcpProxy.Start(_server.Port, new ImitatedDelete(command: null));
+        await base.InitializeAsync();
+        _network = DisposeAfterTest(TcpProxy.Start(Server.Port, new ImitatedDelete(command: null)));
         _locks = Open(inBackground: true);
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _network.PassRequests();
         _network.PassReplies();
         _locks.Dispose();
-        await _network.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.DisposeAsync();
         _measured.Dispose();
     }
 
@@ -62,7 +60,7 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
         answer.IsCompleted.ShouldBeFalse();
         _network.PassRequests();
         (await answer.WithPatience()).ShouldBeTrue();
-        (await _server.KeysAsync()).ShouldNotContain(Key);
+        (await Server.KeysAsync()).ShouldNotContain(Key);
     }
 
     [Theory]
@@ -159,14 +157,14 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
             {
                 // Calls that must be sent again lose their order.
                 if (worker == 0 && round % 10 == 0)
-                    await _server.CliAsync("SCRIPT", "FLUSH");
+                    await Server.CliAsync("SCRIPT", "FLUSH");
                 var wanted = worker % 4 == 3 ? _locks.Mutex($"own:{worker}") : _locks.Semaphore(Name, Workers * 3 / 4);
                 await (await wanted.AcquireAsync(TimeSpan.Zero)).DisposeAsync();
             }
         }))).WithPatience();
 
         await _locks.DisposeAsync();
-        (await _server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Fact]
@@ -191,7 +189,7 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
     [Fact]
     public async Task A_waiter_of_another_process_keeps_its_turn()
     {
-        await using var other = await Waiting.Peer.OpenAsync(_server);
+        await using var other = await Waiting.Peer.OpenAsync(Server);
         var lease = (await TryTakeAsync("mutex"))!;
         var wait = OutsideOfTheFlow.RunAsync(() => other.Locks.Mutex(Name).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
         await other.UntilJoinedAsync();
@@ -205,7 +203,7 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
     [Fact]
     public async Task A_loss_that_only_the_answer_reveals_is_logged_and_counted()
     {
-        await _locks.Mutex(Name).RunAsync((_, _) => _server.CliAsync("DEL", Key));
+        await _locks.Mutex(Name).RunAsync((_, _) => Server.CliAsync("DEL", Key));
 
         await Eventually.BecomesTrueAsync(() => _log.Count("was lost before its release") == 1, "the loss is logged");
         Releases("not_ours").ShouldBe(1);
@@ -234,7 +232,7 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
         await lease.DisposeAsync();
 
         await Eventually.BecomesTrueAsync(() => _log.Count("could not be released") == 1, "the failure is logged");
-        await Eventually.BecomesTrueAsync(async () => !(await _server.KeysAsync()).Contains(Key), "the lock is swept");
+        await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(Key), "the lock is swept");
         Releases("unavailable").ShouldBe(1);
     }
 
@@ -244,7 +242,7 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
     public async Task Closing_the_provider_waits_for_open_releases(bool isSynchronous)
     {
         var lease = (await TryTakeAsync("mutex"))!;
-        await _server.CliAsync("SCRIPT", "FLUSH"); // The release needs a second call.
+        await Server.CliAsync("SCRIPT", "FLUSH"); // The release needs a second call.
         _network.HoldRequests();
         await lease.DisposeAsync();
 
@@ -253,7 +251,7 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
         _network.PassRequests();
 
         await closing.WithPatience();
-        (await _server.KeysAsync()).ShouldNotContain(Key);
+        (await Server.KeysAsync()).ShouldNotContain(Key);
     }
 
     [Fact]
@@ -284,9 +282,9 @@ public sealed class BackgroundReleaseTests : IAsyncLifetime
     /// <summary>Disposes the lease, and makes a call that Redis runs before the release, because it has forgotten only the script of the release.</summary>
     private async Task<T> OvertakeAsync<T>(ILockLease lease, Func<Task<T>> call)
     {
-        await _server.CliAsync("SCRIPT", "FLUSH");
+        await Server.CliAsync("SCRIPT", "FLUSH");
         foreach (var script in Overtaking)
-            await _server.CliAsync("SCRIPT", "LOAD", script.Text);
+            await Server.CliAsync("SCRIPT", "LOAD", script.Text);
         _network.HoldRequests();
         await lease.DisposeAsync();
         var called = call();

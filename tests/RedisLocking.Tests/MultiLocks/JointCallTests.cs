@@ -6,25 +6,18 @@ namespace RedisLocking.Tests.MultiLocks;
 
 /// <summary>The one call for several locks, and what meets it on the way.</summary>
 [Tier.System]
-public sealed class JointCallTests : IAsyncLifetime
+public sealed class JointCallTests : DedicatedRedisTestBase
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    private RedisServer _server = null!;
     private Peer _others = null!, _peer = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _others = await Peer.OpenAsync(_server);
-        _peer = await Peer.OpenAsync(_server, configure: options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(8)));
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _others.DisposeAsync();
-        await _peer.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _others = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _peer = DisposeAfterTest(
+            await Peer.OpenAsync(Server, configure: options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(8))));
     }
 
     [Fact]
@@ -34,7 +27,7 @@ public sealed class JointCallTests : IAsyncLifetime
 
         (await _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().WithPatience()).ShouldBeNull();
 
-        (await _server.KeysAsync()).ShouldBe(["locks:token", "locks:{c}"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token", "locks:{c}"]);
     }
 
     [Fact]
@@ -46,11 +39,11 @@ public sealed class JointCallTests : IAsyncLifetime
 
         await cut.WithPatience();
         lease.ThrowIfLost();
-        (await _server.CliAsync("GET", "locks:{a}")).Text.ShouldBe(lease.Parts[0].LeaseId);
-        (await _server.HoldersAsync("locks:{b}")).ShouldBe([lease.Parts[1].LeaseId]);
-        (await _server.HoldersAsync("locks:{c}")).ShouldBe([lease.Parts[2].LeaseId]);
+        (await Server.CliAsync("GET", "locks:{a}")).Text.ShouldBe(lease.Parts[0].LeaseId);
+        (await Server.HoldersAsync("locks:{b}")).ShouldBe([lease.Parts[1].LeaseId]);
+        (await Server.HoldersAsync("locks:{c}")).ShouldBe([lease.Parts[2].LeaseId]);
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
@@ -60,11 +53,11 @@ public sealed class JointCallTests : IAsyncLifetime
         var cut = _peer.Network.CutAfterNextRequestContaining("{b}");
         await Should.ThrowAsync<LockUnavailableException>(() => Mixed(_peer).TryAcquireAsync().WithPatience());
         await cut.WithPatience();
-        (await _server.KeysAsync()).ShouldBe(["locks:token", "locks:{a}", "locks:{b}", "locks:{c}"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token", "locks:{a}", "locks:{b}", "locks:{c}"]);
 
         _peer.Network.AcceptConnections();
 
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
@@ -76,7 +69,7 @@ public sealed class JointCallTests : IAsyncLifetime
 
         await detained.DeliverAsync();
 
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
@@ -102,10 +95,10 @@ public sealed class JointCallTests : IAsyncLifetime
         var permit = await _others.Locks.Semaphore("c", 1).AcquireAsync(TimeSpan.Zero).WithPatience();
         (await Mixed(_peer).TryAcquireAsync().WithPatience()).ShouldBeNull();
         var waiting = Mixed(_peer).AcquireAsync(Long).AsTask();
-        await _server.UntilQueuedAsync("locks:{b}");
+        await Server.UntilQueuedAsync("locks:{b}");
 
         await writer.DisposeAsync();
-        await _server.UntilQueuedAsync("locks:{c}");
+        await Server.UntilQueuedAsync("locks:{c}");
         await permit.DisposeAsync();
 
         var lease = await waiting.WithPatience();

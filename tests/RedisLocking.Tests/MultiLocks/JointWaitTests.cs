@@ -5,7 +5,7 @@ namespace RedisLocking.Tests.MultiLocks;
 
 /// <summary>One who waits for several locks goes from queue to queue, and its time and its cancellation go with it.</summary>
 [Tier.Redis]
-public sealed class JointWaitTests : IAsyncLifetime
+public sealed class JointWaitTests : DedicatedRedisTestBase
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(10);
 
@@ -13,24 +13,15 @@ public sealed class JointWaitTests : IAsyncLifetime
     public static readonly TheoryData<int> Reads = [.. Enumerable.Range(1, 16)];
 
     private readonly InterruptedTime _time = new();
-    private RedisServer _server = null!;
     private RedisLockProvider _others = null!, _locks = null!, _inManualTime = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         // Nobody measures them: where each lock is measured, each is waited for by itself.
-        _server = await RedisServer.StartAsync();
-        _others = Open();
-        _locks = Open();
-        _inManualTime = Open(_time);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _inManualTime.DisposeAsync();
-        await _locks.DisposeAsync();
-        await _others.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _others = DisposeAfterTest(Open());
+        _locks = DisposeAfterTest(Open());
+        _inManualTime = DisposeAfterTest(Open(_time));
     }
 
     [Fact]
@@ -102,7 +93,7 @@ public sealed class JointWaitTests : IAsyncLifetime
         await Task.WhenAll(Enumerable.Range(0, 16).Select(worker => Task.Run(() => WorkAsync(worker)))).WithPatience();
 
         ended.ShouldAllBe(count => count > 0);
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
 
         async Task WorkAsync(int worker)
         {
@@ -133,14 +124,14 @@ public sealed class JointWaitTests : IAsyncLifetime
     private async Task UntilInterruptedOrQueuedAsync(string name)
     {
         await Eventually.BecomesTrueAsync(
-            async () => _time.WasInterrupted || (await _server.CliAsync("EXISTS", $"locks:{{{name}}}:queue")).Number == 1, "the waiter is in the second queue");
+            async () => _time.WasInterrupted || (await Server.CliAsync("EXISTS", $"locks:{{{name}}}:queue")).Number == 1, "the waiter is in the second queue");
         _time.InterruptNow();
     }
 
     private Task UntilFreeAsync(string name) =>
-        Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("EXISTS", $"locks:{{{name}}}")).Number == 0, "nobody holds it");
+        Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", $"locks:{{{name}}}")).Number == 0, "nobody holds it");
 
-    private RedisLockProvider Open(TimeProvider? time = null) => new(new RedisLockOptions { ConnectionString = _server.Endpoint, KeyPrefix = "locks", OperationDeadline = 2 * Wait }, time);
+    private RedisLockProvider Open(TimeProvider? time = null) => new(new RedisLockOptions { ConnectionString = Server.Endpoint, KeyPrefix = "locks", OperationDeadline = 2 * Wait }, time);
 
     /// <summary>
     /// A clock that stands, and has something else done at one of its readings before that goes on: on another thread, which may have to wait

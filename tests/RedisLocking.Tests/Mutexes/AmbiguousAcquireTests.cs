@@ -4,27 +4,20 @@ namespace RedisLocking.Tests.Mutexes;
 
 /// <summary>An acquire whose answer is lost ends owned or swept, never stuck for a TTL.</summary>
 [Tier.System]
-public sealed class AmbiguousAcquireTests : IAsyncLifetime
+public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
 {
-    private RedisServer _server = null!;
     private TcpProxy _proxy = null!;
     private RedisLockProvider _locks = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _proxy = TcpProxy.Start(_server.Port);
-        _locks = Providers.Open(_proxy.Endpoint, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(8)));
+        await base.InitializeAsync();
+        _proxy = DisposeAfterTest(TcpProxy.Start(Server.Port));
+        _locks = DisposeAfterTest(
+            Providers.Open(_proxy.Endpoint, options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(8))));
         await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero))
         {
         }
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _locks.DisposeAsync();
-        await _proxy.DisposeAsync();
-        await _server.DisposeAsync();
     }
 
     [Fact]
@@ -35,10 +28,10 @@ public sealed class AmbiguousAcquireTests : IAsyncLifetime
         await using var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
 
         await cut.WithPatience();
-        (await _server.CliAsync("GET", "locks:{order:42}")).Text.ShouldBe(lease.LeaseId);
-        (await _server.CliAsync("GET", "locks:token")).Text.ShouldBe(lease.FencingToken.ToString());
+        (await Server.CliAsync("GET", "locks:{order:42}")).Text.ShouldBe(lease.LeaseId);
+        (await Server.CliAsync("GET", "locks:token")).Text.ShouldBe(lease.FencingToken.ToString());
         (await lease.ReleaseAsync()).ShouldBeTrue();
-        (await _server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Fact]
@@ -49,11 +42,11 @@ public sealed class AmbiguousAcquireTests : IAsyncLifetime
         var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await _locks.Mutex("order:42").TryAcquireAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
         await cut.WithPatience();
         failure.Message.ShouldContain("it is unknown whether it is free");
-        (await _server.KeysAsync()).ShouldContain("locks:{order:42}");
+        (await Server.KeysAsync()).ShouldContain("locks:{order:42}");
 
         _proxy.AcceptConnections();
 
-        await Eventually.BecomesTrueAsync(async () => (await _server.KeysAsync()) is ["locks:token"], "the lock was swept");
+        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was swept");
     }
 
     [Fact]
@@ -62,20 +55,20 @@ public sealed class AmbiguousAcquireTests : IAsyncLifetime
         _proxy.HoldReplies();
         using var cancel = new CancellationTokenSource();
         var acquire = _locks.Mutex("order:42").TryAcquireAsync(cancel.Token).AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await _server.KeysAsync()).Contains("locks:{order:42}"), "the script has run");
+        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains("locks:{order:42}"), "the script has run");
 
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => acquire.WaitAsync(TimeSpan.FromSeconds(20)));
         _proxy.PassReplies();
 
-        await Eventually.BecomesTrueAsync(async () => (await _server.KeysAsync()) is ["locks:token"], "the lock was given back");
+        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was given back");
         await Eventually.BecomesTrueAsync(() => _locks.Sweeping == 0, "nothing is swept any more");
     }
 
     [Fact]
     public async Task A_cancelled_acquire_that_was_refused_leaves_nothing_to_sweep()
     {
-        await using var others = Providers.Open(_server);
+        await using var others = Providers.Open(Server);
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var requests = _proxy.ScriptCalls;
         _proxy.HoldReplies();
@@ -102,6 +95,6 @@ public sealed class AmbiguousAcquireTests : IAsyncLifetime
         await lease.DisposeAsync();
 
         failure.Message.ShouldContain("order:42");
-        await Eventually.BecomesTrueAsync(async () => (await _server.KeysAsync()) is ["locks:token"], "the lock is free");
+        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock is free");
     }
 }

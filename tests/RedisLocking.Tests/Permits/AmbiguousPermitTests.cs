@@ -5,29 +5,22 @@ namespace RedisLocking.Tests.Permits;
 
 /// <summary>As <c>AmbiguousAcquireTests</c>, of a reader, a writer and a permit: what has no answer ends owned or swept.</summary>
 [Tier.System]
-public sealed class AmbiguousPermitTests : IAsyncLifetime
+public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{catalog}";
 
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    private RedisServer _server = null!;
     private Peer _others = null!, _peer = null!;
 
     public static TheoryData<string> Kinds => ["read", "write", "permit"];
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _others = await Peer.OpenAsync(_server);
-        _peer = await Peer.OpenAsync(_server, configure: options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(8)));
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _others.DisposeAsync();
-        await _peer.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _others = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _peer = DisposeAfterTest(
+            await Peer.OpenAsync(Server, configure: options => (options.Ttl, options.OperationDeadline) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(8))));
     }
 
     [Theory]
@@ -68,7 +61,7 @@ public sealed class AmbiguousPermitTests : IAsyncLifetime
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
         var waiting = Of(_peer, kind).AcquireAsync(Long).AsTask();
         await cut.WithPatience();
-        await _server.UntilQueuedAsync(Key);
+        await Server.UntilQueuedAsync(Key);
 
         await holder.DisposeAsync();
 
@@ -83,11 +76,11 @@ public sealed class AmbiguousPermitTests : IAsyncLifetime
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
         await Should.ThrowAsync<LockUnavailableException>(() => Of(_peer, kind).TryAcquireAsync().WithPatience());
         await cut.WithPatience();
-        (await _server.HoldersAsync(Key)).Count.ShouldBe(1);
+        (await Server.HoldersAsync(Key)).Count.ShouldBe(1);
 
         _peer.Network.AcceptConnections();
 
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     [Theory]
@@ -99,13 +92,13 @@ public sealed class AmbiguousPermitTests : IAsyncLifetime
             _peer.Network.HoldReplies();
             using var cancellation = new CancellationTokenSource();
             var acquiring = Of(_peer, kind).TryAcquireAsync(wait, cancellation.Token).AsTask();
-            await Eventually.BecomesTrueAsync(async () => (await _server.HoldersAsync(Key)).Count == 1, "the script has run");
+            await Eventually.BecomesTrueAsync(async () => (await Server.HoldersAsync(Key)).Count == 1, "the script has run");
 
             await cancellation.CancelAsync();
             await Should.ThrowAsync<OperationCanceledException>(() => acquiring.WithPatience());
             _peer.Network.PassReplies();
 
-            await _server.UntilNothingIsLeftAsync();
+            await Server.UntilNothingIsLeftAsync();
         }
     }
 
@@ -119,7 +112,7 @@ public sealed class AmbiguousPermitTests : IAsyncLifetime
         await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithPatience());
 
         await detained.Caught.WithPatience();
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     private static IDistributedLock Of(Peer peer, string kind) => kind switch
@@ -132,8 +125,8 @@ public sealed class AmbiguousPermitTests : IAsyncLifetime
     private async Task OwnedAsync(ILockLease lease)
     {
         lease.ThrowIfLost();
-        (await _server.HoldersAsync(Key)).ShouldBe([lease.LeaseId]);
+        (await Server.HoldersAsync(Key)).ShouldBe([lease.LeaseId]);
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 }

@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Permits;
 
 /// <summary>Readers and writers in one queue, of whom some die, stop, give up, or do not hear.</summary>
 [Tier.System]
-public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedRedisTestBase
 {
     private const string Key = "locks:{catalog}";
 
@@ -14,23 +14,14 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLife
 
     // B's clock stands: it asks no more than a test has it, as one that is dead or deaf.
     private readonly ManualTime _time = new();
-    private RedisServer _server = null!;
     private Peer _a = null!, _b = null!, _c = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _a = await Peer.OpenAsync(_server);
-        _b = await Peer.OpenAsync(_server, time: _time);
-        _c = await Peer.OpenAsync(_server);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _a.DisposeAsync();
-        await _b.DisposeAsync();
-        await _c.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _a = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _b = DisposeAfterTest(await Peer.OpenAsync(Server, time: _time));
+        _c = DisposeAfterTest(await Peer.OpenAsync(Server));
     }
 
     [Fact]
@@ -40,14 +31,14 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLife
         _ = _b.Locks.WriteLock("catalog").AcquireAsync(Long).AsTask();
         await _b.UntilJoinedAsync(kind: "write");
         var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
-        await _server.UntilQueuedAsync(Key, places: 4);
+        await Server.UntilQueuedAsync(Key, places: 4);
 
         await _b.CutOffAsync();
-        await _server.UntilUnheardAsync(_b);
+        await Server.UntilUnheardAsync(_b);
 
         var readers = await Task.WhenAll(waiting).WithPatience();
         readers.ShouldAllBe(lease => lease.FencingToken > reader.FencingToken);
-        (await _server.PlacesAsync(Key)).ShouldBeEmpty();
+        (await Server.PlacesAsync(Key)).ShouldBeEmpty();
         foreach (var lease in readers)
             await lease.DisposeAsync();
     }
@@ -59,7 +50,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLife
         _ = _b.Locks.WriteLock("catalog").AcquireAsync(Long).AsTask();
         await _b.UntilJoinedAsync(kind: "write");
         var waiting = _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask();
-        await _server.UntilQueuedAsync(Key, places: 2);
+        await Server.UntilQueuedAsync(Key, places: 2);
 
         _b.Network.HoldReplies();
         var began = TimeProvider.System.GetTimestamp();
@@ -73,12 +64,12 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLife
     [Fact]
     public async Task A_writer_that_is_stopped_at_the_head_costs_a_claim_and_waits_again_when_it_goes_on()
     {
-        await using var stopped = await WorkerProcess.StartAsync(_server);
+        await using var stopped = await WorkerProcess.StartAsync(Server);
         var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         await stopped.SendAsync("acquire catalog 300000 30000 write");
-        await _server.UntilQueuedAsync(Key);
+        await Server.UntilQueuedAsync(Key);
         var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
-        await _server.UntilQueuedAsync(Key, places: 4);
+        await Server.UntilQueuedAsync(Key, places: 4);
 
         stopped.Pause();
         var began = TimeProvider.System.GetTimestamp();
@@ -88,7 +79,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLife
 
         stopped.Resume();
         var line = stopped.NextLineAsync();
-        await _server.UntilQueuedAsync(Key);
+        await Server.UntilQueuedAsync(Key);
         line.IsCompleted.ShouldBeFalse();
         foreach (var reader in readers)
             (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
@@ -106,10 +97,10 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLife
         var leaving = (kind == "read" ? _b.Locks.ReadLock("catalog") : _b.Locks.WriteLock("catalog")).AcquireAsync(Long, cancellation.Token).AsTask();
         await _b.UntilJoinedAsync(kind: kind);
         var waiting = _c.Locks.WriteLock("catalog").AcquireAsync(Long).AsTask();
-        await _server.UntilQueuedAsync(Key, places: 2);
+        await Server.UntilQueuedAsync(Key, places: 2);
         _b.Network.HoldReplies();
         await holder.DisposeAsync();
-        await _server.UntilOneHoldsAsync(Key, _b);
+        await Server.UntilOneHoldsAsync(Key, _b);
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
@@ -119,20 +110,20 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLife
         await (await _b.Locks.ReadLock("another").AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
         next.ThrowIfLost();
         (await next.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 
     [Fact]
     public async Task Messages_that_are_lost_again_and_again_cost_no_grant_and_let_nobody_meet_a_writer()
     {
-        await using var operations = await _server.ConnectAsync();
+        await using var operations = await Server.ConnectAsync();
         var (readers, writers) = (0, 0);
         var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         Peer[] peers = [_a, _c];
         var waiters = Task.WhenAll(Enumerable.Range(0, 48).Select(index => index % 4 == 0 ? WriteAsync(peers[index % 2]) : ReadOnceAsync(peers[index % 2])));
 
         // The readers of C, and the first writer and reader of A.
-        await _server.UntilQueuedAsync(Key, places: 26);
+        await Server.UntilQueuedAsync(Key, places: 26);
 
         await holder.DisposeAsync();
         while (!waiters.IsCompleted)
@@ -142,7 +133,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLife
         }
 
         await waiters;
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
 
         async Task WriteAsync(Peer peer)
         {
@@ -168,13 +159,13 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : IAsyncLife
     {
         await using var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithPatience();
         var waiting = Enumerable.Range(0, 8).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(Long).AsTask()).ToArray();
-        await _server.UntilQueuedAsync(Key, places: 8);
+        await Server.UntilQueuedAsync(Key, places: 8);
 
         await _c.Locks.DisposeAsync().AsTask().WithPatience();
 
         foreach (var reader in waiting)
             await Should.ThrowAsync<LockUnavailableException>(() => reader.WithPatience());
-        (await _server.PlacesAsync(Key)).ShouldBeEmpty();
+        (await Server.PlacesAsync(Key)).ShouldBeEmpty();
         holder.ThrowIfLost();
     }
 

@@ -5,7 +5,7 @@ namespace RedisLocking.Tests.Permits;
 
 /// <summary>An upgrade meets its reader's end, or its own, on the way: somebody holds the lock at every moment, and nothing leaks.</summary>
 [Tier.System]
-public sealed class UpgradeRaceTests : IAsyncLifetime
+public sealed class UpgradeRaceTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{catalog}";
 
@@ -13,21 +13,13 @@ public sealed class UpgradeRaceTests : IAsyncLifetime
 
     // B's clock stands, so that its asks and renewals come when a test says so.
     private readonly ManualTime _time = new();
-    private RedisServer _server = null!;
     private Peer _a = null!, _b = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _a = await Peer.OpenAsync(_server);
-        _b = await Peer.OpenAsync(_server, time: _time);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _a.DisposeAsync();
-        await _b.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _a = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _b = DisposeAfterTest(await Peer.OpenAsync(Server, time: _time));
     }
 
     [Fact]
@@ -37,7 +29,7 @@ public sealed class UpgradeRaceTests : IAsyncLifetime
         using var cancellation = new CancellationTokenSource();
         _b.Network.HoldReplies();
         var upgrading = reader.TryUpgradeAsync(TimeSpan.Zero, cancellation.Token).AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await _server.HoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
+        await Eventually.BecomesTrueAsync(async () => (await Server.HoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithPatience());
@@ -56,8 +48,8 @@ public sealed class UpgradeRaceTests : IAsyncLifetime
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithPatience());
 
-        await _server.UntilHeldAsAsync(Key, reader.LeaseId);
-        (await _server.LeftAsync(Key, reader.LeaseId)).ShouldBeGreaterThan(TimeSpan.FromSeconds(5), "a claim's length would end it under its holder");
+        await Server.UntilHeldAsAsync(Key, reader.LeaseId);
+        (await Server.LeftAsync(Key, reader.LeaseId)).ShouldBeGreaterThan(TimeSpan.FromSeconds(5), "a claim's length would end it under its holder");
         _b.Network.PassReplies();
         await StillReadsAsync(reader);
     }
@@ -69,7 +61,7 @@ public sealed class UpgradeRaceTests : IAsyncLifetime
         var upgrading = await GrantUnheardAsync(reader, CancellationToken.None, wait: TimeSpan.FromMilliseconds(200));
 
         _time.Advance(TimeSpan.FromMilliseconds(220));
-        await _server.UntilHeldAsAsync(Key, reader.LeaseId);
+        await Server.UntilHeldAsAsync(Key, reader.LeaseId);
         _b.Network.PassReplies();
 
         (await upgrading.WithPatience()).ShouldBeNull();
@@ -89,7 +81,7 @@ public sealed class UpgradeRaceTests : IAsyncLifetime
         await using var writer = await upgrading.WithPatience();
         writer.ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(reader.FencingToken);
         writer.ThrowIfLost();
-        await _server.UntilHeldAsAsync(Key, writer.LeaseId);
+        await Server.UntilHeldAsAsync(Key, writer.LeaseId);
         reader.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
@@ -100,12 +92,12 @@ public sealed class UpgradeRaceTests : IAsyncLifetime
         var upgrading = await GrantUnheardAsync(reader, CancellationToken.None);
 
         var released = reader.ReleaseAsync().AsTask();
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
         _b.Network.PassReplies();
 
         await Should.ThrowAsync<LockLostException>(() => upgrading.WithPatience());
         (await released.WithPatience()).ShouldBeTrue();
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
         await using var next = await _a.Locks.WriteLock("catalog").AcquireAsync(Long).WithPatience();
     }
 
@@ -119,23 +111,23 @@ public sealed class UpgradeRaceTests : IAsyncLifetime
         await _b.UntilJoinedAsync(kind: "write");
         _b.Network.HoldReplies();
         await other.DisposeAsync();
-        await Eventually.BecomesTrueAsync(async () => (await _server.HoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
+        await Eventually.BecomesTrueAsync(async () => (await Server.HoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
         return upgrading;
     }
 
     private async Task StillReadsAsync(ILockLease reader)
     {
-        await _server.UntilHeldAsAsync(Key, reader.LeaseId);
+        await Server.UntilHeldAsAsync(Key, reader.LeaseId);
         await using (await ReadAsync(_b))
         {
             // What was on its way to B has come by now.
         }
 
         reader.ThrowIfLost();
-        (await _server.HoldersAsync(Key)).ShouldBe([reader.LeaseId]);
+        (await Server.HoldersAsync(Key)).ShouldBe([reader.LeaseId]);
         (await _a.Locks.WriteLock("catalog").TryAcquireAsync().WithPatience()).ShouldBeNull();
         await (await ReadAsync(_a)).DisposeAsync();
         (await reader.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        await _server.UntilNothingIsLeftAsync();
+        await Server.UntilNothingIsLeftAsync();
     }
 }

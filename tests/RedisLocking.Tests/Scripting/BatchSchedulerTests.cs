@@ -5,24 +5,17 @@ namespace RedisLocking.Tests.Scripting;
 
 /// <summary>When calls leave while others are on their way. The clock stands still, and answers are held back, so that nothing but what a test does makes them leave.</summary>
 [Tier.System]
-public sealed class BatchSchedulerTests : IAsyncLifetime
+public sealed class BatchSchedulerTests : DedicatedRedisTestBase
 {
     private readonly ManualTime _time = new();
     private readonly List<Task<ILockLease?>> _acquires = [];
-    private RedisServer _server = null!;
     private Peer _peer = null!;
     private int _acquiresBefore, _releasesBefore;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _peer = await Peer.OpenAsync(_server, time: _time);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _peer.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _peer = DisposeAfterTest(await Peer.OpenAsync(Server, time: _time));
     }
 
     [Fact]

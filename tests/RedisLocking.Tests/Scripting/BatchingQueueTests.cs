@@ -5,7 +5,7 @@ namespace RedisLocking.Tests.Scripting;
 
 /// <summary>Calls that arrive while others are on their way travel together, and none of them pays for another.</summary>
 [Tier.System]
-public sealed class BatchingQueueTests : IAsyncLifetime
+public sealed class BatchingQueueTests : DedicatedRedisTestBase
 {
     private const int Count = 160;
 
@@ -13,19 +13,12 @@ public sealed class BatchingQueueTests : IAsyncLifetime
     private const int InCompany = 68;
     private const string InCompanyKey = "locks:{n68}";
 
-    private RedisServer _server = null!;
     private Peer _peer = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _peer = await Peer.OpenAsync(_server);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _peer.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _peer = DisposeAfterTest(await Peer.OpenAsync(Server));
     }
 
     [Fact]
@@ -36,7 +29,7 @@ public sealed class BatchingQueueTests : IAsyncLifetime
         leases.ShouldAllBe(lease => lease != null);
         leases.Select(lease => lease!.FencingToken).ShouldBeUnique();
         leases.Select(lease => lease!.LeaseId).ShouldBeUnique();
-        (await _server.KeysAsync()).Length.ShouldBe(Count + 1);
+        (await Server.KeysAsync()).Length.ShouldBe(Count + 1);
 
         _peer.Network.HoldReplies();
         var releases = leases.Select(lease => lease!.ReleaseAsync().AsTask()).ToArray();
@@ -45,14 +38,14 @@ public sealed class BatchingQueueTests : IAsyncLifetime
         (await Task.WhenAll(releases).WithPatience()).ShouldAllBe(ours => ours);
         LargestCall("release").ShouldBe(64);
         (_peer.Network.ScriptCalls - before).ShouldBeLessThan(Count / 2);
-        (await _server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Fact]
     public async Task A_key_of_another_type_fails_its_own_lock_with_its_own_message_and_not_its_company()
     {
-        await _server.CliAsync("RPUSH", InCompanyKey, "somebody's list");
-        await _server.CliAsync("SET", "locks:{n70}", "somebody's text");
+        await Server.CliAsync("RPUSH", InCompanyKey, "somebody's list");
+        await Server.CliAsync("SET", "locks:{n70}", "somebody's text");
 
         var acquires = await TravelAsync();
 
@@ -66,13 +59,13 @@ public sealed class BatchingQueueTests : IAsyncLifetime
         var leases = await Task.WhenAll(acquires.Where((_, index) => index is not (InCompany or 70))).WithPatience();
         leases.ShouldAllBe(lease => lease != null);
         await ReleaseAsync(leases);
-        (await _server.KeysAsync()).ShouldBe(["locks:token", InCompanyKey, "locks:{n70}"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token", InCompanyKey, "locks:{n70}"]);
     }
 
     [Fact]
     public async Task A_held_lock_refuses_its_own_call_and_not_its_company()
     {
-        await _server.CliAsync("SET", InCompanyKey, "v1/other/1/zzz/1", "PX", "60000");
+        await Server.CliAsync("SET", InCompanyKey, "v1/other/1/zzz/1", "PX", "60000");
 
         var leases = await Task.WhenAll(await TravelAsync()).WithPatience();
 
@@ -86,14 +79,14 @@ public sealed class BatchingQueueTests : IAsyncLifetime
         using var cancellation = new CancellationTokenSource();
         var acquires = await TravelAsync(cancelled: (InCompany, cancellation.Token), run: async () =>
         {
-            await Eventually.BecomesTrueAsync(async () => (await _server.KeysAsync()).Contains(InCompanyKey), "the call has run");
+            await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains(InCompanyKey), "the call has run");
             await cancellation.CancelAsync();
         });
 
         await Should.ThrowAsync<OperationCanceledException>(() => acquires[InCompany].WithPatience());
         var leases = await Task.WhenAll(acquires.Where((_, index) => index != InCompany)).WithPatience();
         leases.ShouldAllBe(lease => lease != null);
-        await Eventually.BecomesTrueAsync(async () => !(await _server.KeysAsync()).Contains(InCompanyKey), "the cancelled one's lock was given back");
+        await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(InCompanyKey), "the cancelled one's lock was given back");
         await Eventually.BecomesTrueAsync(() => _peer.Locks.Sweeping == 0, "nothing is swept");
         foreach (var lease in leases)
             lease!.ThrowIfLost();
@@ -104,26 +97,26 @@ public sealed class BatchingQueueTests : IAsyncLifetime
     public async Task Releases_beside_a_lock_whose_queue_is_of_another_type_are_answered_each_for_itself()
     {
         var leases = await Task.WhenAll(await TravelAsync()).WithPatience();
-        await _server.CliAsync("APPEND", InCompanyKey, "+");
-        await _server.CliAsync("SET", InCompanyKey + ":queue", "somebody's text");
+        await Server.CliAsync("APPEND", InCompanyKey, "+");
+        await Server.CliAsync("SET", InCompanyKey + ":queue", "somebody's text");
 
         _peer.Network.HoldReplies();
         var releases = leases.Select(lease => lease!.ReleaseAsync().AsTask()).ToArray();
         _peer.Network.PassReplies();
 
         (await Task.WhenAll(releases).WithPatience()).ShouldAllBe(ours => ours);
-        (await _server.KeysAsync()).ShouldBe(["locks:token", InCompanyKey + ":queue"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token", InCompanyKey + ":queue"]);
     }
 
     [Fact]
     public async Task Renewals_that_are_due_together_travel_together_and_a_lost_lock_is_lost_alone()
     {
-        await using var renewing = await Peer.OpenAsync(_server, "short", options => options.Ttl = TimeSpan.FromSeconds(3));
+        await using var renewing = await Peer.OpenAsync(Server, "short", options => options.Ttl = TimeSpan.FromSeconds(3));
         var leases = new List<ILockLease>();
         for (var index = 0; index < Count; index++)
             leases.Add(await renewing.Locks.Mutex($"n{index}").AcquireAsync(TimeSpan.Zero).WithPatience());
 
-        await _server.CliAsync("DEL", "short:{n20}");
+        await Server.CliAsync("DEL", "short:{n20}");
         await leases[20].UntilLostAsync(TimeSpan.FromSeconds(30));
 
         await Eventually.BecomesTrueAsync(() => renewing.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") >= 2 * Count, "all were renewed");
@@ -142,7 +135,7 @@ public sealed class BatchingQueueTests : IAsyncLifetime
             .Select(index => _peer.Locks.Mutex($"n{index}").TryAcquireAsync(cancelled is { } one && one.Index == index ? one.Token : default).AsTask())
             .ToArray();
 
-        await Eventually.BecomesTrueAsync(async () => (await _server.KeysAsync()).Contains("locks:{n0}"), "the first call has run");
+        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains("locks:{n0}"), "the first call has run");
         _peer.Network.HoldRequests();
         _peer.Network.PassReplies();
         await Eventually.BecomesTrueAsync(() => LargestCall("acquire") == 64, "64 locks travel in one call");

@@ -5,25 +5,17 @@ namespace RedisLocking.Tests.Sessions;
 
 /// <summary>A session ends under its process, which leads an election and holds several locks together.</summary>
 [Tier.Redis]
-public sealed class LostLeaderTests : IAsyncLifetime
+public sealed class LostLeaderTests : DedicatedRedisTestBase
 {
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(1.5);
 
-    private RedisServer _server = null!;
     private Peer _here = null!, _elsewhere = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _here = await Peer.OpenAsync(_server);
-        _elsewhere = await Peer.OpenAsync(_server);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _here.DisposeAsync();
-        await _elsewhere.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _here = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _elsewhere = DisposeAfterTest(await Peer.OpenAsync(Server));
     }
 
     [Fact]
@@ -34,7 +26,7 @@ public sealed class LostLeaderTests : IAsyncLifetime
         var leadership = await session.Election("billing").CampaignAsync("first").WithPatience();
         var campaign = _elsewhere.Locks.Election("billing").CampaignAsync("second").AsTask();
 
-        await _server.DeleteSessionAsync();
+        await Server.DeleteSessionAsync();
         await Should.ThrowAsync<LockLostException>(async () => await session.Mutex("any").TryAcquireAsync().WithPatience());
         await leadership.Lost.CancelledAsync();
         Should.Throw<LockLostException>(leadership.ThrowIfLost).Message.ShouldContain("its session is over");
@@ -71,7 +63,7 @@ public sealed class LostLeaderTests : IAsyncLifetime
         var both = session.AllOf(session.Mutex("a"), session.Mutex("b"));
         await (await both.AcquireAsync(TimeSpan.Zero).WithPatience()).DisposeAsync();
 
-        await _server.DeleteSessionAsync();
+        await Server.DeleteSessionAsync();
 
         await Should.ThrowAsync<LockLostException>(async () => await both.TryAcquireAsync().WithPatience());
         await Should.ThrowAsync<LockLostException>(async () => await both.AcquireAsync(Short).WithPatience());
@@ -84,7 +76,7 @@ public sealed class LostLeaderTests : IAsyncLifetime
         await using var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
         await session.Election("billing").CampaignAsync("first").WithPatience();
 
-        (await _server.CliAsync("PTTL", "locks:{billing}")).Number.ShouldBeInRange(1, (long)Short.TotalMilliseconds);
+        (await Server.CliAsync("PTTL", "locks:{billing}")).Number.ShouldBeInRange(1, (long)Short.TotalMilliseconds);
         (await _elsewhere.Locks.Election("billing").TryCampaignAsync("second", TimeSpan.Zero).WithPatience()).ShouldBeNull();
     }
 }

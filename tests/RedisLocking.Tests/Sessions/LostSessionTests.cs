@@ -5,37 +5,29 @@ namespace RedisLocking.Tests.Sessions;
 
 /// <summary>A session ends under its process: all of its leases end with it, and nothing that its process still sends touches who comes next.</summary>
 [Tier.System]
-public sealed class LostSessionTests : IAsyncLifetime
+public sealed class LostSessionTests : DedicatedRedisTestBase
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(4);
 
-    private RedisServer _server = null!;
     private Peer _here = null!, _elsewhere = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _here = await Peer.OpenAsync(_server, configure: options => options.OperationDeadline = TimeSpan.FromSeconds(5));
-        _elsewhere = await Peer.OpenAsync(_server);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _here.DisposeAsync();
-        await _elsewhere.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _here = DisposeAfterTest(await Peer.OpenAsync(Server, configure: options => options.OperationDeadline = TimeSpan.FromSeconds(5)));
+        _elsewhere = DisposeAfterTest(await Peer.OpenAsync(Server));
     }
 
     [Fact]
     public async Task Lost_fires_before_the_key_expires_when_the_server_is_stopped()
     {
         var time = new ManualTime();
-        await using var peer = await Peer.OpenAsync(_server, time: time);
+        await using var peer = await Peer.OpenAsync(Server, time: time);
         var session = await peer.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var (sessionLost, leaseLost) = (session.Lost, lease.Lost);
-        _server.Pause();
+        Server.Pause();
         try
         {
             // Redis began to count after us, so the key lasts longer than this.
@@ -47,7 +39,7 @@ public sealed class LostSessionTests : IAsyncLifetime
         }
         finally
         {
-            _server.Resume();
+            Server.Resume();
         }
     }
 
@@ -57,17 +49,17 @@ public sealed class LostSessionTests : IAsyncLifetime
         var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
         var leases = await AcquireAsync(session, count: 300);
 
-        await _server.DeleteSessionAsync();
+        await Server.DeleteSessionAsync();
         await using var next = await _elsewhere.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero).WithPatience();
 
         await session.Lost.CancelledAsync();
         foreach (var lease in leases)
             await lease.Lost.CancelledAsync();
-        (await _server.CliAsync("KEYS", "locks:session:*")).Texts.ShouldBeEmpty();
+        (await Server.CliAsync("KEYS", "locks:session:*")).Texts.ShouldBeEmpty();
         next.FencingToken.ShouldBeGreaterThan(leases[7].FencingToken);
         (await session.CloseAsync().WithPatience()).ShouldBeFalse();
         next.ThrowIfLost();
-        (await _server.KeysAsync()).ShouldBe(["locks:token", "locks:{order:7}"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token", "locks:{order:7}"]);
     }
 
     [Fact]
@@ -76,7 +68,7 @@ public sealed class LostSessionTests : IAsyncLifetime
         var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
         var leases = await AcquireAsync(session, count: 3);
 
-        await _server.CliAsync("FLUSHALL");
+        await Server.CliAsync("FLUSHALL");
         await using var next = await _elsewhere.Locks.Mutex("order:0").AcquireAsync(TimeSpan.Zero).WithPatience();
 
         await session.Lost.CancelledAsync();
@@ -89,16 +81,16 @@ public sealed class LostSessionTests : IAsyncLifetime
     {
         var session = await _here.Locks.OpenSessionAsync(Short).AsTask().WithPatience();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
-        var key = await _server.SessionKeyAsync();
+        var key = await Server.SessionKeyAsync();
 
         var late = _here.Network.DetainNextRequestContaining(key);
         await late.Caught.WithPatience();
         await _here.CutOffAsync();
-        await Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("EXISTS", key)).Number == 0, "the session has expired");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, "the session has expired");
         await using var next = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         await late.DeliverAsync().WithPatience();
 
-        (await _server.CliAsync("EXISTS", key)).Number.ShouldBe(0);
+        (await Server.CliAsync("EXISTS", key)).Number.ShouldBe(0);
         await session.Lost.CancelledAsync();
         Should.Throw<LockLostException>(lease.ThrowIfLost);
         next.ThrowIfLost();
@@ -110,18 +102,18 @@ public sealed class LostSessionTests : IAsyncLifetime
         await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var deaf = session.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await _server.UntilQueuedAsync("locks:{order:42}");
-        var key = await _server.SessionKeyAsync();
-        await using var third = await Peer.OpenAsync(_server);
+        await Server.UntilQueuedAsync("locks:{order:42}");
+        var key = await Server.SessionKeyAsync();
+        await using var third = await Peer.OpenAsync(Server);
         var next = third.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await _server.UntilQueuedAsync("locks:{order:42}", places: 2);
+        await Server.UntilQueuedAsync("locks:{order:42}", places: 2);
 
         // From here on the session's process sends and hears nothing. It is granted the lock, and ends.
         _here.Network.HoldRequests();
         _here.Network.HoldReplies();
         await holder.DisposeAsync();
-        await _server.UntilHeldByAsync("locks:{order:42}", _here);
-        await _server.CliAsync("DEL", key);
+        await Server.UntilHeldByAsync("locks:{order:42}", _here);
+        await Server.CliAsync("DEL", key);
 
         await using var lease = await next.WithPatience();
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
@@ -131,7 +123,7 @@ public sealed class LostSessionTests : IAsyncLifetime
         _here.Network.PassRequests();
         _here.Network.PassReplies();
         await Should.ThrowAsync<LockException>(() => deaf.WithPatience());
-        (await _server.CliAsync("GET", "locks:{order:42}")).Text!.TrimEnd('+').ShouldBe(lease.LeaseId);
+        (await Server.CliAsync("GET", "locks:{order:42}")).Text!.TrimEnd('+').ShouldBe(lease.LeaseId);
         lease.ThrowIfLost();
     }
 
@@ -140,7 +132,7 @@ public sealed class LostSessionTests : IAsyncLifetime
     {
         await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         var leases = await AcquireAsync(session, count: 3);
-        await _server.CliAsync("DEL", "locks:{order:1}");
+        await Server.CliAsync("DEL", "locks:{order:1}");
 
         _here.Network.DropConnections();
 
@@ -156,7 +148,7 @@ public sealed class LostSessionTests : IAsyncLifetime
         await using var session = await _here.Locks.OpenSessionAsync(Long).AsTask().WithPatience();
         var holder = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         var outside = _here.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await _server.UntilQueuedAsync("locks:{order:42}");
+        await Server.UntilQueuedAsync("locks:{order:42}");
         var inside = session.Mutex("order:42").AcquireAsync(Long).AsTask();
 
         await holder.DisposeAsync();
@@ -192,7 +184,7 @@ public sealed class LostSessionTests : IAsyncLifetime
         (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithPatience()).ShouldBeNull();
         lease.ThrowIfLost();
         (await session.CloseAsync().WithPatience()).ShouldBeTrue();
-        await Eventually.BecomesTrueAsync(async () => (await _server.KeysAsync()) is ["locks:token"], "only the counter is left");
+        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "only the counter is left");
     }
 
     [Fact]

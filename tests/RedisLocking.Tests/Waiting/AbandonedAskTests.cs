@@ -5,28 +5,20 @@ namespace RedisLocking.Tests.Waiting;
 
 /// <summary>An ask that runs, or is answered, when nobody here waits any more: it leaves no place and no lock behind.</summary>
 [Tier.System]
-public sealed class AbandonedAskTests : IAsyncLifetime
+public sealed class AbandonedAskTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{order:42}";
 
     private static readonly TimeSpan Long = TimeSpan.FromHours(1);
 
     private readonly ManualTime _time = new();
-    private RedisServer _server = null!;
     private Peer _a = null!, _b = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _a = await Peer.OpenAsync(_server);
-        _b = await Peer.OpenAsync(_server, time: _time);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _a.DisposeAsync();
-        await _b.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _a = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _b = DisposeAfterTest(await Peer.OpenAsync(Server, time: _time));
     }
 
     [Fact]
@@ -40,12 +32,12 @@ public sealed class AbandonedAskTests : IAsyncLifetime
         _time.Advance(TimeSpan.FromMilliseconds(270));
         await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "it has asked again");
         _time.Advance(TimeSpan.FromMilliseconds(60));
-        await _server.CliAsync("PERSIST", $"{Key}:queue"); // Its own TTL would hide a place that stays.
+        await Server.CliAsync("PERSIST", $"{Key}:queue"); // Its own TTL would hide a place that stays.
 
         _b.Network.PassReplies();
 
         (await waiting.WithPatience()).ShouldBeNull();
-        await _server.UntilQueuedAsync(Key, places: 0);
+        await Server.UntilQueuedAsync(Key, places: 0);
     }
 
     [Fact]
@@ -57,8 +49,8 @@ public sealed class AbandonedAskTests : IAsyncLifetime
         var waiting = _b.Locks.Mutex("order:42", held).AcquireAsync(Long, cancellation.Token).AsTask();
 
         // The script that joins is unknown, so that it is sent twice; the one that leaves is not.
-        await _server.CliAsync("SCRIPT", "FLUSH");
-        await _server.CliAsync("SCRIPT", "LOAD", MutexScripts.All.Leave.Text);
+        await Server.CliAsync("SCRIPT", "FLUSH");
+        await Server.CliAsync("SCRIPT", "LOAD", MutexScripts.All.Leave.Text);
         _b.Network.HoldReplies();
         var before = _b.Network.ScriptCalls;
         _time.Advance(TimeSpan.FromMinutes(10));
@@ -69,23 +61,23 @@ public sealed class AbandonedAskTests : IAsyncLifetime
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
         await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the place is left before it was taken");
 
-        var run = await _server.ScriptsRunAsync();
+        var run = await Server.ScriptsRunAsync();
         _b.Network.PassReplies();
 
-        await _server.UntilAskedAsync(run);
-        await _server.UntilQueuedAsync(Key, places: 0);
-        (await _server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(570_000, "the place was left, and did not run out");
-        (await _server.CliAsync("GET", Key)).Text!.TrimEnd('+').ShouldBe(lost.LeaseId);
+        await Server.UntilAskedAsync(run);
+        await Server.UntilQueuedAsync(Key, places: 0);
+        (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(570_000, "the place was left, and did not run out");
+        (await Server.CliAsync("GET", Key)).Text!.TrimEnd('+').ShouldBe(lost.LeaseId);
     }
 
     [Fact]
     public async Task An_ask_replaces_the_claim_by_the_TTL_even_if_that_is_shorter()
     {
         const string id = "v1/host/1/random/1";
-        await _server.CliAsync("SET", Key, id, "PX", "600000");
+        await Server.CliAsync("SET", Key, id, "PX", "600000");
 
-        await _server.CliAsync("EVAL", MutexScripts.All.Ask.Text, "3", Key, $"{Key}:queue", "locks:token", id, "60000", "1", "0", "1000", "locks:wake:", "30000");
+        await Server.CliAsync("EVAL", MutexScripts.All.Ask.Text, "3", Key, $"{Key}:queue", "locks:token", id, "60000", "1", "0", "1000", "locks:wake:", "30000");
 
-        (await _server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(1, 60_000);
+        (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(1, 60_000);
     }
 }

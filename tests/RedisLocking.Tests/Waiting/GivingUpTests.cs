@@ -4,7 +4,7 @@ namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A waiter gives up in the moment in which it is granted: the grant is passed on, and nothing leaks.</summary>
 [Tier.System]
-public sealed class GivingUpTests : IAsyncLifetime
+public sealed class GivingUpTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{order:42}";
 
@@ -13,23 +13,14 @@ public sealed class GivingUpTests : IAsyncLifetime
     // B's clock stands, so that its asks and its time-out come when a test says so; and C's, so that only a message can
     // serve it: a claim that ran out would not.
     private readonly ManualTime _time = new();
-    private RedisServer _server = null!;
     private Peer _a = null!, _b = null!, _c = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _a = await Peer.OpenAsync(_server);
-        _b = await Peer.OpenAsync(_server, time: _time);
-        _c = await Peer.OpenAsync(_server, time: new ManualTime());
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _a.DisposeAsync();
-        await _b.DisposeAsync();
-        await _c.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _a = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _b = DisposeAfterTest(await Peer.OpenAsync(Server, time: _time));
+        _c = DisposeAfterTest(await Peer.OpenAsync(Server, time: new ManualTime()));
     }
 
     [Fact]
@@ -67,7 +58,7 @@ public sealed class GivingUpTests : IAsyncLifetime
         var leaving = await _b.JoinSlowlyAsync(() => _b.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token));
         var next = await GrantUnheardAsync(holder);
         _time.Advance(TimeSpan.FromMilliseconds(300));
-        await Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("PTTL", Key)).Number > 5_000, "the ask has taken the full TTL");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PTTL", Key)).Number > 5_000, "the ask has taken the full TTL");
 
         await cancellation.CancelAsync();
 
@@ -95,7 +86,7 @@ public sealed class GivingUpTests : IAsyncLifetime
         _b.Network.PassReplies();
 
         (await leaving.WithPatience()).ShouldBeNull();
-        await _server.UntilQueuedAsync(Key, places: 0);
+        await Server.UntilQueuedAsync(Key, places: 0);
 
         // Nobody waits here any more, so the next one is answered by Redis.
         var before = _b.Network.ScriptCalls;
@@ -130,15 +121,15 @@ public sealed class GivingUpTests : IAsyncLifetime
         await using var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithPatience();
         using var cancellation = new CancellationTokenSource();
         var leaving = _c.Locks.Mutex("order:42").AcquireAsync(Long, cancellation.Token).AsTask();
-        await _server.UntilQueuedAsync(Key);
+        await Server.UntilQueuedAsync(Key);
         await _c.CutOffAsync();
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithPatience());
-        (await _server.PlacesAsync(Key)).Count.ShouldBe(1);
+        (await Server.PlacesAsync(Key)).Count.ShouldBe(1);
         _c.Network.AcceptConnections();
 
-        await _server.UntilQueuedAsync(Key, places: 0);
+        await Server.UntilQueuedAsync(Key, places: 0);
         holder.ThrowIfLost();
     }
 
@@ -147,10 +138,10 @@ public sealed class GivingUpTests : IAsyncLifetime
     {
         await _b.UntilJoinedAsync();
         var next = _c.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
-        await _server.UntilQueuedAsync(Key, places: 2);
+        await Server.UntilQueuedAsync(Key, places: 2);
         _b.Network.HoldReplies();
         await holder.DisposeAsync();
-        await _server.UntilHeldByAsync(Key, _b);
+        await Server.UntilHeldByAsync(Key, _b);
         return next;
     }
 
@@ -167,6 +158,6 @@ public sealed class GivingUpTests : IAsyncLifetime
         await Eventually.BecomesTrueAsync(() => _b.Locks.Sweeping == 0, "nothing is swept");
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithPatience()).ShouldBeTrue();
-        (await _server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
     }
 }

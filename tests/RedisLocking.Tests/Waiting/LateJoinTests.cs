@@ -7,27 +7,19 @@ namespace RedisLocking.Tests.Waiting;
 /// was given up long ago: it must not keep a lock that nobody knows to have.
 /// </summary>
 [Tier.System]
-public sealed class LateJoinTests : IAsyncLifetime
+public sealed class LateJoinTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{order:42}";
 
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
-    private RedisServer _server = null!;
     private Peer _a = null!, _b = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _a = await Peer.OpenAsync(_server);
-        _b = await Peer.OpenAsync(_server, configure: options => options.Ttl = TimeSpan.FromHours(1));
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _a.DisposeAsync();
-        await _b.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _a = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _b = DisposeAfterTest(await Peer.OpenAsync(Server, configure: options => options.Ttl = TimeSpan.FromHours(1)));
     }
 
     [Fact]
@@ -37,10 +29,10 @@ public sealed class LateJoinTests : IAsyncLifetime
         var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
         var waiting = _b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await late.Caught.WithPatience();
-        await _server.UntilQueuedAsync(Key);
+        await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();
         await (await waiting.WithPatience()).DisposeAsync();
-        (await _server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
 
         await TakesAndIsSweptAsync(late);
     }
@@ -56,7 +48,7 @@ public sealed class LateJoinTests : IAsyncLifetime
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithPatience());
         await holder.DisposeAsync();
-        await _server.UntilQueuedAsync(Key, places: 0);
+        await Server.UntilQueuedAsync(Key, places: 0);
 
         await TakesAndIsSweptAsync(late);
     }
@@ -68,14 +60,14 @@ public sealed class LateJoinTests : IAsyncLifetime
         var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
         var waiting = _b.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await late.Caught.WithPatience();
-        var place = (await _server.UntilQueuedAsync(Key))[0];
+        var place = (await Server.UntilQueuedAsync(Key))[0];
 
         await late.DeliverAsync().WithPatience();
         await holder.DisposeAsync();
 
         await using var lease = await waiting.WithPatience();
         lease.LeaseId.ShouldBe(place);
-        await _server.UntilQueuedAsync(Key, places: 0);
+        await Server.UntilQueuedAsync(Key, places: 0);
         lease.ThrowIfLost();
     }
 
@@ -86,8 +78,8 @@ public sealed class LateJoinTests : IAsyncLifetime
 
         // A token was taken, so the lock was; its TTL is an hour.
         (await LastTokenAsync()).ShouldBeGreaterThan(before);
-        await Eventually.BecomesTrueAsync(async () => (await _server.KeysAsync()) is ["locks:token"], "the lock was given back");
+        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was given back");
     }
 
-    private async Task<long> LastTokenAsync() => (await _server.CliAsync("GET", "locks:token")).Number;
+    private async Task<long> LastTokenAsync() => (await Server.CliAsync("GET", "locks:token")).Number;
 }

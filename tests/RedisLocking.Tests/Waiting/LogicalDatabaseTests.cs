@@ -5,7 +5,7 @@ namespace RedisLocking.Tests.Waiting;
 
 /// <summary>Two logical databases of one server, with the same key prefix and the same names. Their keys are apart, but Redis hands every message to the clients of both.</summary>
 [Tier.Redis]
-public sealed class LogicalDatabaseTests : IAsyncLifetime
+public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
 {
     private const string Name = "order:42";
 
@@ -16,22 +16,14 @@ public sealed class LogicalDatabaseTests : IAsyncLifetime
 
     private readonly ManualTime _time = new();
 
-    private RedisServer _server = null!;
     private Peer _staging = null!, _production = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _staging = await OpenAsync(database: 1);
-        _production = await OpenAsync(database: 2);
-        await Eventually.BecomesTrueAsync(async () => (await _server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both hear of forced releases");
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _staging.DisposeAsync();
-        await _production.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _staging = DisposeAfterTest(await OpenAsync(database: 1));
+        _production = DisposeAfterTest(await OpenAsync(database: 2));
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 2, "both hear of forced releases");
     }
 
     [Fact]
@@ -116,7 +108,7 @@ public sealed class LogicalDatabaseTests : IAsyncLifetime
     }
 
     private Task<Peer> OpenAsync(int database, ManualTime? time = null) => Peer.OpenAsync(
-        _server,
+        Server,
         configure: options =>
         {
             options.ConnectionString += $",defaultDatabase={database}";

@@ -5,7 +5,7 @@ namespace RedisLocking.Tests.Waiting;
 
 /// <summary>A waiter that has waited for a while sends a call every few seconds, and still notices what it must.</summary>
 [Tier.System]
-public sealed class QuietWaiterTests : IAsyncLifetime
+public sealed class QuietWaiterTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{order:42}";
     private const string Remote = "redislocking.lock.kind=mutex redislocking.queue=remote";
@@ -14,22 +14,14 @@ public sealed class QuietWaiterTests : IAsyncLifetime
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(250);
 
     private readonly ManualTime _time = new();
-    private RedisServer _server = null!;
     private Peer _holder = null!;
     private Peer _quiet = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _holder = await Peer.OpenAsync(_server);
-        _quiet = await Peer.OpenAsync(_server, time: _time);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _quiet.DisposeAsync();
-        await _holder.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _holder = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _quiet = DisposeAfterTest(await Peer.OpenAsync(Server, time: _time));
     }
 
     [Theory]
@@ -54,7 +46,7 @@ public sealed class QuietWaiterTests : IAsyncLifetime
     [InlineData("write")]
     public async Task A_stopped_head_costs_a_quiet_waiter_only_its_claim(string kind)
     {
-        await using var stopped = await Peer.OpenAsync(_server, time: new ManualTime());
+        await using var stopped = await Peer.OpenAsync(Server, time: new ManualTime());
         var held = await LockOf(_holder, kind).AcquireAsync(TimeSpan.Zero);
         _ = LockOf(stopped, kind).AcquireAsync(Long).AsTask();
         await stopped.UntilJoinedAsync(kind: kind);
@@ -76,7 +68,7 @@ public sealed class QuietWaiterTests : IAsyncLifetime
     public async Task A_quiet_waiter_asks_when_the_MinHold_of_a_released_lease_ends(string kind)
     {
         // The clock of this holder stands still, so the rest is the whole time.
-        await using var holder = await Peer.OpenAsync(_server, time: new ManualTime());
+        await using var holder = await Peer.OpenAsync(Server, time: new ManualTime());
         var options = new LeaseOptions { Ttl = Long, MinHold = TimeSpan.FromMilliseconds(200) };
         var held = await (kind == "mutex" ? holder.Locks.Mutex("order:42", options) : holder.Locks.WriteLock("order:42", options)).AcquireAsync(TimeSpan.Zero);
         var waiting = LockOf(_quiet, kind).AcquireAsync(Long).AsTask();
@@ -95,19 +87,19 @@ public sealed class QuietWaiterTests : IAsyncLifetime
     public async Task A_quiet_waiter_that_moves_up_to_the_first_16_places_asks_within_a_claim(string kind)
     {
         await LockOf(_holder, kind).AcquireAsync(TimeSpan.Zero);
-        await using var leaver = await Peer.OpenAsync(_server, time: new ManualTime());
+        await using var leaver = await Peer.OpenAsync(Server, time: new ManualTime());
         using var leaving = new CancellationTokenSource();
         _ = LockOf(leaver, kind).AcquireAsync(Long, leaving.Token).AsTask();
         await leaver.UntilJoinedAsync(kind: kind);
         for (var place = 1; place < 16; place++)
-            await _server.CliAsync("ZADD", Key + ":queue", $"{place + 2}", $"v1/web/1/oaaaaaaaaaaa/{place}{(kind == "write" ? "w" : "")}");
+            await Server.CliAsync("ZADD", Key + ":queue", $"{place + 2}", $"v1/web/1/oaaaaaaaaaaa/{place}{(kind == "write" ? "w" : "")}");
         var waiting = LockOf(_quiet, kind).AcquireAsync(Long).AsTask();
         await UntilQuietAsync(kind);
 
         await leaving.CancelAsync();
-        await _server.UntilQueuedAsync(Key, places: 16);
-        await _server.CliAsync("ZREMRANGEBYRANK", Key + ":queue", "0", "14");
-        await _server.CliAsync("DEL", Key);
+        await Server.UntilQueuedAsync(Key, places: 16);
+        await Server.CliAsync("ZREMRANGEBYRANK", Key + ":queue", "0", "14");
+        await Server.CliAsync("DEL", Key);
 
         await using var lease = await WithinAsync(waiting, TimeSpan.FromSeconds(1.01));
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
@@ -116,12 +108,12 @@ public sealed class QuietWaiterTests : IAsyncLifetime
     [Fact]
     public async Task A_new_waiter_asks_at_the_end_of_a_short_lease_and_not_an_interval_later()
     {
-        await _server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1", "PX", "200");
+        await Server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1", "PX", "200");
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
 
         // On a busy machine, the lease may be over before the first call.
         await Eventually.BecomesTrueAsync(() => waiting.IsCompleted || _quiet.Measured.Count("redislocking.queue.length", Remote) > 0, "it waits");
-        await _server.CliAsync("PEXPIRE", Key, waiting.IsCompleted ? "60000" : "0");
+        await Server.CliAsync("PEXPIRE", Key, waiting.IsCompleted ? "60000" : "0");
         _time.Advance(TimeSpan.FromMilliseconds(210));
 
         await using var lease = await waiting.WithPatience();
@@ -131,14 +123,14 @@ public sealed class QuietWaiterTests : IAsyncLifetime
     [Fact]
     public async Task A_quiet_waiter_asks_when_the_lease_of_a_dead_holder_ends()
     {
-        await _server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1");
+        await Server.CliAsync("SET", Key, "v1/web/1/oaaaaaaaaaaa/1");
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await UntilQuietAsync();
 
         // The next stay finds a lease with at most three seconds left.
-        await _server.CliAsync("PEXPIRE", Key, "3000");
+        await Server.CliAsync("PEXPIRE", Key, "3000");
         await UntilNextCallAsync();
-        await _server.CliAsync("PEXPIRE", Key, "0");
+        await Server.CliAsync("PEXPIRE", Key, "0");
 
         _time.Advance(TimeSpan.FromSeconds(3.01));
         await using var lease = await waiting.WithPatience();
@@ -154,9 +146,9 @@ public sealed class QuietWaiterTests : IAsyncLifetime
         await using var orphan = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await UntilQuietAsync();
-        await _server.CliAsync("DEL", (await _server.KeysAsync("locks:session")).Single());
+        await Server.CliAsync("DEL", (await Server.KeysAsync("locks:session")).Single());
 
-        await using var other = await Peer.OpenAsync(_server);
+        await using var other = await Peer.OpenAsync(Server);
         var one = other.Locks.Mutex("order:42");
         await (await (withAnother ? other.Locks.AllOf(one, other.Locks.Mutex("order:43")) : one).AcquireAsync(TimeSpan.Zero)).DisposeAsync();
 
@@ -167,7 +159,7 @@ public sealed class QuietWaiterTests : IAsyncLifetime
     [Fact]
     public async Task A_reader_does_not_sleep_behind_a_writer_that_was_killed()
     {
-        await using var killed = await Peer.OpenAsync(_server, time: new ManualTime());
+        await using var killed = await Peer.OpenAsync(Server, time: new ManualTime());
         await using var reading = await _holder.Locks.ReadLock("order:42").AcquireAsync(TimeSpan.Zero);
         _ = killed.Locks.WriteLock("order:42").AcquireAsync(Long).AsTask();
         await killed.UntilJoinedAsync(kind: "write");
@@ -177,7 +169,7 @@ public sealed class QuietWaiterTests : IAsyncLifetime
             await UntilNextCallAsync();
 
         await killed.CutOffAsync();
-        await _server.UntilUnheardAsync(killed);
+        await Server.UntilUnheardAsync(killed);
 
         await using var lease = await WithinAsync(waiting, TimeSpan.FromSeconds(1.01));
         lease.FencingToken.ShouldBeGreaterThan(reading.FencingToken);
@@ -190,9 +182,9 @@ public sealed class QuietWaiterTests : IAsyncLifetime
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await UntilQuietAsync();
 
-        await _server.CliAsync("FLUSHALL");
-        await _server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
-        await _server.UntilHeardAsync(_quiet);
+        await Server.CliAsync("FLUSHALL");
+        await Server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
+        await Server.UntilHeardAsync(_quiet);
 
         await using var lease = await WithinAsync(waiting, Step + TimeSpan.FromMilliseconds(10));
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
@@ -205,7 +197,7 @@ public sealed class QuietWaiterTests : IAsyncLifetime
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(Long).AsTask();
         await UntilQuietAsync();
 
-        await _server.CliAsync("ACL", "SETUSER", "default", "-publish");
+        await Server.CliAsync("ACL", "SETUSER", "default", "-publish");
         await UntilNextCallAsync();
 
         (await UntilNextCallAsync()).ShouldBeLessThan(TimeSpan.FromSeconds(4));
@@ -220,7 +212,7 @@ public sealed class QuietWaiterTests : IAsyncLifetime
         await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var last = await QuietWaiterAsync(TimeSpan.FromSeconds(1));
 
-        await _server.CliAsync("DEL", Key);
+        await Server.CliAsync("DEL", Key);
         _time.Advance(TimeSpan.FromSeconds(1.01));
 
         await using var lease = await last.WithPatience();

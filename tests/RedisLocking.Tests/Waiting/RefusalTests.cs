@@ -4,27 +4,19 @@ namespace RedisLocking.Tests.Waiting;
 
 /// <summary>One coordinator per lock and process: a duplicate that arrives at the same server is refused without a command to Redis.</summary>
 [Tier.Redis]
-public sealed class RefusalTests : IAsyncLifetime
+public sealed class RefusalTests : DedicatedRedisTestBase
 {
     private const string Key = "locks:{order:42}";
 
     // No ask and no renewal is ever due, so that every command has the call under test as its cause.
     private readonly ManualTime _time = new();
-    private RedisServer _server = null!;
     private Peer _here = null!, _elsewhere = null!;
 
-    public async ValueTask InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
-        _server = await RedisServer.StartAsync();
-        _here = await Peer.OpenAsync(_server, time: _time);
-        _elsewhere = await Peer.OpenAsync(_server);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _here.DisposeAsync();
-        await _elsewhere.DisposeAsync();
-        await _server.DisposeAsync();
+        await base.InitializeAsync();
+        _here = DisposeAfterTest(await Peer.OpenAsync(Server, time: _time));
+        _elsewhere = DisposeAfterTest(await Peer.OpenAsync(Server));
     }
 
     [Fact]
@@ -91,7 +83,7 @@ public sealed class RefusalTests : IAsyncLifetime
     [Fact]
     public async Task Duplicates_during_the_first_attempt_share_its_failure()
     {
-        await _server.CliAsync("RPUSH", Key, "somebody's list");
+        await Server.CliAsync("RPUSH", Key, "somebody's list");
 
         var (duplicates, requests) = await TogetherAsync(50);
 
@@ -111,7 +103,7 @@ public sealed class RefusalTests : IAsyncLifetime
         _here.Network.PassReplies();
 
         (await refused.WithPatience()).ShouldBeNull();
-        await _server.UntilQueuedAsync(Key);
+        await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();
         await using var lease = await waiting.WithPatience();
     }
