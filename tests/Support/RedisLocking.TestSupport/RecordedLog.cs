@@ -1,49 +1,39 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace RedisLocking.TestSupport;
 
-/// <summary>A log that keeps its lines from a level on, with the texts of their exceptions.</summary>
-/// <param name="from">The lowest level.</param>
-public sealed class RecordedLog(LogLevel from) : ILoggerFactory, ILogger
+/// <summary>A logger factory, and a logger, that write to one <see cref="FakeLogCollector"/>.</summary>
+public sealed class RecordedLog : FakeLogger, ILoggerFactory
 {
-    private readonly List<(int EventId, string Text)> _lines = [];
-
-    public IReadOnlyList<string> Lines
+    /// <summary>Initializes a log that records the entries at or above <paramref name="minLevel"/>.</summary>
+    public RecordedLog(LogLevel minLevel)
+        : base(FakeLogCollector.Create(new FakeLogCollectorOptions { CollectRecordsForDisabledLogLevels = false }))
     {
-        get
-        {
-            lock (_lines)
-                return [.. _lines.Select(line => line.Text)];
-        }
+        for (var level = LogLevel.Trace; level < minLevel; level++)
+            ControlLevel(level, enabled: false);
     }
 
-    public int Count(string what) => Lines.Count(line => line.Contains(what, StringComparison.Ordinal));
+    /// <summary>Gets the message of each entry, followed by its exception.</summary>
+    public IReadOnlyList<string> Lines => [.. Collector.GetSnapshot().Select(Format)];
 
-    public int CountEvent(int id)
-    {
-        lock (_lines)
-            return _lines.Count(line => line.EventId == id);
-    }
+    /// <summary>Returns the number of <see cref="Lines"/> that contain <paramref name="text"/>.</summary>
+    public int Count(string text) => Lines.Count(line => line.Contains(text, StringComparison.Ordinal));
 
+    /// <summary>Returns the number of entries with the specified event ID.</summary>
+    public int CountEvent(int id) => Collector.GetSnapshot().Count(entry => entry.Id.Id == id);
+
+    /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName) => this;
 
+    /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
-    public IDisposable? BeginScope<TState>(TState state)
-        where TState : notnull => null;
-
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= from;
-
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-    {
-        if (!IsEnabled(logLevel))
-            return;
-        lock (_lines)
-            _lines.Add((eventId.Id, exception is null ? formatter(state, exception) : $"{formatter(state, exception)} {exception}"));
-    }
-
+    /// <inheritdoc/>
     public void Dispose()
     {
-        // Nothing is open.
+        // The entries remain readable after the host has disposed its logger factory.
     }
+
+    private static string Format(FakeLogRecord entry) => entry.Exception is null ? entry.Message : $"{entry.Message} {entry.Exception}";
 }
