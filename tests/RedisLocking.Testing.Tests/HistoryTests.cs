@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests;
@@ -5,7 +6,7 @@ namespace RedisLocking.Testing.Tests;
 [Tier.Unit]
 public sealed class HistoryTests : IAsyncDisposable
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly TestLocks _locks;
 
     public HistoryTests() => _locks = new TestLocks(_time);

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Core.Locks;
 using RedisLocking.TestSupport;
 
@@ -8,7 +9,7 @@ public sealed class LeaseIdsTests
 {
     private static readonly DateTimeOffset Now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private readonly LeaseIds _ids = new(new ManualTime(Now));
+    private readonly LeaseIds _ids = new(new FakeTimeProvider(Now));
 
     [Theory]
     [InlineData("", null)]

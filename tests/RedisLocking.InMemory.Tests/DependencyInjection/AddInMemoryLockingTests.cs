@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.DependencyInjection;
@@ -31,7 +32,7 @@ public sealed class AddInMemoryLockingTests
     [Fact]
     public async Task AddInMemoryLocking_WithOptions_TakesThemAndTheRegisteredClock()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         _services.AddSingleton<TimeProvider>(time).AddInMemoryLocking(options => options.MaxHold = TimeSpan.FromSeconds(5));
         await using var provider = _services.BuildServiceProvider();
         var lease = await provider.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -89,7 +90,7 @@ public sealed class AddInMemoryLockingTests
     [Fact]
     public async Task AddKeyedInMemoryLocking_TwoKeys_AreTwoProvidersWithTheirOwnOptions()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         _services.AddSingleton<TimeProvider>(time)
             .AddKeyedInMemoryLocking(Region.North, options => options.MaxHold = TimeSpan.FromSeconds(1))
             .AddKeyedInMemoryLocking(Region.South);

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.InMemory.Tests.Leases;
@@ -8,7 +9,7 @@ public sealed class LateTimerTests : IDisposable
 {
     private static readonly LeaseOptions FiveSeconds = new() { MaxHold = TimeSpan.FromSeconds(5) };
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly InMemoryLockProvider _locks;
 
     public LateTimerTests() => _locks = new InMemoryLockProvider(timeProvider: new WithoutTimers(_time));

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
@@ -6,7 +7,7 @@ namespace RedisLocking.Optimistic.Tests.History;
 [Tier.Unit]
 public sealed class MemoryHistoryLimitsTests
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly InMemoryVersionedStore _store;
 
     public MemoryHistoryLimitsTests() => _store = new InMemoryVersionedStore(timeProvider: _time);

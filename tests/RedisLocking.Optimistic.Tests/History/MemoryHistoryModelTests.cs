@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
@@ -16,7 +17,7 @@ public sealed class MemoryHistoryModelTests
     public async Task Past_reads_and_changes_match_the_model_while_MaxVersions_trims_the_history(int seed)
     {
         var random = new Random(seed);
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         var store = new InMemoryVersionedStore(timeProvider: time);
         await store.History.EnableAsync(new HistoryLimits { MaxVersions = MaxVersions });
         var changes = new List<(string Key, Entry<int> Entry)>();

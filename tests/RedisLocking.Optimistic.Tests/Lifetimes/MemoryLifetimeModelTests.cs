@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Lifetimes;
@@ -13,7 +14,7 @@ public sealed class MemoryLifetimeModelTests
     public async Task Entries_expire_according_to_their_latest_put(int seed)
     {
         var random = new Random(seed);
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         var store = new InMemoryVersionedStore(timeProvider: time);
         var deadlines = new Dictionary<string, DateTimeOffset>();
         for (var step = 0; step < 500; step++)

@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Listing;
@@ -20,7 +21,7 @@ public sealed class MemoryIndexTests
     public async Task Pages_and_counts_match_a_sorted_model(int seed)
     {
         var random = new Random(seed);
-        var store = new InMemoryVersionedStore(timeProvider: new ManualTime());
+        var store = new InMemoryVersionedStore(timeProvider: new FakeTimeProvider());
         var model = new SortedSet<string>(Utf8Order);
         for (var step = 0; step < 300; step++)
         {
@@ -56,7 +57,7 @@ public sealed class MemoryIndexTests
 
     private static async Task<long> MeasurePageAsync(int count)
     {
-        var store = new InMemoryVersionedStore(timeProvider: new ManualTime());
+        var store = new InMemoryVersionedStore(timeProvider: new FakeTimeProvider());
         for (var index = 0; index < count; index++)
             await store.PutAsync($"order:{index}", index);
         var request = new RangeRequest(KeyRange.Prefix("order:"), after: null, limit: 10);

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
@@ -6,7 +7,7 @@ namespace RedisLocking.Optimistic.Tests.Stm;
 [Tier.Unit]
 public sealed class StmLimitTests
 {
-    private readonly ObservedStore _store = new(new InMemoryVersionedStore(timeProvider: new ManualTime()));
+    private readonly ObservedStore _store = new(new InMemoryVersionedStore(timeProvider: new FakeTimeProvider()));
 
     [Theory]
     [InlineData(StmIsolation.SerializableSnapshot)]

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
@@ -9,7 +10,7 @@ public sealed class StmMemoryTests
     // Nobody advances the clock during a pause.
     private static readonly StmOptions Unpaused = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.Zero };
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly InMemoryVersionedStore _entries;
     private readonly CountedStore _store;
 

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Stm;
@@ -10,7 +11,7 @@ public sealed class StmSnapshotTests
 
     private static readonly string[] Keys = [.. Enumerable.Range(0, 40).Select(index => $"{{g{index % 4}}}:{index}")];
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Theory]
     [InlineData(StmIsolation.SerializableSnapshot)]

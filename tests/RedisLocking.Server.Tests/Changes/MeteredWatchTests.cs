@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.Changes;
 using RedisLocking.Server.Tests.Limits;
@@ -14,7 +15,7 @@ public sealed class MeteredWatchTests
     [Fact]
     public async Task A_listener_that_waits_long_for_memory_reads_its_page_again_and_counts_until_it_ends()
     {
-        var (store, time) = (new InMemoryVersionedStore(), new ManualTime());
+        var (store, time) = (new InMemoryVersionedStore(), new FakeTimeProvider());
         await store.History.EnableAsync(new HistoryLimits());
         var began = ChangePosition.EndOf((await store.PutAsync("a", "")).ModifyRevision);
         await store.PutAsync("a", new string('a', 100_000));

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Server.Diagnostics;
 using RedisLocking.TestSupport;
 
@@ -10,7 +11,7 @@ public sealed class ThrottledLoggerTests
     [Fact]
     public async Task Messages_over_the_limit_are_replaced_by_one_summary_for_each_event_and_interval()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         using var log = new RecordedLog(LogLevel.Information);
         var logger = new ThrottledLogger(log, time);
 

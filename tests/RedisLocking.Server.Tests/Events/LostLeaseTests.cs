@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Server.Events;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
@@ -14,7 +15,7 @@ public sealed class LostLeaseTests : IAsyncLifetime
 
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(30);
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly NoReplicas _replicas = new();
     private ServiceProvider _store = null!;
     private TestService _service = null!;

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Problems;
 using RedisLocking.TestSupport;
@@ -12,7 +13,7 @@ public sealed class MemoryBudgetTests : IDisposable
     private const int Limit = 1024 * 1024;
     private const int DisconnectedEventId = 27;
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly RecordedLog _log = new(LogLevel.Warning);
     private readonly MemoryBudget _budget;
 

@@ -1,10 +1,11 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Server.Events;
 using RedisLocking.Server.Problems;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.Server.Tests.Limits;
 
@@ -16,7 +17,7 @@ public sealed class MemoryTests
     public async Task Large_bodies_wait_for_their_turn_and_too_many_are_refused()
     {
         const int megabyte = 1024 * 1024;
-        using var memory = TestMemory.Create(limit: 8 * megabyte, new ManualTime());
+        using var memory = TestMemory.Create(limit: 8 * megabyte, new FakeTimeProvider());
         using var first = await memory.EnterAsync(new DefaultHttpContext(), 8 * megabyte);
         var waiting = Enumerable.Range(0, 32).Select(_ => memory.EnterAsync(new DefaultHttpContext(), megabyte).AsTask()).ToList();
 

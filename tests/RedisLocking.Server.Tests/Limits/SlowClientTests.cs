@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Limits;
 using RedisLocking.Server.Tests.Hosting;
@@ -20,7 +21,7 @@ public sealed class SlowClientTests : IAsyncLifetime
 
     private static readonly string LargeValue = new('a', 1_000_000);
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private TestService _service = null!;
 
     private BodyMemory Memory => _service.Services.GetRequiredService<BodyMemory>();

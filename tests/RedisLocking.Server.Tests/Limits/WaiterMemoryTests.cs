@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Server.Bodies;
 using RedisLocking.Server.Idempotency;
 using RedisLocking.Server.Limits;
@@ -27,7 +28,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync() => _service = await TestService.StartAsync("Development", [], services => services
         .AddSingleton(_ => new WaiterLimit(maxCount: 100, WaiterBudget))
-        .AddSingleton(_ => TestMemory.Create(BodyBudget, new ManualTime()))
+        .AddSingleton(_ => TestMemory.Create(BodyBudget, new FakeTimeProvider()))
         .AddSingleton<IIdempotencyRecords>(provider => new InterruptedRecords(ActivatorUtilities.CreateInstance<InMemoryIdempotencyRecords>(provider))));
 
     public ValueTask DisposeAsync() => _service.DisposeAsync();

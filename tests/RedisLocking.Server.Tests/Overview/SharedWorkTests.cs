@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Server.Overview;
 using RedisLocking.TestSupport;
 
@@ -10,7 +11,7 @@ public sealed class SharedWorkTests
 {
     private static readonly TimeSpan LeastRest = TimeSpan.FromSeconds(1);
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly ConcurrentQueue<TaskCompletionSource> _runs = [];
     private readonly SharedWork _work;
 

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Server.Problems;
 using RedisLocking.Server.Reserve;
@@ -14,7 +15,7 @@ public sealed class LockReserveTests : IDisposable
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(6);
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly LockReserve _reserve;
     private long? _used = 0;
     private int _readings;

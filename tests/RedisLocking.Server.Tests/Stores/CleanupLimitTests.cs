@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Server.Stores;
 using RedisLocking.TestSupport;
 
@@ -9,7 +10,7 @@ public sealed class CleanupLimitTests : IDisposable
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(10);
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly RecordedLog _log = new(LogLevel.Information);
     private readonly Cleanups _cleanups;
 

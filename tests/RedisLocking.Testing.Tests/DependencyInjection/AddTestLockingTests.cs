@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.DependencyInjection;
@@ -23,7 +24,7 @@ public sealed class AddTestLockingTests
     [Fact]
     public async Task AddTestLocking_Alone_TakesTheRegisteredClock()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         await using var provider = _services.AddSingleton<TimeProvider>(time).AddTestLocking().BuildServiceProvider();
 
         await provider.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TimeSpan.Zero);

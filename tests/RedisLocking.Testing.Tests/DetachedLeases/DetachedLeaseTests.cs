@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.DetachedLeases;
@@ -8,7 +9,7 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(2);
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly TestLocks _locks;
 
     public DetachedLeaseTests() => _locks = new TestLocks(_time);

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Elections;
@@ -8,7 +9,7 @@ public sealed class ElectionTests : IDisposable
 {
     private static readonly TimeSpan NoWait = TimeSpan.Zero;
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly TestLocks _locks;
 
     public ElectionTests() => _locks = new TestLocks(_time);

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Faults;
@@ -5,7 +6,7 @@ namespace RedisLocking.Testing.Tests.Faults;
 [Tier.Unit]
 public sealed class HoldTests : IAsyncDisposable
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly TestLocks _locks;
 
     public HoldTests() => _locks = new TestLocks(_time);

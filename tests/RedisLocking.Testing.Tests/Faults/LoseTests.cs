@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Faults;
@@ -5,7 +6,7 @@ namespace RedisLocking.Testing.Tests.Faults;
 [Tier.Unit]
 public sealed class LoseTests : IAsyncDisposable
 {
-    private readonly TestLocks _locks = new(new ManualTime());
+    private readonly TestLocks _locks = new(new FakeTimeProvider());
 
     public static TheoryData<Kind> All => Kinds.All;
 

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Testing.Tests.Faults;
@@ -6,7 +7,7 @@ namespace RedisLocking.Testing.Tests.Faults;
 [Tier.Unit]
 public sealed class MinHoldTests : IAsyncDisposable
 {
-    private readonly TestLocks _locks = new(new ManualTime());
+    private readonly TestLocks _locks = new(new FakeTimeProvider());
 
     private IDistributedLock Report => _locks.Mutex("report", new LeaseOptions { MinHold = TimeSpan.FromHours(1) });
 

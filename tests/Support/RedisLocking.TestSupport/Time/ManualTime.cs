@@ -1,9 +1,11 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>
-/// A clock that stands still until a test advances it. Timers that fall due on the way fire in order, each with the clock
-/// standing at its own due time, on the advancing thread.
-/// </summary>
+/// <summary>A manually advanced clock for code under test that creates timers on other threads, such as the engine.</summary>
+/// <remarks>
+/// Prefer <c>FakeTimeProvider</c> if the test's own thread creates every timer. That class runs a due callback on whichever thread creates or
+/// changes a timer, so its <c>Advance</c> can return while another thread is still running the callback. It also moves the clock to the end
+/// of the step first. This class fires each timer on the advancing thread, in order, with the clock at that timer's due time.
+/// </remarks>
 public sealed class ManualTime : TimeProvider
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
