@@ -1,5 +1,6 @@
 using System.Text.Json;
 using RedisLocking.Server.Tests.Hosting;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Server.Tests;
 
@@ -37,6 +38,27 @@ public sealed class ApiDescriptionTests
         ResponsesOf(document, "/v1/waits", "get").ShouldBe(["200", "401", "403", "429", "503"]);
         ResponsesOf(document, "/v1/kv", "post").ShouldBe(["200", "400", "401", "403", "409", "410", "413", "415", "422", "429", "503", "507"]);
         document.GetProperty("components").GetProperty("securitySchemes").GetProperty("ApiKey").GetProperty("scheme").GetString().ShouldBe("bearer");
+    }
+
+    [Fact]
+    public async Task OpenAPI_document_keeps_the_released_names_of_operations_schemas_and_properties()
+    {
+        await using var service = await TestService.StartAsync();
+
+        var document = (await service.Http.GetAsync("/openapi/v1.json")).Json;
+
+        var operations =
+            from path in document.GetProperty("paths").EnumerateObject()
+            from method in path.Value.EnumerateObject()
+            select $"{method.Name} {path.Name} {method.Value.GetProperty("operationId")}";
+        var schemas = document.GetProperty("components").GetProperty("schemas").EnumerateObject().ToList();
+        var properties =
+            from schema in schemas
+            where schema.Value.TryGetProperty("properties", out _)
+            from property in schema.Value.GetProperty("properties").EnumerateObject()
+            select $"{schema.Name}.{property.Name}";
+        string[] names = [.. operations, .. schemas.Select(schema => schema.Name), .. properties];
+        ReleasedNames.AssertAllExist("tests/RedisLocking.Server.Tests/openapi-names.txt", names);
     }
 
     [Fact]

@@ -1,0 +1,115 @@
+using System.Reflection;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Repository.Tests.Compatibility;
+
+/// <summary>Log filters, dashboards and scripts depend on some internal names, so a rename must not change them.</summary>
+[Tier.Unit]
+public sealed partial class ReleasedNameTests
+{
+    private const string Folder = "tests/RedisLocking.Repository.Tests/Compatibility";
+    private const BindingFlags AllDeclared =
+        BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance | BindingFlags.DeclaredOnly;
+
+    private static IEnumerable<Type> ProductTypes => ProductMetadata.Assemblies.SelectMany(assembly => assembly.GetTypes());
+
+    private static IEnumerable<string> Literals => ProductMetadata.Assemblies.SelectMany(ProductMetadata.GetLiterals);
+
+    [Fact]
+    public void Released_log_events_keep_their_IDs_names_and_properties()
+    {
+        var events =
+            from type in ProductTypes
+            from method in type.GetMethods(AllDeclared)
+            let attribute = method.GetCustomAttribute<LoggerMessageAttribute>()
+            where attribute is not null
+            from property in Placeholder().Matches(attribute.Message).Select(match => match.Groups[1].Value).Prepend("")
+            select $"{type.Assembly.GetName().Name} {attribute.EventId} {attribute.EventName ?? method.Name} {property}".TrimEnd();
+
+        ReleasedNames.AssertAllExist($"{Folder}/log-events.txt", events);
+    }
+
+    [Fact]
+    public void Released_log_categories_and_meters_keep_their_names()
+    {
+        var loggerTypeNames = RepositoryFiles.Find("src", "*.cs")
+            .SelectMany(file => LoggerType().Matches(RepositoryFiles.Read(file)))
+            .Select(match => match.Groups[1].Value)
+            .ToHashSet();
+        var typeCategories = ProductTypes.Where(type => loggerTypeNames.Contains(type.Name)).Select(type => type.FullName!);
+        var literalCategories = Literals.Where(literal => Category().IsMatch(literal));
+
+        ReleasedNames.AssertAllExist($"{Folder}/log-categories.txt", typeCategories.Concat(literalCategories));
+    }
+
+    [Fact]
+    public void Released_metrics_spans_and_tags_keep_their_names() =>
+        ReleasedNames.AssertAllExist($"{Folder}/telemetry.txt", Literals.Where(literal => TelemetryName().IsMatch(literal)));
+
+    [Fact]
+    public void Released_JSON_of_the_CLI_keeps_its_properties_and_enum_values()
+    {
+        var contexts = Assembly.Load("redislock").GetTypes()
+            .Where(type => type.IsSubclassOf(typeof(JsonSerializerContext)))
+            .Select(type => (JsonSerializerContext)type.GetProperty("Default")!.GetValue(null)!);
+        var paths =
+            from context in contexts
+            from attribute in context.GetType().CustomAttributes
+            where attribute.AttributeType == typeof(JsonSerializableAttribute)
+            from path in GetJsonPaths(context, (Type)attribute.ConstructorArguments[0].Value!, "$")
+            select path;
+
+        ReleasedNames.AssertAllExist($"{Folder}/cli-json.txt", paths);
+    }
+
+    [Theory]
+    [InlineData("RedisLocking.AspNetCore.DependencyInjection.RecommendedEndpoints, RedisLocking.AspNetCore", "Add")]
+    [InlineData("RedisLocking.AspNetCore.SetUp.EndpointGuards, RedisLocking.AspNetCore", "Add")]
+    [InlineData("RedisLocking.DependencyInjection.RequestGuards, RedisLocking.MediatR", "Add")]
+    public void Methods_that_released_providers_call_by_name_still_exist(string type, string method) =>
+        Type.GetType(type, throwOnError: true)!.GetMethod(method).ShouldNotBeNull();
+
+    [Fact]
+    public void Every_product_type_that_is_loaded_by_name_exists()
+    {
+        var names = Literals.Where(literal => QualifiedTypeName().IsMatch(literal)).ToList();
+
+        names.ShouldNotBeEmpty();
+        names.Where(name => Type.GetType(name) is null).ShouldBeEmpty();
+    }
+
+    private static IEnumerable<string> GetJsonPaths(JsonSerializerContext context, Type type, string path)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        if (type.IsEnum)
+            return Enum.GetNames(type).Select(name => $"{path}={name}");
+
+        return context.GetTypeInfo(type) switch
+        {
+            { Kind: JsonTypeInfoKind.Object } info => info.Properties
+                .Where(property => property.Get is not null)
+                .SelectMany(property => GetJsonPaths(context, property.PropertyType, $"{path}.{property.Name}")),
+            { ElementType: { } element } => GetJsonPaths(context, element, $"{path}[]"),
+            _ => [path],
+        };
+    }
+
+    [GeneratedRegex(@"(?<!\{)\{(\w+)")]
+    private static partial Regex Placeholder();
+
+    [GeneratedRegex(@"(?:ILogger<|CreateLogger<|CreateLogger\(typeof\()(\w+)")]
+    private static partial Regex LoggerType();
+
+    [GeneratedRegex(@"^RedisLocking(\.\w+)*$")]
+    private static partial Regex Category();
+
+    [GeneratedRegex(@"^(redislocking|lock|store)\.[a-z_.]+$")]
+    private static partial Regex TelemetryName();
+
+    [GeneratedRegex(@"^[\w.]+, RedisLocking[\w.]*$")]
+    private static partial Regex QualifiedTypeName();
+}
