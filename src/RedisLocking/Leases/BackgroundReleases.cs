@@ -3,13 +3,17 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Leases;
 
-/// <summary>The releases that were sent and whose holders do not wait for the answer (<see cref="LeaseOptions.ReleaseInBackground"/>).</summary>
+/// <summary>Tracks the pending releases whose holders don't wait for the reply (<see cref="LeaseOptions.ReleaseInBackground"/>).</summary>
 internal sealed class BackgroundReleases(ILogger logger) : OpenCalls
 {
-    /// <summary>Further holders wait for their releases. So many complete well within the timeout of a call.</summary>
+    /// <summary>
+    /// The maximum number of background releases. This many complete well within the operation deadline. Any further holder waits for its release.
+    /// </summary>
     public const int MostOpen = 1024;
 
-    /// <summary>Follows the release of a lease. Returns whether its holder may go on, which is so unless too many are open.</summary>
+    /// <summary>
+    /// Tracks the release of a lease. Returns whether the holder can continue without waiting, which is true unless too many releases are pending.
+    /// </summary>
     public bool Add(RedisLease lease, Task<bool> answer) => Add(lease.Name, answer, lease) <= MostOpen;
 
     protected override void OnEnded(Task call, RedisLease lease)

@@ -7,23 +7,45 @@ using RedisLocking.Timing;
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// The entry of a lease id in Redis, which this process renews. Within the process, a hold may pass from one lease to the next. It is valid until
-/// its local deadline: the time at which the last request that set its TTL was sent, plus the TTL, less a margin. Each acknowledged renewal moves
-/// the deadline. A failed renewal is repeated until the deadline. A refused renewal ends the hold.
+/// Represents a lock entry: a lease ID that is stored in a lock in Redis and that this process renews. Consecutive leases in this
+/// process can use the same entry.
 /// </summary>
 /// <remarks>
-/// A hold is live, pinned or not, until it is over. It ends once: by a release, or by a loss (deadline passed, renewal refused, longest hold
-/// reached, provider closed). The wheel calls <see cref="OnDue"/> when a renewal is due, and at the deadline while a renewal is unanswered. The
-/// hold itself is the call that renews it, so a held lease needs no timer and no task.
 /// <para>
-/// The hold of a session has a very long TTL, and rests on the renewals of the session. But a promoted replica may have the session and lack the
-/// hold. So the hold is <em>young</em> at first, and is renewed as if it had the TTL of the session. That ends with a renewal that was sent a
-/// whole such TTL after the grant. A server on which the session still lasts has then got one of its later renewals, and so the grant before it.
+/// An entry is valid until its local deadline, which is the time at which the last successful request to set its TTL was sent, plus the TTL, minus a
+/// safety margin. Each successful renewal extends the deadline, and a failed renewal is retried until the deadline.
+/// </para>
+/// <para>An entry is in one of three states:</para>
+/// <list type="bullet">
+/// <item>
+/// Active. The timing wheel calls <see cref="OnDue"/> when a renewal is due, and at the deadline if a renewal is still pending. The entry is also the
+/// call that renews it, so a lease needs no timer or task. An active entry can be pinned, which keeps it from passing to another lease.
+/// </item>
+/// <item>Released or replaced (<see cref="End"/>, <see cref="Supersede"/>). The entry is no longer renewed.</item>
+/// <item>
+/// Lost (<see cref="TryMarkLost"/>), because the deadline passed, Redis no longer has the entry, the maximum hold time was reached, its session is
+/// over, or the provider was disposed.
+/// </item>
+/// </list>
+/// <para>
+/// An entry leaves the active state exactly once and never returns to it. Its deadline never decreases, and at most one renewal is in flight, apart
+/// from the calls that pin the entry or reserve tokens.
+/// </para>
+/// <para>
+/// An entry in a session has a very long TTL and relies on the session's renewals. However, a promoted replica might have the session but not the
+/// entry. A new entry is therefore renewed as if it had the session's TTL, until a renewal succeeds that was sent at least one session TTL after the
+/// acquisition. From then on, a server on which the session is still alive must have received one of the session's later renewals, and therefore also
+/// the earlier write of the entry.
 /// </para>
 /// </remarks>
 internal sealed class Hold : BatchedCall, IScheduled
 {
-    private const int Over = 1, Pinned = 2, Lost = 4, Renewing = 8, DueMeanwhile = 16;
+    // The flags of _state.
+    private const int Over = 1;
+    private const int Pinned = 2;
+    private const int Lost = 4;
+    private const int Renewing = 8;
+    private const int DueMeanwhile = 16;
 
     private static readonly TimeSpan LeastTtl = TimeSpan.FromMilliseconds(1);
 
@@ -39,7 +61,7 @@ internal sealed class Hold : BatchedCall, IScheduled
     private RedisLease? _lease;
     private WheelLinks _links;
 
-    /// <summary>Creates a hold that is valid until <paramref name="deadline"/>.</summary>
+    /// <summary>Initializes a lock entry that is valid until <paramref name="deadline"/>.</summary>
     public Hold(IHoldOwner owner, string id, LeaseTerms terms, TimeSpan deadline)
     {
         _owner = owner;
@@ -54,98 +76,109 @@ internal sealed class Hold : BatchedCall, IScheduled
 
     public string Kind => _owner.Kind;
 
-    /// <summary>The lease id in Redis.</summary>
+    /// <summary>Gets the lease ID that is stored in Redis.</summary>
     public override string Id { get; }
 
     public override BatchedTerms Terms => new(LeaseClock.Milliseconds(_renewalTtl), Tokens: 0);
 
     public override LockKeys Keys => _owner.Keys;
 
-    /// <summary>The reserved fencing tokens that are left. Guarded by the owner.</summary>
+    /// <summary>The reserved fencing tokens that haven't been used yet. Guarded by the owner's gate.</summary>
     public HoldTokens Tokens;
 
-    /// <summary>When the hold ends, unless it and its session are renewed before.</summary>
+    /// <summary>
+    /// Gets the time at which the entry expires unless it's renewed. In a session, this is the earlier of its deadline and the session's.
+    /// </summary>
     public TimeSpan Until => Session is { } session && session.OwnUntil < OwnUntil ? session.OwnUntil : OwnUntil;
 
-    /// <summary>Whether the hold has ended or its deadline has passed.</summary>
+    /// <summary>Gets whether the entry was released or lost, or its deadline has passed.</summary>
     public bool IsOver => HasEnded || IsOverAt(Host.Clock.Now);
 
-    /// <summary>The hold of its session. Null without a session.</summary>
+    /// <summary>Gets the lock entry of the session that this entry belongs to, or null if it isn't in a session.</summary>
     public Hold? Session => _owner.Session;
 
-    /// <summary>The current lease. Null before the first.</summary>
+    /// <summary>Gets the current lease, or null if the entry hasn't been given to a caller yet.</summary>
     public RedisLease? Lease => Volatile.Read(ref _lease);
 
     public TimeSpan Ttl => _terms.Ttl;
 
-    /// <summary>The lease settings.</summary>
+    /// <summary>Gets the lease settings that the entry was acquired with.</summary>
     public LeaseTerms For => _terms;
 
-    /// <summary>Whether transactions depend on the value in Redis, or the lease has a MinHold. The hold then does not pass to another lease in this process.</summary>
+    /// <summary>
+    /// Gets whether the entry must not pass to another lease in this process, for example because a transaction depends on its value in Redis or
+    /// because the lease has a MinHold.
+    /// </summary>
     public bool IsPinned => (Volatile.Read(ref _state) & Pinned) != 0;
 
-    /// <summary>Whether another process probably waits, so that the release needs the script.</summary>
+    /// <summary>Gets or sets whether another process is probably waiting, in which case the release needs the script.</summary>
     public bool IsContended { get; set; }
 
-    /// <summary>Whether the hold ended before its holder released it. False if the provider was closed, because Redis then still has the lease.</summary>
+    /// <summary>
+    /// Gets whether the entry was lost before its holder released it. Disposing the provider doesn't set this flag, because Redis
+    /// still has the lease.
+    /// </summary>
     public bool WasLost => (Volatile.Read(ref _state) & Lost) != 0;
 
-    /// <summary>Why the hold was lost, if it was not released.</summary>
+    /// <summary>Gets the reason for the loss. The value is meaningful only if the entry was lost.</summary>
     public LossCause Loss => LossCause.Of(_loss) ?? (IsAtLongestHold ? LossCause.MaxHold : LossCause.Expired);
 
     public LeaseHost Host => _owner.Host;
 
-    /// <summary>Whether the hold was released or lost.</summary>
+    /// <summary>Gets whether the entry was released or lost.</summary>
     public bool HasEnded => (Volatile.Read(ref _state) & Over) != 0;
 
-    /// <summary>Whether a renewal is unanswered, or its answer is being handled. Tests wait for its end.</summary>
+    /// <summary>Gets whether a renewal is in flight or its reply is being processed. Tests use this property to wait for a renewal.</summary>
     public bool IsRenewing => (Volatile.Read(ref _state) & Renewing) != 0;
 
     private TimeSpan OwnUntil => TimeSpan.FromTicks(Volatile.Read(ref _deadline));
 
-    /// <summary>The TTL from which the current deadline was counted.</summary>
+    /// <summary>Gets the TTL that the current deadline was calculated from.</summary>
     private TimeSpan Term => Session is { } session && OwnUntil - session.Ttl < _youngUntil ? session.Ttl : Ttl;
 
     private TimeSpan GiveUpAt => OwnUntil - (Lease?.TimeToSignal ?? TimeSpan.Zero);
 
-    /// <summary>When the longest hold of the current lease ends.</summary>
+    /// <summary>Gets the time at which the current lease reaches its maximum hold time.</summary>
     private TimeSpan HoldUntil => _terms.MaxHold is { } longest && Volatile.Read(ref _lease) is { } lease ? lease.GrantedAt + longest : TimeSpan.MaxValue;
 
     ref WheelLinks IScheduled.Links => ref _links;
 
-    /// <summary>Whether renewals cannot move the deadline any more, because the longest hold ends there.</summary>
+    /// <summary>Gets whether the deadline has reached the maximum hold time, so that renewals can't extend it any further.</summary>
     private bool IsAtLongestHold => OwnUntil >= HoldUntil - LeaseClock.Margin(Ttl);
 
     /// <inheritdoc cref="IsOver"/>
     public bool IsOverAt(TimeSpan now) => HasEnded || Session is { HasEnded: true } || now >= Until;
 
-    /// <summary>Whether less than half of the TTL is left, because a renewal is overdue or the longest hold is near.</summary>
+    /// <summary>Returns whether less than half of the TTL remains, which happens if a renewal is overdue or the maximum hold time is near.</summary>
     public bool IsShortAt(TimeSpan now) => OwnUntil - now < Term / 2;
 
     public bool HasTermsOf(LeaseTerms terms) => terms == _terms;
 
-    /// <summary>Passes the hold to a lease. The first lease starts the renewals.</summary>
+    /// <summary>Assigns the entry to a lease. The first lease starts the renewals.</summary>
     public void GiveTo(RedisLease lease)
     {
         var first = Interlocked.Exchange(ref _lease, lease) is null;
         _overTtlLogged = false;
         Host.Granted(lease);
 
-        // Renewals may have ended for the longest hold of the previous lease.
+        // Renewals might have stopped because the previous lease reached its maximum hold time.
         if (first || _terms.MaxHold is not null)
             ScheduleNext(LeaseClock.RenewalDue(OwnUntil + LeaseClock.Margin(Term) - Term, Term));
         if (HasEnded)
             lease.LoseWithHold();
     }
 
-    /// <summary>Called after Redis has set the full TTL again, in a call that was sent at <paramref name="sent"/>.</summary>
+    /// <summary>Extends the deadline after a call that was sent at <paramref name="sent"/> has reset the TTL in Redis.</summary>
     public void Extended(TimeSpan sent) => Raise(LeaseClock.Deadline(sent, TermOf(sent, Ttl)));
 
-    /// <summary>Stops the hand-off inside the process. This is a full memory barrier: pinning then checks for a release, and a release checks for a pin.</summary>
+    /// <summary>
+    /// Prevents the entry from passing to another lease in this process. This method is a full memory barrier, which is required because the caller
+    /// then checks for a concurrent release, and a release checks for a pin.
+    /// </summary>
     public void MarkPinned() => Interlocked.Or(ref _state, Pinned);
 
-    /// <summary>Renews the hold, and keeps its value in Redis unchanged until it ends. Returns false if the hold is lost.</summary>
-    /// <exception cref="StoreFailure">Redis did not answer.</exception>
+    /// <summary>Renews the entry and makes its value in Redis remain unchanged until it's released or lost. Returns false if the entry is lost.</summary>
+    /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     public async Task<bool> PinAsync()
     {
         var sent = Host.Clock.Now;
@@ -162,17 +195,19 @@ internal sealed class Hold : BatchedCall, IScheduled
         return true;
     }
 
-    /// <summary>Ends the hold for its release. From now on, it is not renewed and cannot be lost. Returns false if it had already ended.</summary>
+    /// <summary>Marks the entry as released, so that it's no longer renewed and can't be lost. Returns false if it was already released or lost.</summary>
     public bool End()
     {
         Host.Wheel.Cancel(this);
         return (Interlocked.Or(ref _state, Over) & Over) == 0;
     }
 
-    /// <summary>Called before another hold replaces this one in Redis. From now on, a refused renewal does not mean that the hold is lost.</summary>
+    /// <summary>
+    /// Records that another entry is about to replace this one in Redis. During the replacement, a rejected renewal doesn't indicate a loss.
+    /// </summary>
     public void BeginReplacement() => _isBeingReplaced = true;
 
-    /// <summary>Called if no other hold has replaced this one. If it is unknown, the hold is lost.</summary>
+    /// <summary>Records that the replacement didn't succeed. If Redis might have replaced the entry anyway, the entry is lost.</summary>
     public void EndReplacement(bool mayBeReplaced)
     {
         _isBeingReplaced = false;
@@ -180,7 +215,7 @@ internal sealed class Hold : BatchedCall, IScheduled
             Lose(LossCause.Unanswered);
     }
 
-    /// <summary>Ends the hold after another one has replaced it in Redis. There is nothing to release.</summary>
+    /// <summary>Retires the entry after another entry has replaced it in Redis. No release is sent.</summary>
     public void Supersede()
     {
         End();
@@ -188,17 +223,17 @@ internal sealed class Hold : BatchedCall, IScheduled
         _owner.OnReleased(this);
     }
 
-    /// <summary>Ends the hold because its deadline has passed or its session has ended, before the timer notices it.</summary>
+    /// <summary>Marks the entry as lost because its deadline has passed or its session is over, without waiting for the timer to detect that.</summary>
     public void Expire() => Lose(cause: null);
 
-    /// <summary>The first step of a loss. Returns false if the hold had already ended.</summary>
-    /// <param name="cause">Why it is lost. Null if its time or its session is over.</param>
+    /// <summary>Marks the entry as lost, which is the first step of a loss. Returns false if it was already released or lost.</summary>
+    /// <param name="cause">The reason for the loss, or null if the entry expired or its session is over.</param>
     public bool TryMarkLost(LossCause? cause)
     {
         if (HasEnded)
             return false;
 
-        // If the session ended with its provider, the provider is the cause.
+        // If the session was lost because the provider was disposed, report the shutdown as the cause.
         if (cause is null && Session is { IsOver: true } session)
             cause = LossCause.Of(session._loss) == LossCause.Shutdown ? LossCause.Shutdown : LossCause.Session;
         _loss = cause?.Number ?? 0;
@@ -209,24 +244,24 @@ internal sealed class Hold : BatchedCall, IScheduled
         return true;
     }
 
-    /// <summary>The last step of a loss, after the holder was told.</summary>
+    /// <summary>Notifies the owner of the loss. This is the last step of a loss, and it runs after the holder was notified.</summary>
     public void ReportLoss()
     {
         Host.Wheel.Cancel(this);
         _owner.OnLost(this);
     }
 
-    /// <summary>Ends the hold because Redis no longer has it.</summary>
+    /// <summary>Marks the entry as lost because Redis no longer has it.</summary>
     public void Refuse()
     {
         Lose(LossCause.Refused);
 
-        // During a shutdown, the hold is already over but still awaits its release, which must report this loss.
+        // During a shutdown, the entry is already inactive but still awaits its release, which must report this loss.
         if (LossCause.Of(_loss) == LossCause.Shutdown)
             Interlocked.Or(ref _state, Lost);
     }
 
-    /// <summary>Renews the hold now, to find out whether Redis still has it.</summary>
+    /// <summary>Schedules an immediate renewal to check whether Redis still has the entry.</summary>
     public void RenewSoon() => ScheduleNext(Host.Clock.Now);
 
     public void OnDue()
@@ -280,7 +315,7 @@ internal sealed class Hold : BatchedCall, IScheduled
 
         var now = Host.Clock.Now;
 
-        // A session may have a hundred thousand leases. Only its own renewal is logged.
+        // A session can have 100,000 leases, so only a failed renewal of the session itself is logged.
         if (Session is null && _lease is { } lease)
             Host.RenewalFailed(lease, Until - now, failure);
         ScheduleNext(now + LeaseClock.RetryAfter((Session ?? this).Ttl));
@@ -294,10 +329,16 @@ internal sealed class Hold : BatchedCall, IScheduled
         ScheduleNext(LeaseClock.RenewalDue(sent, term));
     }
 
-    /// <summary>For how long a call that has set this TTL vouches for the hold.</summary>
+    /// <summary>
+    /// Returns how long the entry is known to be valid after a call has set <paramref name="ttl"/>. A new entry in a session is
+    /// limited to the session's TTL.
+    /// </summary>
     private TimeSpan TermOf(TimeSpan sent, TimeSpan ttl) => sent < _youngUntil && Session!.Ttl < ttl ? Session.Ttl : ttl;
 
-    /// <summary>Returns false if a renewal is unanswered. Another one then follows it at once, because the first may have gone to a former primary.</summary>
+    /// <summary>
+    /// Starts a renewal, or returns false if one is already in flight. In that case, another renewal is sent as soon as the pending one completes,
+    /// because the pending one might have been sent to the previous primary.
+    /// </summary>
     private bool TryBeginRenewal()
     {
         while (true)
@@ -309,7 +350,8 @@ internal sealed class Hold : BatchedCall, IScheduled
         }
     }
 
-    // This must be the last step of an answer. After it, the wheel's thread may send the next renewal, which overwrites the time of this one.
+    // This must be the last step in processing a reply. Afterward, the wheel's thread can send the next renewal, which overwrites
+    // the send time of this one.
     private void EndRenewal()
     {
         if ((Interlocked.And(ref _state, ~(Renewing | DueMeanwhile)) & DueMeanwhile) != 0)
@@ -321,20 +363,22 @@ internal sealed class Hold : BatchedCall, IScheduled
         if (!TryMarkLost(cause))
             return;
 
-        // This may be the holder's thread, which must get its answer from Lost or ThrowIfLost.
+        // This can run on the holder's thread, inside Lost or ThrowIfLost, which logging and metrics must not block or fail.
         using var critical = TimeCritical.Enter();
         _lease?.LoseWithHold();
         ReportLoss();
     }
 
-    // Limited by the longest hold, but never 0, which Redis would treat as a deletion.
+    // The TTL is limited by the maximum hold time. It's never 0, because Redis would delete the key.
     private TimeSpan TtlAt(TimeSpan now)
     {
         var left = HoldUntil - now;
-        return left >= Ttl ? Ttl : left > LeastTtl ? left : LeastTtl;
+        if (left >= Ttl)
+            return Ttl;
+        return left > LeastTtl ? left : LeastTtl;
     }
 
-    // Two calls that extend the hold may be unanswered. The later deadline is the right one.
+    // Two calls that extend the entry can be in flight concurrently, so keep the later deadline.
     private void Raise(TimeSpan deadline)
     {
         long known;
@@ -346,12 +390,13 @@ internal sealed class Hold : BatchedCall, IScheduled
     private void ScheduleNext(TimeSpan due)
     {
         var latest = GiveUpAt;
-        if (!Host.Wheel.Schedule(this, due < latest ? due : latest) || Host.IsClosing)
+        var isScheduled = Host.Wheel.Schedule(this, due < latest ? due : latest);
+        if (!isScheduled || Host.IsClosing)
             Lose(LossCause.Shutdown);
         else if (Session is { HasEnded: true })
             Expire();
 
-        // The hold may have ended on another thread just before it was scheduled again.
+        // Another thread might have released or lost the entry just before it was rescheduled.
         if (HasEnded)
             Host.Wheel.Cancel(this);
     }

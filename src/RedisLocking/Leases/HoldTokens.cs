@@ -1,6 +1,6 @@
 namespace RedisLocking.Leases;
 
-/// <summary>The reserved fencing tokens of a hold. Each hand-off inside the process takes one.</summary>
+/// <summary>Represents the fencing tokens that are reserved for a lock entry. Each lease of the entry uses one.</summary>
 internal struct HoldTokens(long first, int count)
 {
     private readonly long _first = first;
@@ -15,10 +15,10 @@ internal struct HoldTokens(long first, int count)
 
     public readonly int Used => _used;
 
-    /// <summary>The tokens that are left, or that were requested.</summary>
+    /// <summary>Gets the number of remaining tokens or the number of requested tokens, whichever is greater.</summary>
     public readonly int LeftSoon => Math.Max(Left, _expected);
 
-    /// <summary>Whether a request for tokens is in flight.</summary>
+    /// <summary>Gets whether a request for tokens is in flight.</summary>
     public readonly bool AreExpected => _pendingRequests > 0;
 
     /// <summary>Records a request for <paramref name="count"/> tokens.</summary>

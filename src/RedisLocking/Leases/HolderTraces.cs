@@ -8,28 +8,29 @@ using StackExchange.Redis;
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// Stores the trace of the holder beside the lock in Redis, so that the spans of its waiters can link to it. Only for recorded spans, and without
-/// waiting for answers, because a failure only costs a link.
+/// Stores the holder's trace context next to the lock in Redis, so that the spans of waiters can link to it. This is done only for recorded spans,
+/// and writes don't wait for a reply, because a failure loses only a link.
 /// </summary>
 internal sealed class HolderTraces(RedisConnection connection, MonotonicClock clock)
 {
-    // For holders that have died. Longer holds are not linked.
+    // The TTL removes the trace of a holder that crashed. Waiters can't link to a holder that holds the lock for longer.
     private static readonly TimeSpan Kept = TimeSpan.FromMinutes(10);
     private static readonly Task<RedisValue> Nothing = Task.FromResult(RedisValue.Null);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Reads the trace of the holder, in parallel to the attempt to take the lock. Only if the span is recorded.</summary>
+    /// <summary>Reads the holder's trace context, concurrently with the acquire attempt. Does nothing unless the span is recorded.</summary>
     public Task<RedisValue> FindAsync(LockKeys keys, Activity? activity) =>
         activity is { Recorded: true } ? SendAsync(database => database.StringGetAsync(keys.Trace)) : Nothing;
 
-    /// <summary>Links the span to that of the holder.</summary>
+    /// <summary>Links the span to the holder's span.</summary>
     public async ValueTask LinkAsync(Activity? activity, Task<RedisValue> found)
     {
         if (activity is null)
             return;
         try
         {
-            if (ActivityContext.TryParse(await found.WaitAsync(AnswerTimeout, clock.Provider).ConfigureAwait(false), traceState: null, isRemote: true, out var holder))
+            var traceParent = await found.WaitAsync(AnswerTimeout, clock.Provider).ConfigureAwait(false);
+            if (ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var holder))
                 activity.AddLink(new ActivityLink(holder));
         }
         catch (TimeoutException)
@@ -44,7 +45,10 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
             _ = SendAsync(database => database.StringSetAsync(keys.Trace, id, Kept, When.Always, CommandFlags.FireAndForget));
     }
 
-    /// <summary>Removes the trace. This is sent before the release, so it removes that of the next holder only if the spare client sends the release.</summary>
+    /// <summary>
+    /// Removes the trace context. The command is sent before the release, so it can remove the next holder's trace context only if
+    /// the spare client sends the release.
+    /// </summary>
     public void Clear(LockKeys keys) => _ = SendAsync(database => database.KeyDeleteAsync(keys.Trace, CommandFlags.FireAndForget));
 
     private async Task<T> SendAsync<T>(Func<IDatabase, Task<T>> send)
@@ -52,11 +56,14 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
     {
         try
         {
-            return connection.Current is { } client ? await BlockedThread.Relay(send(connection.ForThisThread(client).GetDatabase())).ConfigureAwait(false) : default;
+            if (connection.Current is not { } client)
+                return default;
+            var database = connection.ForThisThread(client).GetDatabase();
+            return await BlockedThread.Relay(send(database)).ConfigureAwait(false);
         }
         catch (Exception)
         {
-            // The acquire or the release must go on, whatever the client throws.
+            // A tracing failure must never fail the acquisition or the release.
             return default;
         }
     }

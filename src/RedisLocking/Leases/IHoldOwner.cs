@@ -4,42 +4,49 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Leases;
 
-/// <summary>The owner of a <see cref="Hold"/>. It releases the hold, and is notified when the hold is lost.</summary>
+/// <summary>Represents the owner of a <see cref="Hold"/>, which releases the entry and is notified when it's lost.</summary>
 internal interface IHoldOwner
 {
     LeaseHost Host { get; }
 
-    /// <summary>The kind of the lock in metrics.</summary>
+    /// <summary>Gets the lock type, as it's reported in metrics.</summary>
     string Kind { get; }
 
     LockKeys Keys { get; }
 
-    /// <summary>The hold of the session. When it ends, all holds of the session end. Null without a session.</summary>
+    /// <summary>
+    /// Gets the lock entry of the session, or null if there's no session. When that entry is released or lost, all entries in the session are too.
+    /// </summary>
     Hold? Session { get; }
 
-    /// <summary>The queue for renewals.</summary>
+    /// <summary>Gets the queue that sends renewals.</summary>
     ICallQueue Renewals { get; }
 
-    /// <summary>Sets the TTL, and makes <see cref="PinnedBy"/> true until the hold ends. Returns false if the hold no longer has the lock.</summary>
-    /// <exception cref="StoreFailure">Redis did not answer.</exception>
+    /// <summary>
+    /// Sets the TTL, and makes the condition from <see cref="PinnedBy"/> true for the rest of the entry's lifetime. Returns false
+    /// if the entry no longer holds the lock.
+    /// </summary>
+    /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     Task<bool> PinAsync(Hold hold, TimeSpan ttl);
 
-    /// <summary>A condition that is true in Redis exactly while the pinned hold lasts. Null if there is no such condition.</summary>
+    /// <summary>
+    /// Returns a transaction condition that is true exactly as long as Redis has the pinned entry, or null if the lock type has no such condition.
+    /// </summary>
     Condition? PinnedBy(Hold hold);
 
-    /// <summary>Turns a pinned hold into a detached lease.</summary>
-    /// <exception cref="LockLostException">The hold no longer has the lock.</exception>
-    /// <exception cref="LockUnavailableException">Redis did not answer. If the script may have run, the hold is lost.</exception>
+    /// <summary>Converts a pinned entry to a detached lease.</summary>
+    /// <exception cref="LockLostException">The entry no longer holds the lock.</exception>
+    /// <exception cref="LockUnavailableException">Redis didn't respond. If the script might have run, the entry is lost.</exception>
     Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl);
 
-    /// <summary>Passes the lock to the next waiter of this process, or else releases it in Redis.</summary>
-    /// <param name="hold">The hold.</param>
+    /// <summary>Passes the lock to the next waiter in this process if possible, and otherwise releases it in Redis.</summary>
+    /// <param name="hold">The entry to release.</param>
     /// <param name="answer">Receives whether the lock was still held.</param>
     void Release(Hold hold, TaskCompletionSource<bool> answer);
 
-    /// <summary>Forgets a hold that was released or replaced, and continues with the next caller. Further calls do nothing.</summary>
+    /// <summary>Removes an entry that was released or replaced, and continues with the next caller. Subsequent calls have no effect.</summary>
     void OnReleased(Hold hold);
 
-    /// <summary>Called when the hold was lost. Runs on a timer or on the client's reader thread.</summary>
+    /// <summary>Called when the entry is lost. Runs on a timer thread or on the client's reader thread.</summary>
     void OnLost(Hold hold);
 }

@@ -1,8 +1,8 @@
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// Calculates on the local clock when a lease ends. Redis starts the TTL when it runs the command, which is after we have started to count. The
-/// margin allows for two clocks with different speeds, and for a late timer.
+/// Calculates lease deadlines on the local clock. The local TTL starts when a command is sent, which is before Redis runs it and starts its own TTL.
+/// A safety margin allows for clock drift and for a late timer.
 /// </summary>
 internal static class LeaseClock
 {
@@ -11,21 +11,27 @@ internal static class LeaseClock
     private static readonly TimeSpan LeastMargin = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LargestMargin = TimeSpan.FromSeconds(1);
 
-    /// <summary>5 % of the TTL, between 10 ms and 1 s. Redlock allows 1 % for the difference of the clocks alone.</summary>
+    /// <summary>
+    /// Returns the safety margin, which is 5% of the TTL, at least 10 ms and at most 1 s. For comparison, Redlock allows 1% for clock drift alone.
+    /// </summary>
     public static TimeSpan Margin(TimeSpan ttl)
     {
         var margin = ttl / 20;
-        return margin < LeastMargin ? LeastMargin : margin > LargestMargin ? LargestMargin : margin;
+        if (margin < LeastMargin)
+            return LeastMargin;
+        return margin > LargestMargin ? LargestMargin : margin;
     }
 
-    /// <summary>The TTL in whole milliseconds, for Redis. It is rounded up, so that the lease does not end before the local deadline.</summary>
+    /// <summary>
+    /// Converts a TTL to milliseconds for Redis. The value is rounded up, so that the lease doesn't expire in Redis before its local deadline.
+    /// </summary>
     public static long Milliseconds(TimeSpan ttl) => (ttl.Ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond;
 
     public static TimeSpan Deadline(TimeSpan sent, TimeSpan ttl) => sent + ttl - Margin(ttl);
 
     /// <summary>
-    /// A renewal is due after a third of the TTL, so that two more attempts fit before the lease is lost. The time is rounded down to a 600th of the
-    /// TTL, so that the renewals of many leases are due together and share calls.
+    /// Returns when the next renewal is due: after a third of the TTL, which leaves time for two more attempts before the lease is lost. The time is
+    /// rounded down to a multiple of 1/600 of the TTL, so that the renewals of many leases are due together and can be batched.
     /// </summary>
     public static TimeSpan RenewalDue(TimeSpan sent, TimeSpan ttl)
     {
@@ -33,7 +39,7 @@ internal static class LeaseClock
         return TimeSpan.FromTicks(due.Ticks - (due.Ticks % (ttl.Ticks / RenewalGrains)));
     }
 
-    /// <summary>The pause after a failed renewal.</summary>
+    /// <summary>Returns the delay before a failed renewal is retried.</summary>
     public static TimeSpan RetryAfter(TimeSpan ttl)
     {
         var pause = ttl / 30;

@@ -2,15 +2,18 @@ using System.Collections.Concurrent;
 
 namespace RedisLocking.Leases;
 
-/// <summary>Calls back when certain leases end. Most leases have no callback, so the lease itself has no place for one.</summary>
+/// <summary>
+/// Invokes callbacks when specific leases are released or lost. The callbacks are stored here rather than in each lease, because
+/// most leases have none.
+/// </summary>
 internal sealed class LeaseEnds
 {
     private readonly ConcurrentDictionary<RedisLease, Action<RedisLease, bool>> _callbacks = [];
     private volatile bool _hasAny;
 
-    /// <summary>Calls back once when the lease has ended, or now if it has already ended.</summary>
+    /// <summary>Registers a callback that is invoked once when the lease is released or lost, or immediately if that has already happened.</summary>
     /// <param name="lease">The lease.</param>
-    /// <param name="callback">Gets the lease, and whether it was lost. If the same callback is added twice, it is called once.</param>
+    /// <param name="callback">Receives the lease and whether it was lost. A callback that is registered twice is invoked only once.</param>
     public void Follow(RedisLease lease, Action<RedisLease, bool> callback)
     {
         _hasAny = true;

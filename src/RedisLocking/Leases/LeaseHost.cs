@@ -9,7 +9,10 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Leases;
 
-/// <summary>The services that all leases of a provider share: the clock, the timing wheel, metrics and logs. Also ends all leases when the provider closes.</summary>
+/// <summary>
+/// Provides the services that all leases of a provider share: the clock, the timing wheel, metrics and logging. It also signals all leases as lost
+/// when the provider is disposed.
+/// </summary>
 internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogger logger) : IDisposable
 {
     private readonly TaskCompletionSource _allReleased = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -18,7 +21,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public MonotonicClock Clock => clock;
 
-    /// <summary>When the provider was created, by the clock of this machine.</summary>
+    /// <summary>Gets the time at which the provider was created, according to this machine's clock.</summary>
     public DateTimeOffset StartedAt { get; } = clock.Provider.GetUtcNow();
 
     public TimingWheel Wheel { get; } = new(clock) { BeforeCalls = LoseExpired };
@@ -29,38 +32,47 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public ILogger Logger => logger;
 
-    /// <summary>The connection to the server of the locks. Null if they are on several servers.</summary>
+    /// <summary>Gets the connection to the Redis server that stores the locks, or null for a quorum.</summary>
     public RedisConnection? Connection { get; init; }
 
-    /// <summary>Links the spans of waiters to those of holders.</summary>
+    /// <summary>Gets the component that links the spans of waiters to the spans of holders.</summary>
     public HolderTraces? Traces { get; init; }
 
-    /// <summary>The leases whose end somebody follows.</summary>
+    /// <summary>Gets the callbacks that run when a lease is released or lost.</summary>
     public LeaseEnds Ends { get; } = new();
 
-    /// <summary>The provider's setting, for leases that have none of their own, such as those of sessions.</summary>
+    /// <summary>Gets the provider's default, which applies to leases that don't specify the option, such as leases in a session.</summary>
     public bool ReleasesInBackground { get; init; }
 
     public BackgroundReleases Background { get; } = new(logger);
 
-    /// <summary>The requests whose callers have left before the answer. Each is open until its grant, if it got one, is given back.</summary>
+    /// <summary>
+    /// Gets the acquire requests whose callers stopped waiting before the reply arrived. Each remains pending until any lock that
+    /// it acquired is released.
+    /// </summary>
     public OpenCalls Abandoned { get; } = new();
 
     public bool IsClosing => _closing;
 
     public int Unreleased => Volatile.Read(ref _unreleased);
 
-    /// <summary>Completes when Redis no longer has the ids of a lock that callers of this process have left behind so far.</summary>
-    public Task CleanedUpAsync(LockName name) =>
-        Abandoned.WaitAsync(name) is { IsCompleted: false } requests ? Task.WhenAll(requests, Background.WaitAsync(name)) : Background.WaitAsync(name);
+    /// <summary>Returns a task that completes when the pending background releases and abandoned requests for a lock have completed.</summary>
+    public Task CleanedUpAsync(LockName name)
+    {
+        var abandoned = Abandoned.WaitAsync(name);
+        return abandoned.IsCompleted ? Background.WaitAsync(name) : Task.WhenAll(abandoned, Background.WaitAsync(name));
+    }
 
-    /// <summary>Counts a new lease. Call it under the gate that a closing table takes, so that the provider waits for a pass that it crosses.</summary>
+    /// <summary>
+    /// Counts a new lease. Call this method under the stripe's gate, which the lock table also takes when it closes, so that the provider waits for a
+    /// lease that is passed on concurrently with the shutdown.
+    /// </summary>
     public void CountUnreleased() => Interlocked.Increment(ref _unreleased);
 
     public void Granted(RedisLease lease)
     {
         metrics.Held(lease.Kind);
-        if (logger.IsEnabled(LogLevel.Debug)) // After a hand-off, the id is created only when it is read.
+        if (logger.IsEnabled(LogLevel.Debug)) // After a local pass, reading LeaseId allocates a string.
             logger.Granted(lease.Name, lease.LeaseId, lease.FencingToken);
     }
 
@@ -68,7 +80,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     {
         metrics.Held(lease.Kind, -1);
 
-        // A detached lease still holds its lock, for a time that this process does not know.
+        // A detached lease still holds its lock, and this process doesn't know for how long.
         if (metrics.MeasuresHolds && !lease.WasDetached)
             metrics.HeldFor(lease.Kind, Clock.Now - lease.GrantedAt);
     }
@@ -77,7 +89,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     {
         metrics.Lost(lease.Kind, cause.Reason);
 
-        // A session may have a hundred thousand leases. Only the loss of the session is logged.
+        // A session can have 100,000 leases, so only the loss of the session itself is logged.
         if (cause != LossCause.Session)
             logger.Lost(lease.Name, lease.LeaseId, cause.Why);
     }
@@ -94,7 +106,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
         CountReleased();
     }
 
-    /// <summary>Counts a hold that another one has replaced, for example after an upgrade, like a released one.</summary>
+    /// <summary>Counts an entry as released after another entry has replaced it, for example in an upgrade.</summary>
     public void Replaced(Hold hold)
     {
         metrics.Released(hold.Kind, LockResults.Exchanged);
@@ -108,21 +120,27 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
         CountReleased();
     }
 
-    /// <summary>Ends all leases of the lock with a smaller token.</summary>
+    /// <summary>Handles a forced release by marking every lease on the lock whose fencing token is less than <paramref name="token"/> as lost.</summary>
     public void Forced(string lockKey, FencingToken token)
     {
         using var critical = TimeCritical.Enter();
-        LostHolds.Signal(HoldsOfLock(lockKey).Where(hold => hold.Lease is { } lease && lease.FencingToken < token), LossCause.Forced).Report();
+        var revoked = HoldsOfLock(lockKey).Where(hold => hold.Lease is { } lease && lease.FencingToken < token);
+        LostHolds.Signal(revoked, LossCause.Forced).Report();
     }
 
-    /// <summary>The holds of a lock. It searches all holds, because this is rare, and an index would cost memory for each hold.</summary>
+    /// <summary>
+    /// Returns the entries of a lock. This method scans all entries, because it's rarely called and an index would cost memory for each entry.
+    /// </summary>
     public IEnumerable<Hold> HoldsOfLock(string lockKey)
     {
         var key = Encoding.UTF8.GetBytes(lockKey);
         return Wheel.Entries().OfType<Hold>().Where(hold => hold.Keys.LockBytes.AsSpan().SequenceEqual(key));
     }
 
-    /// <summary>Signals all leases as lost. The timer continues for holders that release now. The task completes when all leases are released.</summary>
+    /// <summary>
+    /// Signals all leases as lost, and returns a task that completes when they're all released. The timer keeps running, because
+    /// the releases need it.
+    /// </summary>
     public Task CloseAsync()
     {
         _closing = true;
@@ -133,8 +151,8 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     }
 
     /// <summary>
-    /// Signals all leases as lost. Then waits until all leases are released and the calls in progress have ended, but only until
-    /// the deadline. Logs the number of leases that are left.
+    /// Signals all leases as lost, and then waits until they're released and all pending calls have completed, or until the deadline. If the deadline
+    /// passes, logs the number of unreleased leases.
     /// </summary>
     public async Task CloseAsync(Func<Task> callsEndedAsync, TimeSpan deadline)
     {
@@ -148,8 +166,8 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
         }
     }
 
-    /// <summary>Signals all leases as lost. Then blocks until the releases of disposed leases have ended, because their holders rely on them.</summary>
-    /// <param name="deadline">The longest wait, in real time.</param>
+    /// <summary>Signals all leases as lost, and then blocks until the background releases have completed, because their holders rely on them.</summary>
+    /// <param name="deadline">The maximum time to wait, in real time.</param>
     public void Close(TimeSpan deadline)
     {
         _ = CloseAsync();
@@ -159,7 +177,8 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     private void LogUnreleased()
     {
-        if (Unreleased is var count and > 0)
+        var count = Unreleased;
+        if (count > 0)
             logger.LeftUnreleased(count);
     }
 
@@ -168,9 +187,9 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     private static void LoseExpired(List<IScheduled> due, TimeSpan now)
     {
         List<Hold>? expired = null;
-        foreach (var entry in due)
+        foreach (var scheduled in due)
         {
-            if (entry is Hold hold && hold.IsOverAt(now))
+            if (scheduled is Hold hold && hold.IsOverAt(now))
                 (expired ??= []).Add(hold);
         }
 

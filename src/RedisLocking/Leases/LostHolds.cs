@@ -3,23 +3,28 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// Holds that are lost at the same time. All holders are told first, because the rest takes much longer than cancelling a token:
-/// logs, metrics, and the next waiters.
+/// Represents lock entries that are lost at the same time. All holders are notified first, because logging, recording metrics and serving the next
+/// waiters take much longer than canceling a token.
 /// </summary>
 internal sealed class LostHolds
 {
     private readonly List<Hold> _holds;
     private readonly List<RedisLease> _leases;
 
-    private LostHolds(List<Hold> holds, List<RedisLease> leases) => (_holds, _leases) = (holds, leases);
+    private LostHolds(List<Hold> holds, List<RedisLease> leases)
+    {
+        _holds = holds;
+        _leases = leases;
+    }
 
-    /// <summary>Ends the holds, and cancels the tokens of their leases. Call <see cref="Report"/> afterwards.</summary>
-    /// <param name="holds">The holds. Those that have ended before are left out.</param>
-    /// <param name="cause">Why they are lost. Null if their time or their session is over.</param>
+    /// <summary>Marks the entries as lost and cancels the <c>Lost</c> tokens of their leases. Call <see cref="Report"/> afterward.</summary>
+    /// <param name="holds">The entries. Entries that were already released or lost are skipped.</param>
+    /// <param name="cause">The reason for the loss, or null if the entries expired or their session is over.</param>
     public static LostHolds Signal(IEnumerable<Hold> holds, LossCause? cause)
     {
         var ended = holds.Where(hold => hold.TryMarkLost(cause)).ToList();
-        return new LostHolds(ended, LockLease.SignalAll(ended.Select(hold => hold.Lease).OfType<RedisLease>(), lost: true));
+        var leases = ended.Select(hold => hold.Lease).OfType<RedisLease>();
+        return new LostHolds(ended, LockLease.SignalAll(leases, lost: true));
     }
 
     public void Report()

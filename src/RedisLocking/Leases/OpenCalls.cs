@@ -2,20 +2,23 @@ using System.Runtime.InteropServices;
 
 namespace RedisLocking.Leases;
 
-/// <summary>Calls that free a lock, and whose callers have gone on. Code that could still find their ids in Redis waits in their place.</summary>
-/// <remarks>Each call ends by its deadline. A failed call fails no task of this class.</remarks>
+/// <summary>
+/// Tracks pending calls that release a lock and that their callers no longer wait for. Code that could otherwise still find their
+/// lease IDs in Redis waits for these calls.
+/// </summary>
+/// <remarks>Each call completes by its deadline. The tasks that this class returns don't fail if a call fails.</remarks>
 internal class OpenCalls
 {
     private readonly Lock _gate = new();
 
-    // For each lock, the number of its open calls, and a task that completes when all of them have ended.
+    // For each lock, the number of pending calls and a task that completes when all of them have completed.
     private readonly Dictionary<LockName, (int Count, Task? Ended)> _open = [];
     private volatile int _count;
 
-    /// <summary>Follows a call. Returns how many are open.</summary>
-    /// <param name="name">Its lock.</param>
+    /// <summary>Tracks a call, and returns the total number of pending calls.</summary>
+    /// <param name="name">The name of the lock.</param>
     /// <param name="call">The call.</param>
-    /// <param name="lease">The lease that it ends, if there is one.</param>
+    /// <param name="lease">The lease that the call releases, if any.</param>
     public int Add(LockName name, Task call, RedisLease? lease = null)
     {
         lock (_gate)
@@ -26,7 +29,7 @@ internal class OpenCalls
         }
     }
 
-    /// <summary>Completes when the calls for a lock have ended that are open now.</summary>
+    /// <summary>Returns a task that completes when the currently pending calls for a lock have completed.</summary>
     public Task WaitAsync(LockName name, CancellationToken cancellationToken = default)
     {
         if (_count == 0)
@@ -35,21 +38,21 @@ internal class OpenCalls
             return _open.GetValueOrDefault(name).Ended?.WaitAsync(cancellationToken) ?? Task.CompletedTask;
     }
 
-    /// <summary>Same, for all locks.</summary>
+    /// <summary>Returns a task that completes when the currently pending calls for all locks have completed.</summary>
     public Task WaitForAllAsync()
     {
         lock (_gate)
             return Task.WhenAll(_open.Values.Select(static open => open.Ended!));
     }
 
-    /// <summary>Called when the call for a lease has ended, before the code that waits for it goes on.</summary>
+    /// <summary>Called when the release of a lease has completed, before the code that waits for it continues.</summary>
     protected virtual void OnEnded(Task call, RedisLease lease)
     {
     }
 
     private async Task FollowAsync(LockName name, Task call, RedisLease? lease, Task? earlier)
     {
-        // Yields, because it begins under the gate. A failure was logged, counted and swept before the task got it.
+        // Force a yield, because this method starts under the gate. A failure was already logged, counted and passed to the sweeper.
         await call.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
         if (lease is not null)
             OnEnded(call, lease);
@@ -59,7 +62,9 @@ internal class OpenCalls
         lock (_gate)
         {
             _count--;
-            if (--CollectionsMarshal.GetValueRefOrNullRef(_open, name).Count == 0)
+            ref var open = ref CollectionsMarshal.GetValueRefOrNullRef(_open, name);
+            open.Count--;
+            if (open.Count == 0)
                 _open.Remove(name);
         }
     }

@@ -9,7 +9,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Leases;
 
-/// <summary>The lease of one holder, which uses a <see cref="Hold"/> until it is released or lost.</summary>
+/// <summary>Represents one holder's lease, which uses a <see cref="Hold"/> until it's released or lost.</summary>
 internal class RedisLease : LockLease, IBackgroundReleasable
 {
     private readonly Hold _hold;
@@ -17,7 +17,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
     private volatile bool _guardsData;
     private TimeSpan _minHoldDelay;
 
-    /// <summary>Creates a lease. <paramref name="pass"/> is its number among the leases of the hold, starting at 0.</summary>
+    /// <summary>Initializes a lease. <paramref name="pass"/> is its zero-based index among the leases of the lock entry.</summary>
     public RedisLease(Hold hold, FencingToken token, int pass)
         : base(token)
     {
@@ -35,45 +35,50 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
     public override LockAccess Access => new(KindSuffix.ModeOf(_hold.Id) ?? LockMode.Exclusive, KindSuffix.PermitsOfId(_hold.Id), MinHold);
 
-    /// <summary>Whether its release must keep the lock for the rest of <see cref="MinHold"/>.</summary>
+    /// <summary>Gets whether releasing the lease must leave the lock held for the rest of <see cref="MinHold"/>.</summary>
     public bool KeepsMinHold => MinHold is not null && !IsGivenBack && !_hold.WasLost;
 
-    // Transactions and entries of the versioned store that depend on the lease do not know of open releases.
+    // Transactions and versioned store entries that depend on the lease can't wait for a background release, so such a lease is
+    // released in the foreground.
     public virtual bool ReleasesInBackground => (_hold.For.ReleaseInBackground ?? Host.ReleasesInBackground) && !_guardsData;
 
-    /// <summary>The coordinator sets it before any other code gets the lease.</summary>
+    /// <summary>Gets or sets the time of the acquisition. The coordinator sets it before any other code receives the lease.</summary>
     public TimeSpan GrantedAt { get; set; }
 
-    /// <summary>When <see cref="MinHold"/> began.</summary>
+    /// <summary>Gets the time from which <see cref="MinHold"/> is measured.</summary>
     public TimeSpan MinHoldFrom => GrantedAt + _minHoldDelay;
 
     public override string LeaseId => _pass == 0 ? _hold.Id : string.Create(CultureInfo.InvariantCulture, $"{_hold.Id}.{_pass}");
 
-    /// <summary>An estimate of how many more times the hold can pass to another lease in this process. Read without the gate.</summary>
+    /// <summary>
+    /// Gets an estimate of how many more times the lock entry can pass to another lease in this process. The value is read without the gate.
+    /// </summary>
     public int PassesLeft => _hold.Tokens.LeftSoon;
 
     protected override string WhyLost => _hold.Loss.Why;
 
-    /// <summary>How long it may take to tell all holders that depend on this lease. Its timer gives up that much earlier.</summary>
+    /// <summary>Gets how long it can take to notify all holders that depend on this lease. The timer signals a loss that much earlier.</summary>
     public virtual TimeSpan TimeToSignal => TimeSpan.Zero;
 
     public Hold Hold => _hold;
 
     private LeaseHost Host => _hold.Owner.Host;
 
-    /// <summary>A condition that is true in Redis exactly while this pinned lease lasts. Null if there is no such condition.</summary>
+    /// <summary>
+    /// Gets a transaction condition that is true exactly as long as Redis has this pinned lease, or null if the lock type has no such condition.
+    /// </summary>
     public Condition? PinnedBy => _hold.Owner.PinnedBy(_hold);
 
-    /// <summary>Makes <see cref="PinnedBy"/> true for as long as this lease lasts.</summary>
-    /// <exception cref="LockLostException">The lease has ended.</exception>
-    /// <exception cref="LockUnavailableException">Redis did not answer.</exception>
+    /// <summary>Makes <see cref="PinnedBy"/> true for the rest of the lease's lifetime.</summary>
+    /// <exception cref="LockLostException">The lease was lost or released.</exception>
+    /// <exception cref="LockUnavailableException">Redis didn't respond.</exception>
     public async Task PinAsync()
     {
         ThrowIfLost();
         _guardsData = true;
         _hold.MarkPinned();
 
-        // Checked again, because an earlier release may have passed the hold to the next lease, which is not pinned here.
+        // Check again, because a concurrent release might have passed the entry to the next lease, which this call must not pin.
         ThrowIfLost();
         try
         {
@@ -86,15 +91,15 @@ internal class RedisLease : LockLease, IBackgroundReleasable
         }
 
         ThrowIfLost();
-        throw new LockLostException(Name, $"The lease of lock '{Name}' is lost: {WhyLost}. Somebody else may hold it now.");
+        throw _hold.Loss.ToException(Name);
     }
 
-    /// <summary>The key of the lock.</summary>
+    /// <summary>Gets the Redis key of the lock.</summary>
     public string LockKey => _hold.Keys.Lock;
 
     /// <summary>
-    /// The value of the lock's key, with or without the mark, for as long as this lease lasts. The hold then no longer passes to another lease in this
-    /// process. Null if the lease has ended.
+    /// Prevents the lock entry from passing to another lease in this process, and returns its ID, or null if the lease was lost or released. The
+    /// lock's key has this value, with or without the waiter mark, for the rest of the lease's lifetime.
     /// </summary>
     public string? KeepAsItIs()
     {
@@ -103,23 +108,23 @@ internal class RedisLease : LockLease, IBackgroundReleasable
         _guardsData = true;
         _hold.MarkPinned();
 
-        // Checked again, for the same reason as in PinAsync.
+        // Check again, for the same reason as in PinAsync.
         return IsLive ? _hold.Id : null;
     }
 
-    /// <summary>The logical database of the lock. Null if it is on several servers.</summary>
+    /// <summary>Gets the logical database of the lock, or null for a quorum.</summary>
     public int? Database => Host.Connection?.Database;
 
     public override FlowRules Rules => Host.Rules;
 
     public override void RestartMinHold() => _minHoldDelay = MinHold is null ? TimeSpan.Zero : Host.Clock.Now - GrantedAt;
 
-    /// <summary>Called when the hold has ended.</summary>
+    /// <summary>Marks the lease as lost because its lock entry was lost.</summary>
     public void LoseWithHold() => Lose();
 
     protected override async ValueTask<Detachment> DetachCoreAsync(TimeSpan? ttl)
     {
-        // No more hand-offs inside the process. Checked again, for the same reason as in PinAsync.
+        // Prevent further passes in this process. Then check for a concurrent release, as in PinAsync.
         _hold.MarkPinned();
         ThrowIfLost();
         return await _hold.Owner.DetachAsync(_hold, ttl ?? _hold.Ttl).ConfigureAwait(false);
@@ -153,10 +158,14 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
     protected override bool TryContinueInBackground(Task<bool> release)
     {
-        if (!ReleasesInBackground || release is { IsCompletedSuccessfully: true, Result: true } || !Host.Background.Add(this, release))
+        if (!ReleasesInBackground || release is { IsCompletedSuccessfully: true, Result: true })
+            return false;
+        var isWithinLimit = Host.Background.Add(this, release);
+        if (!isWithinLimit)
             return false;
 
-        // The next acquire can then follow the release at once. A quorum first learns from the answer whether other processes have the turn.
+        // Let the next acquire attempt follow the release immediately. A quorum must wait for the reply, which indicates whether
+        // other processes go first.
         if (_hold.HasEnded && Host.Connection is not null)
             _hold.Owner.OnReleased(_hold);
         return true;
@@ -178,7 +187,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
         {
             span.Activity.Failed(LockResults.Unavailable, failure);
             answer.SetException(failure);
-            _ = answer.Task.Exception; // Marks the exception as observed, because the holder may not await the task.
+            _ = answer.Task.Exception; // Marks the exception as observed, because the holder might not await the task.
         }
     }
 }

@@ -4,33 +4,43 @@ using StackExchange.Redis;
 
 namespace RedisLocking;
 
-/// <summary>Operations that only leases in Redis have.</summary>
+/// <summary>Provides extension methods for leases that are stored in Redis.</summary>
 public static class RedisLeaseExtensions
 {
     /// <summary>
-    /// Makes a Redis transaction depend on the lease: it is executed only if the lease still has the lock at that moment. Otherwise
-    /// <c>ExecuteAsync</c> returns false, and nothing is changed. This costs one round trip, which also renews the lease.
+    /// Makes a Redis transaction conditional on the lease, so that it's executed only if the lease still holds the lock. Otherwise,
+    /// <c>ExecuteAsync</c> returns false and nothing is changed. This method takes one round trip, which also renews the lease.
     /// </summary>
-    /// <param name="lease">A lease of <see cref="RedisLockProvider"/>. If it is for several locks, the transaction depends on all of them.</param>
+    /// <param name="lease">A lease from a <see cref="RedisLockProvider"/>. If it covers multiple locks, the transaction depends on all of them.</param>
     /// <param name="transaction">
-    /// A transaction on the logical database of the lock, without its own key prefix (<c>WithKeyPrefix</c>). In a Cluster, its keys must be in the slot
-    /// of the lock: use the name of the lock as their hash tag.
+    /// A transaction on the lock's logical database, created without a key prefix (<c>WithKeyPrefix</c>). In Redis Cluster, its keys must be in the
+    /// lock's hash slot, so use the lock name as their hash tag.
     /// </param>
     /// <remarks>
-    /// If <c>ExecuteAsync</c> returns false, guard a new transaction. That call throws if the lease is lost. If it does not throw, a renewal or a
-    /// late packet interfered, and you can execute the new transaction. The next renewal comes a third of the TTL after this call, so guard right
-    /// before you execute. A guarded lease does not pass to the next waiter inside the process without a call to Redis.
+    /// If <c>ExecuteAsync</c> returns false, create a new transaction and call this method again. It throws if the lease is lost. If it doesn't
+    /// throw, a renewal or a delayed packet aborted the first transaction, and you can execute the new one. The next renewal is due a third of the
+    /// TTL after this call, so call this method immediately before you execute the transaction. A guarded lease is always released through Redis,
+    /// even if the next waiter is in the same process.
     /// </remarks>
     /// <exception cref="LockLostException">The lease was lost or released.</exception>
-    /// <exception cref="LockUnavailableException">Redis did not answer within the operation deadline.</exception>
-    /// <exception cref="ArgumentException">The lease is that of a reader or a semaphore, or not in Redis, or the transaction uses another logical database.</exception>
+    /// <exception cref="LockUnavailableException">Redis didn't respond within the operation deadline.</exception>
+    /// <exception cref="ArgumentException">
+    /// The lease is a read lock or a semaphore permit, the lease isn't stored in Redis, or the transaction uses a different logical database.
+    /// </exception>
     public static Task GuardAsync(this ILockLease lease, ITransaction transaction)
     {
         ArgumentNullException.ThrowIfNull(lease);
         ArgumentNullException.ThrowIfNull(transaction);
         RedisLease[] leases = [.. LeasesInRedis(lease)];
-        if (transaction is IDatabase { Database: var database } && Array.Find(leases, one => one.Database != database) is { } elsewhere)
-            throw new ArgumentException(string.Create(CultureInfo.InvariantCulture, $"The lock '{elsewhere.Name}' is in the logical database {elsewhere.Database} of its server, and the transaction is in {database}. Create it with GetDatabase({elsewhere.Database})."), nameof(transaction));
+        if (transaction is IDatabase { Database: var database } && Array.Find(leases, part => part.Database != database) is { } elsewhere)
+        {
+            var message = string.Create(
+                CultureInfo.InvariantCulture,
+                $"The lock '{elsewhere.Name}' is in the logical database {elsewhere.Database} of its server, and the transaction is in {database}. "
+                + $"Create it with GetDatabase({elsewhere.Database}).");
+            throw new ArgumentException(message, nameof(transaction));
+        }
+
         return GuardCoreAsync(leases, transaction);
     }
 
@@ -42,15 +52,19 @@ public static class RedisLeaseExtensions
             transaction.AddCondition(lease.PinnedBy!);
         }
 
-        // Continuations must not run on the client's thread, because they would delay the answers to other calls.
+        // Don't run the caller's continuation on the client's thread, where it would delay the replies to other calls.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
     private static IEnumerable<RedisLease> LeasesInRedis(ILockLease lease) => lease switch
     {
         RedisLease { PinnedBy: not null } ours => [ours],
-        RedisLease ours => throw new ArgumentException($"No transaction can depend on the lease of lock '{ours.Name}', because it is a {ours.Kind}, which several callers can hold at once. A transaction of this client can depend on a mutex, a leader or a writer.", nameof(lease)),
+        RedisLease ours => throw new ArgumentException(
+            $"No transaction can depend on the lease of lock '{ours.Name}', because it is a {ours.Kind}, "
+            + "which multiple callers can hold concurrently. A transaction of this client can depend on a mutex, a leader or a writer.",
+            nameof(lease)),
         { Parts.Count: > 0 } => lease.Parts.SelectMany(LeasesInRedis),
-        _ => throw new ArgumentException($"The lease of lock '{lease.Name}' is not in Redis ({lease.GetType().Name}), so no transaction there can depend on it.", nameof(lease)),
+        _ => throw new ArgumentException(
+            $"The lease of lock '{lease.Name}' is not in Redis ({lease.GetType().Name}), so a Redis transaction cannot depend on it.", nameof(lease)),
     };
 }

@@ -5,27 +5,27 @@ using RedisLocking.Timing;
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// Removes lease ids from Redis that have no holder in this process, so that they do not keep a lock. An acquire may have run although its answer was
-/// lost or its caller has left, and its packet may even arrive later. The id is therefore compared and deleted after 0, 1 and 2 s, and then every 5 s
-/// for 2 minutes, which is about as long as TCP retransmits a packet.
+/// Removes lease IDs from Redis that have no holder in this process, so that they don't keep a lock held. An acquire call might have run even though
+/// its reply was lost or its caller stopped waiting, and its packet might still arrive later. The sweeper therefore tries to delete the ID after 0, 1
+/// and 2 seconds, and then every 5 seconds for 2 minutes, which is about how long TCP retransmits a packet.
 /// </summary>
 internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
 {
-    // If there are more, for example because Redis is down under full load, the ids end by their TTL.
+    // Additional IDs, for example during an outage under full load, are left to expire by their TTL.
     private const int MostAtOnce = 65_536;
 
     private static readonly TimeSpan[] First = [TimeSpan.Zero, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2)];
     private static readonly TimeSpan Then = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(2);
 
-    // A running server answers much faster. If the server is down, closing the provider should not take another full timeout.
+    // A healthy server responds much faster. If the server is down, disposing the provider shouldn't take another full timeout.
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly HashSet<Swept> _sweeping = [];
     private volatile Task _hurrying = Task.CompletedTask;
 
-    /// <summary>The number of ids that are being swept.</summary>
+    /// <summary>Gets the number of IDs that are being swept.</summary>
     public int Count
     {
         get
@@ -35,9 +35,9 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
         }
     }
 
-    /// <summary>Deletes the lease with this id, now and whenever it appears within two minutes.</summary>
-    /// <param name="leaseId">The id, which no current lease has.</param>
-    /// <param name="delete">Compares and deletes the id. Returns true if it existed.</param>
+    /// <summary>Deletes a lease ID from Redis, and retries for two minutes if the ID isn't found.</summary>
+    /// <param name="leaseId">The ID, which must not belong to a current lease.</param>
+    /// <param name="delete">Deletes the ID if Redis has it, and returns whether it did.</param>
     /// <param name="onEnd">Called when the sweeper stops trying.</param>
     public void Sweep(string leaseId, Func<Task<bool>> delete, Action? onEnd = null)
     {
@@ -52,18 +52,21 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
             onEnd?.Invoke();
     }
 
-    /// <summary>Tries all ids now, because Redis is back. A caller that has waited for Redis may stand behind its own earlier id.</summary>
+    /// <summary>
+    /// Retries all IDs immediately because the connection was restored. A caller that waited during the outage might be blocked by
+    /// its own previous ID.
+    /// </summary>
     public void Hurry()
     {
-        // Each connection of each server reports its return.
+        // Every connection to every server reports that it was restored, so skip the call if a retry is already running.
         if (_hurrying.IsCompleted)
             _hurrying = TryAllAsync();
     }
 
-    /// <summary>Tries once more to delete the remaining ids, for one second at most. The others end by their TTL.</summary>
+    /// <summary>Makes a final attempt to delete the remaining IDs, for at most one second. IDs that aren't deleted expire by their TTL.</summary>
     public ValueTask DisposeAsync() => new(DrainAsync(Task.CompletedTask));
 
-    /// <summary>Same, and waits for other calls that clean up within the same second.</summary>
+    /// <summary>Makes a final attempt to delete the remaining IDs, and waits for <paramref name="others"/>, for at most one second in total.</summary>
     public Task DrainAsync(Task others) => Task.WhenAny(Task.WhenAll(TryAllAsync(), others), Task.Delay(DrainTimeout, host.Clock.Provider));
 
     private Task<bool[]> TryAllAsync()
@@ -101,7 +104,7 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
 
         public void OnDue() => _ = TryAndGoOnAsync();
 
-        /// <summary>Tries once. Returns true if the id was found and deleted.</summary>
+        /// <summary>Makes one attempt. Returns true if the ID was found and deleted.</summary>
         public async Task<bool> TryAsync()
         {
             if (_isDeleted)
@@ -113,7 +116,7 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
             }
             catch (StoreFailure)
             {
-                // Redis still does not answer. The next attempt deletes the id, or it ends by its TTL.
+                // Redis is still unavailable. Either a later attempt deletes the ID, or it expires.
                 return false;
             }
 
@@ -127,9 +130,14 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
         {
             var swept = await TryAsync().ConfigureAwait(false);
             _attempts++;
-            var next = _began + (_attempts < First.Length ? First[_attempts] : First[^1] + ((_attempts - First.Length + 1) * Then));
+            var offset = _attempts < First.Length
+                ? First[_attempts]
+                : First[^1] + ((_attempts - First.Length + 1) * Then);
+            var next = _began + offset;
             var now = Host.Clock.Now;
-            if (swept || next - _began > Longest || !Host.Wheel.Schedule(this, next > now ? next : now))
+            var isFinished = swept || offset > Longest;
+            var isRescheduled = !isFinished && Host.Wheel.Schedule(this, next > now ? next : now);
+            if (!isRescheduled)
             {
                 sweeper.Done(this);
                 onEnd?.Invoke();

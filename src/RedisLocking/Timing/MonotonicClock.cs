@@ -1,23 +1,23 @@
 namespace RedisLocking.Timing;
 
-/// <summary>The time since the provider was created. It never goes back, so all leases and deadlines use it.</summary>
+/// <summary>Measures the time since the provider was created. This clock never goes backward, so all leases and deadlines use it.</summary>
 /// <remarks>
 /// <para>
-/// Timestamps may stand still while the machine is suspended, but the TTLs in Redis run on. If the wall clock jumps ahead of the
-/// timestamps, this clock therefore jumps too. A wall clock that is set forward looks the same, and ending a lease early is the safe
-/// mistake. A wall clock that is set back changes nothing.
+/// Timestamps can stop while the machine is suspended, but the TTLs in Redis keep running. If the wall clock jumps ahead of the timestamps, this
+/// clock therefore jumps too. A wall clock that is set forward has the same effect, which is safe because it only makes leases expire early. A wall
+/// clock that is set back has no effect.
 /// </para>
 /// <para>
-/// The timestamps are compared with the wall clock of their own source. A provider that has the machine's timestamps may show any date,
-/// as that of a test does, so the machine's wall clock is read in its place.
+/// The timestamps are compared with the wall clock of their own source. A <see cref="TimeProvider"/> that returns the machine's timestamps can report
+/// any date, as test providers do, so the machine's wall clock is used instead.
 /// </para>
 /// </remarks>
 internal sealed class MonotonicClock
 {
-    // Timestamps run for longer than this while a machine falls asleep and wakes. Most readings therefore need no wall clock.
+    // Timestamps advance by more than this while a machine suspends and resumes, so most reads can skip the wall clock.
     private const long CompareEvery = TimeSpan.TicksPerMillisecond;
 
-    // Above the resolution of wall clocks.
+    // Larger than the resolution of wall clocks.
     private const long LeastJump = 50 * TimeSpan.TicksPerMillisecond;
 
     private readonly Lock _gate = new();
@@ -26,7 +26,7 @@ internal sealed class MonotonicClock
     private long _comparedAt;
     private long _suspended;
 
-    // The wall clock less the elapsed time, at the last comparison. It is never too small.
+    // The wall clock minus the elapsed time at the last comparison. It can be overestimated, but never underestimated.
     private long _lead;
 
     public MonotonicClock(TimeProvider time)
@@ -39,7 +39,11 @@ internal sealed class MonotonicClock
     public MonotonicClock(TimeProvider time, TimeProvider machine)
     {
         Provider = time;
-        (var before, _start, var after) = (machine.GetTimestamp(), time.GetTimestamp(), machine.GetTimestamp());
+
+        // If the provider's timestamp lies between two timestamps of the machine, both have the same source.
+        var before = machine.GetTimestamp();
+        _start = time.GetTimestamp();
+        var after = machine.GetTimestamp();
         var hasTimestampsOfMachine = time.TimestampFrequency == machine.TimestampFrequency && before <= _start && _start <= after;
         _wall = hasTimestampsOfMachine ? machine : time;
         _lead = _wall.GetUtcNow().UtcTicks;
@@ -64,9 +68,12 @@ internal sealed class MonotonicClock
     {
         lock (_gate)
         {
-            // The thread may be paused between two readings, which must not look like a jump.
-            var (before, wall, after) = (Elapsed, _wall.GetUtcNow().UtcTicks, Elapsed);
-            if (wall - after - _lead is var jump and >= LeastJump)
+            // The thread can be paused between two reads, which must not look like a jump.
+            var before = Elapsed;
+            var wall = _wall.GetUtcNow().UtcTicks;
+            var after = Elapsed;
+            var jump = wall - after - _lead;
+            if (jump >= LeastJump)
                 Volatile.Write(ref _suspended, _suspended + jump);
             _lead = wall - before;
             Volatile.Write(ref _comparedAt, before);

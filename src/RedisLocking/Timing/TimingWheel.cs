@@ -4,16 +4,16 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Timing;
 
 /// <summary>
-/// Handles any number of due times with one timer. This is a hashed timing wheel (Varghese and Lauck, 1987, scheme 6): each tick has a slot, and an
-/// entry is in the slot of its due time, whatever the round. Adding and removing therefore cost the same for ten entries and a million. The timer is
-/// set for the next slot with an entry. It does not run while the wheel is empty.
+/// Schedules any number of callbacks with a single timer. This is a hashed timing wheel (Varghese and Lauck, 1987, scheme 6): each tick maps to a
+/// slot, and an entry is stored in the slot of its due time, regardless of how many rotations away that is. Adding and removing an entry therefore
+/// take constant time. The timer is set for the next occupied slot, and doesn't run while the wheel is empty.
 /// </summary>
 internal sealed class TimingWheel : IDisposable
 {
     private const int Slots = 512;
     private const long TicksPerSlot = 5 * TimeSpan.TicksPerMillisecond;
 
-    // A timer stands still while the machine is suspended. The wheel notices the missing time this long after it wakes, at the latest.
+    // A timer doesn't advance while the machine is suspended. This is the longest that the wheel takes to detect the elapsed time after resuming.
     private const double LongestSleepMilliseconds = 250;
 
     private readonly Lock _gate = new();
@@ -34,11 +34,11 @@ internal sealed class TimingWheel : IDisposable
 
     public TimeSpan Now => _clock.Now;
 
-    /// <summary>Gets all entries that are due, and the time, before the first of them is called.</summary>
+    /// <summary>Gets a callback that receives all due entries and the current time before the first entry is called.</summary>
     public Action<List<IScheduled>, TimeSpan>? BeforeCalls { get; init; }
 
     /// <summary>
-    /// Adds an entry, or moves it. The entry is called at <paramref name="due"/>, or up to 5 ms later. Returns false if the wheel was stopped.
+    /// Schedules or reschedules an entry, which is called at <paramref name="due"/> or up to 5 ms later. Returns false if the wheel is disposed.
     /// </summary>
     public bool Schedule(IScheduled entry, TimeSpan due)
     {
@@ -56,7 +56,7 @@ internal sealed class TimingWheel : IDisposable
         }
     }
 
-    /// <summary>Removes an entry. Does nothing, at almost no cost, if it is not on the wheel.</summary>
+    /// <summary>Removes an entry. If the entry isn't scheduled, this method returns without taking the lock.</summary>
     public void Cancel(IScheduled entry)
     {
         if (Volatile.Read(ref entry.Links.DueTick) == 0)
@@ -65,7 +65,7 @@ internal sealed class TimingWheel : IDisposable
             Unlink(entry);
     }
 
-    /// <summary>All current entries.</summary>
+    /// <summary>Returns a snapshot of all scheduled entries.</summary>
     public IReadOnlyList<IScheduled> Entries()
     {
         lock (_gate)
@@ -81,7 +81,7 @@ internal sealed class TimingWheel : IDisposable
         }
     }
 
-    /// <summary>Stops the timer. No entry is called any more.</summary>
+    /// <summary>Stops the timer, so that no further entries are called.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -91,13 +91,13 @@ internal sealed class TimingWheel : IDisposable
 
     private void Turn()
     {
-        // The timers of an injected clock fire on other threads than ours.
+        // The timers of an injected clock fire on threads that this library doesn't own.
         using var critical = TimeCritical.Enter();
 
-        // An unanswered call has an entry, so the wheel turns several times before its deadline.
+        // Every pending call has an entry, so this method runs multiple times before the call's deadline.
         PoolProbe.Send();
 
-        // Only one turn at a time, because a timer may fire again while its callback runs.
+        // Process one tick at a time, because the timer can fire again while its callback is running.
         lock (_due)
         {
             lock (_gate)
@@ -141,8 +141,10 @@ internal sealed class TimingWheel : IDisposable
     {
         _armedTick = tick;
         var delay = TimeSpan.FromTicks(tick * TicksPerSlot) - _clock.Now;
-        // Rounded up to whole milliseconds, the resolution of timers. A timer that fires early would only have to be set again.
-        _timer.Change(TimeSpan.FromMilliseconds(Math.Clamp(Math.Ceiling(delay.TotalMilliseconds), 1, LongestSleepMilliseconds)), Timeout.InfiniteTimeSpan);
+
+        // Round up to the timer resolution of 1 ms. A timer that fired early would only have to be set again.
+        var milliseconds = Math.Clamp(Math.Ceiling(delay.TotalMilliseconds), 1, LongestSleepMilliseconds);
+        _timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
     }
 
     private long? NextOccupied(long from)
