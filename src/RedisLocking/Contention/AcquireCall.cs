@@ -2,7 +2,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>A call of <c>acquire.lua</c> that gets its answer decoded.</summary>
+/// <summary>Represents a call to <c>acquire.lua</c> whose reply is decoded as an <see cref="AskReply"/>.</summary>
 internal abstract class AcquireCall : BatchedCall
 {
     public sealed override void OnReply(long reply) => OnReply(AskReply.From(reply));

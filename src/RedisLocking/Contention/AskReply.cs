@@ -2,7 +2,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The answer of <c>ask.lua</c> or <c>acquire.lua</c>.</summary>
+/// <summary>Represents the reply of <c>ask.lua</c> or <c>acquire.lua</c>.</summary>
 internal readonly record struct AskReply(AskResult Result, long Number, int InFront, bool HasOtherPermitCount)
 {
     private const int MillisecondBits = 28;
@@ -11,10 +11,10 @@ internal readonly record struct AskReply(AskResult Result, long Number, int InFr
     // acquire.lua inverts this bit if another provider uses a different number of permits.
     private const long OtherPermitCount = 1L << 62;
 
-    /// <summary>How many tokens an ask has reserved with its grant.</summary>
+    /// <summary>Gets the number of fencing tokens that <c>ask.lua</c> reserved when it granted the lock.</summary>
     public int Tokens { get; init; } = 1;
 
-    /// <summary>Parses the answer of <c>acquire.lua</c>, which is one number.</summary>
+    /// <summary>Parses the reply of <c>acquire.lua</c>, which is a single number.</summary>
     public static AskReply From(long reply)
     {
         var hasOtherPermitCount = (reply < 0) != ((reply & OtherPermitCount) != 0);
@@ -36,26 +36,27 @@ internal readonly record struct AskReply(AskResult Result, long Number, int InFr
     public static AskReply From(RedisResult reply)
     {
         var parts = (RedisResult[])reply!;
-        var answer = new AskReply((AskResult)(int)parts[0], (long)parts[1], InFront: 0, parts.Length > 3 && (int)parts[3] != 0);
+        var hasOtherPermitCount = parts.Length > 3 && (int)parts[3] != 0;
+        var answer = new AskReply((AskResult)(int)parts[0], (long)parts[1], InFront: 0, hasOtherPermitCount);
         return answer.Result == AskResult.Granted ? answer with { Tokens = (int)parts[2] } : answer with { InFront = (int)parts[2] };
     }
 }
 
-/// <summary>The result of an ask: the first number of the answer.</summary>
+/// <summary>Specifies the outcome of an acquire attempt or a poll. The values are the first element of the reply of <c>ask.lua</c>.</summary>
 internal enum AskResult
 {
-    /// <summary>The id is no longer in the queue. Join again with a new id.</summary>
+    /// <summary>The ID is no longer in the queue. The process must join again with a new ID.</summary>
     Gone = 0,
 
-    /// <summary>The lock was granted. The number is the first fencing token.</summary>
+    /// <summary>Redis granted the lock. <see cref="AskReply.Number"/> is the first fencing token.</summary>
     Granted = 1,
 
-    /// <summary>The id is in the queue. The number is the remaining TTL of the holder's lease in milliseconds.</summary>
+    /// <summary>The ID is in the queue. <see cref="AskReply.Number"/> is the remaining TTL of the holder's lease, in milliseconds.</summary>
     Queued = 2,
 
-    /// <summary>The id is in the queue, but this process is not subscribed to its wake channel.</summary>
+    /// <summary>The ID is in the queue, but this process is not subscribed to its wake channel.</summary>
     QueuedNotSubscribed = 3,
 
-    /// <summary>The lock was not granted, and the id is not in the queue: it was not willing to wait, or a wait would not help.</summary>
+    /// <summary>The lock wasn't granted and the ID isn't in the queue, because the caller doesn't wait or because waiting wouldn't help.</summary>
     Refused = 4,
 }

@@ -7,17 +7,17 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The services that all locks of a provider share.</summary>
+/// <summary>Provides the services and settings that all locks of a provider share.</summary>
 internal sealed class ContentionServices
 {
     private readonly Sweeper _sweeper;
     private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _leaving = 1; // Includes one for the open provider.
+    private int _leaving = 1; // The pending leave calls, plus one until the provider is disposed.
 
     /// <param name="host">The host of the leases.</param>
-    /// <param name="ids">Creates the provider's lease ids.</param>
-    /// <param name="wake">The channel for messages about grants.</param>
-    /// <param name="sweeper">Removes ids from Redis that no longer have a holder.</param>
+    /// <param name="ids">Creates the provider's lease IDs.</param>
+    /// <param name="wake">The channel that receives handoff messages.</param>
+    /// <param name="sweeper">Removes IDs that no longer have a holder from Redis.</param>
     /// <param name="options">The options of the provider.</param>
     public ContentionServices(LeaseHost host, LeaseIds ids, IWakeChannel wake, Sweeper sweeper, RedisLockOptions options)
     {
@@ -46,24 +46,24 @@ internal sealed class ContentionServices
     /// <inheritdoc cref="RedisLockOptions.MaxOutage"/>
     public TimeSpan MaxOutage { get; }
 
-    /// <summary>The number of parts of a <see cref="LockTable"/>, each of which has its own gate. It must be a power of two.</summary>
+    /// <summary>Gets the number of stripes in a <see cref="LockTable"/>, each of which has its own gate. The value must be a power of two.</summary>
     public required int Stripes { get; init; }
 
     public required DeadlockDetector Deadlocks { get; init; }
 
-    /// <summary>Turns leases into detached leases. Null on a quorum, which has none.</summary>
+    /// <summary>Gets the component that converts leases to detached leases, or null for a quorum, which doesn't support them.</summary>
     public LeaseDetacher? Detacher { get; init; }
 
-    /// <summary>Waits until replicas have a grant. Null if grants do not wait for replicas.</summary>
+    /// <summary>Gets the component that waits for replicas to acknowledge an acquisition, or null if acknowledgments aren't required.</summary>
     public ReplicaAcks? Acks { get; init; }
 
-    // The call that joined the queue may time out after its id was granted and released.
+    // The call that joined the queue can time out after its ID acquired and released the lock. Removing the ID would then cut a MinHold short.
     public void Sweep(ILockStore store, LockKeys keys, string leaseId) =>
         _sweeper.Sweep(leaseId, () => MinHolds.IsUnconfirmed(leaseId) ? Task.FromResult(false) : store.LeaveAsync(keys, leaseId));
 
     public async Task LeaveAsync(ILockStore store, LockKeys keys, string leaseId)
     {
-        // A late message or answer about its grant may come after the release.
+        // A late message or reply about the acquisition can arrive after the release. Removing the ID would then cut a MinHold short.
         if (MinHolds.IsUnconfirmed(leaseId))
             return;
 
@@ -84,8 +84,8 @@ internal sealed class ContentionServices
     }
 
     /// <summary>
-    /// Completes when all ids that were given up are out of their queues or handed to the sweeper. Called once, after the
-    /// last ids were taken.
+    /// Returns a task that completes when all abandoned IDs have left their queues or were passed to the sweeper. Call this method
+    /// once, after the last ID was created.
     /// </summary>
     public Task LeftAsync()
     {

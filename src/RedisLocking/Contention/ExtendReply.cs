@@ -2,15 +2,15 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The answer of <c>extend.lua</c>. The default means that the lease has ended.</summary>
-/// <param name="Token">The first of the new tokens.</param>
-/// <param name="Count">How many there are. They may be fewer than wanted.</param>
-/// <param name="OthersWait">Whether another process waits.</param>
+/// <summary>Represents the reply of <c>extend.lua</c>. The default value indicates that Redis no longer has the lease.</summary>
+/// <param name="Token">The first of the newly reserved fencing tokens.</param>
+/// <param name="Count">The number of reserved tokens, which can be fewer than requested.</param>
+/// <param name="OthersWait">Whether another process is waiting for the lock.</param>
 internal readonly record struct ExtendReply(long Token, int Count, bool OthersWait)
 {
     public bool IsHeld => Token != 0;
 
-    /// <summary>For each additional ID in the request, whether it's still held. Null if there are none, or if the lease itself isn't held.</summary>
+    /// <summary>Gets whether each additional ID in the request is still held. Null if there are no such IDs, or if the lease itself isn't held.</summary>
     public bool[]? AreOtherIdsHeld { get; init; }
 
     public static ExtendReply From(RedisResult reply)

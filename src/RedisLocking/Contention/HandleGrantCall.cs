@@ -3,7 +3,10 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Takes a free lock with the id of a handle, which Redis completes with the token. Shares its script call with other acquires.</summary>
+/// <summary>
+/// Represents a call that acquires a free lock as a detached lease. Redis completes the lease ID by appending the fencing token. The call is batched
+/// with other acquire calls.
+/// </summary>
 internal sealed class HandleGrantCall(LockKeys keys, string idBeforeToken, TimeSpan ttl) : BatchedCall
 {
     private readonly TaskCompletionSource<long> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -14,7 +17,7 @@ internal sealed class HandleGrantCall(LockKeys keys, string idBeforeToken, TimeS
 
     public override BatchedTerms Terms { get; } = new(LeaseClock.Milliseconds(ttl), Tokens: 1);
 
-    /// <summary>The fencing token. 0 or less if another caller holds the lock.</summary>
+    /// <summary>Gets the fencing token, or a value of 0 or less if another caller holds the lock.</summary>
     public Task<long> Answer => _answer.Task;
 
     public override void OnReply(long reply) => _answer.SetResult(reply);

@@ -2,7 +2,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Sends the first attempt of a coordinator, with a script that does more than take the lock.</summary>
+/// <summary>Sends a coordinator's first acquire attempt with a script that does additional work.</summary>
 internal interface IFirstAttempt
 {
     /// <inheritdoc cref="ICallQueue.Send"/>

@@ -8,22 +8,21 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Turns held leases into detached leases, and takes free locks as detached leases.</summary>
+/// <summary>Converts held leases to detached leases, and acquires free locks as detached leases.</summary>
 /// <param name="host">The host of the leases.</param>
-/// <param name="sweeper">Removes ids from Redis that no longer have a holder.</param>
-/// <param name="acks">Waits until replicas have a grant. Null if grants do not wait for replicas.</param>
-/// <param name="longestTtl">The longest allowed TTL. Null allows any.</param>
-/// <param name="attach">Returns the detached lease that a part of a handle describes.</param>
+/// <param name="sweeper">Removes IDs that no longer have a holder from Redis.</param>
+/// <param name="acks">Waits for replicas to acknowledge an acquisition, or null if acknowledgments aren't required.</param>
+/// <param name="longestTtl">The maximum TTL, or null for no limit.</param>
+/// <param name="attach">Creates the detached lease for one lock of a handle.</param>
 internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks? acks, TimeSpan? longestTtl, Func<DetachedGrant, IDetachedLease> attach)
 {
     /// <summary>
-    /// Turns a pinned hold into a detached lease. The process creates the handle before it calls Redis, so it can ask
-    /// again if an answer is lost. If no answer comes at all, the lease ends. The detached lease is then removed, because
-    /// no caller has its handle.
+    /// Converts a pinned lock entry to a detached lease. The handle's secret is created before Redis is called, so the call can be retried if its
+    /// reply is lost. If no reply arrives at all, the lease is lost, and the detached lease is removed because no caller has its handle.
     /// </summary>
     /// <exception cref="ArgumentException">The TTL is too long.</exception>
-    /// <exception cref="LockLostException">The hold no longer has the lock.</exception>
-    /// <exception cref="LockUnavailableException">Redis did not answer. If the script may have run, the hold is lost.</exception>
+    /// <exception cref="LockLostException">The entry no longer holds the lock.</exception>
+    /// <exception cref="LockUnavailableException">Redis didn't respond. If the script might have run, the entry is lost.</exception>
     public async Task<Detachment> DetachAsync(ScriptedKind kind, Hold hold, TimeSpan ttl)
     {
         LongestTtl.ThrowIfExceeded(longestTtl, ttl, "a handle of lock", hold.Keys.Name, nameof(ttl));
@@ -37,19 +36,18 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
             "detached",
             () => sweeper.Sweep(hold.Id, () => DeleteAsync(kind, hold.Keys, hold.Id, before, ttl))).ConfigureAwait(false);
         if (token is not { } granted)
-            throw new LockLostException(hold.Keys.Name, $"The lease of lock '{hold.Keys.Name}' is lost: {LossCause.Refused.Why}. Somebody else may hold it now.");
+            throw LossCause.Refused.ToException(hold.Keys.Name);
 
         var grant = new DetachedGrant(hold.Keys.Name, kind.DetachedSuffix, hold.For.Owner, ttl, granted, secret, minHold);
         return new Detachment(grant, attach(grant));
     }
 
     /// <summary>
-    /// Takes a free lock as a detached lease, in one call. The process creates the handle before it calls Redis. If the
-    /// answer is lost, it can therefore find the lease by the beginning of its id, which is unique. If no caller gets the
-    /// handle, the lease is removed.
+    /// Acquires a free lock as a detached lease in a single call. The ID prefix is unique and is created before Redis is called, so the lease can be
+    /// found by that prefix if the reply is lost. If no caller receives the handle, the lease is removed.
     /// </summary>
-    /// <returns>Null if another caller holds the lock.</returns>
-    /// <exception cref="StoreFailure">Redis did not answer.</exception>
+    /// <returns>The detached lease, or null if another caller holds the lock.</returns>
+    /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     public async Task<Detachment?> TakeAsync(ScriptedKind kind, LockKeys keys, LeaseTerms terms)
     {
         var secret = DetachedGrant.NewSecret();
@@ -84,11 +82,11 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
         return token;
     }
 
-    // No lease has the incomplete id, so this call detaches nothing. It only reports what happened to the first call.
-    private Task<long> AskAfterAsync(ScriptedKind kind, HandleGrantCall call, TimeSpan ttl) =>
-        LostAnswer.FindTokenAsync(() => kind.Scripts.DetachAsync(call.Keys, call.Id, call.Id, kind.DetachedSuffix, ttl, call.Deadline), host.Clock, call.Deadline);
+    // No lease has the incomplete ID, so this call detaches nothing. It only reports the outcome of the first call.
+    private Task<long> AskAfterAsync(ScriptedKind kind, HandleGrantCall call, TimeSpan ttl) => LostAnswer.FindTokenAsync(
+        () => kind.Scripts.DetachAsync(call.Keys, call.Id, call.Id, kind.DetachedSuffix, ttl, call.Deadline), host.Clock, call.Deadline);
 
-    // The lease may have its detached id or still the old one. Neither has a holder.
+    // Redis might have the lease under its detached ID or still under its previous ID. Neither has a holder.
     private async Task<bool> DeleteAsync(ScriptedKind kind, LockKeys keys, string leaseId, string idBeforeToken, TimeSpan ttl)
     {
         var token = await kind.Scripts.DetachAsync(

@@ -3,16 +3,16 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Replaces the lease of a hold by another one in Redis. The script can be repeated, and then reports the outcome of its first run.</summary>
+/// <summary>Replaces a lock entry with another lease in Redis. The script is idempotent: a retry reports the outcome of the first run.</summary>
 internal static class LeaseReplacement
 {
-    /// <param name="hold">The hold to replace. During the exchange, a refused renewal does not mean that it is lost.</param>
-    /// <param name="run">Runs the script, which returns the token of the new lease, or 0 if the hold has ended.</param>
-    /// <param name="patience">How long to try.</param>
-    /// <param name="what">The operation, for the message: "downgraded" or "detached".</param>
-    /// <param name="sweep">Removes the new lease, which may exist in Redis without a holder.</param>
-    /// <returns>The token of the new lease. Null if the hold has ended.</returns>
-    /// <exception cref="LockUnavailableException">Redis did not answer. If the script may have run, the hold is lost.</exception>
+    /// <param name="hold">The entry to replace. During the replacement, a rejected renewal doesn't indicate a loss.</param>
+    /// <param name="run">Runs the script, which returns the fencing token of the new lease, or 0 if Redis no longer has the entry.</param>
+    /// <param name="patience">The maximum time to retry.</param>
+    /// <param name="what">The operation, as it appears in the exception message: "downgraded" or "detached".</param>
+    /// <param name="sweep">Removes the new lease, which might exist in Redis without a holder.</param>
+    /// <returns>The fencing token of the new lease, or null if Redis no longer has the entry.</returns>
+    /// <exception cref="LockUnavailableException">Redis didn't respond. If the script might have run, the entry is lost.</exception>
     public static async Task<FencingToken?> RunAsync(Hold hold, Func<TimeSpan, Task<long>> run, TimeSpan patience, string what, Action sweep)
     {
         var clock = hold.Owner.Host.Clock;
@@ -23,7 +23,8 @@ internal static class LeaseReplacement
         {
             try
             {
-                if (await run(deadline).ConfigureAwait(false) is var token and not 0)
+                var token = await run(deadline).ConfigureAwait(false);
+                if (token != 0)
                     return new FencingToken(token);
                 hold.EndReplacement(mayBeReplaced: false);
                 return null;

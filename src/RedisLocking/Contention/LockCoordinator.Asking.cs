@@ -6,16 +6,16 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The part of the coordinator that waits in the queue in Redis. It joins the queue with one id, and asks again after
-/// a message. It has the lock when an answer says so. The place in the queue belongs to the process: if a
-/// local waiter leaves, the next one uses the place, and the last one leaves the queue.
+/// Contains the transitions for waiting in the queue in Redis. The coordinator joins the queue with one ID, and polls (<c>ask.lua</c>) when it
+/// receives a handoff message. It holds the lock only after a reply confirms that. The queue entry belongs to the process: if a local waiter leaves,
+/// the next one uses the entry, and the entry is removed when the last one leaves.
 /// </summary>
 internal partial class LockCoordinator : IWakeable
 {
-    /// <summary>Set only while the coordinator is in the queue, so that a held lock takes less memory.</summary>
+    /// <summary>The entry in the queue in Redis. It's allocated only while the coordinator waits, so that a held lock uses less memory.</summary>
     private QueuePlace? _place;
 
-    /// <summary>Whether Redis has answered that the coordinator waits in its queue.</summary>
+    /// <summary>Gets whether Redis has confirmed that the coordinator is in the queue.</summary>
     public bool IsQueued => _place is { IsQueued: true };
 
     public bool OnGrantMessage(in Grant grant)
@@ -25,7 +25,7 @@ internal partial class LockCoordinator : IWakeable
         {
             held = _hold?.Id == grant.LeaseId ? _hold : null;
 
-            // An ask may have found the grant before the message arrived.
+            // A poll might have found the handoff before the message arrived.
             if (held is not null && grant.Token.Value <= held.Tokens.First)
                 return true;
             if (held is null && !IsAsking_NeedsGate(grant.LeaseId))
@@ -33,14 +33,15 @@ internal partial class LockCoordinator : IWakeable
             _place?.ClaimToken = grant.Token.Value;
         }
 
-        // A promoted replica still had the holder in its queue. Others may have held the lock meanwhile, and no renewal would show that.
+        // A promoted replica still had the holder in its queue. Other processes might have held the lock in the meantime, which a
+        // renewal wouldn't detect.
         if (held is not null)
         {
             held.Refuse();
             return true;
         }
 
-        // The ask sets the full TTL. A holder that began on the claim would lose the lock in a pause of a second.
+        // The poll sets the full TTL. A holder that started with only the handoff window would lose the lock if it paused for a second.
         Do(Step.Ask(grant.LeaseId, joins: false));
         return true;
     }
@@ -58,12 +59,13 @@ internal partial class LockCoordinator : IWakeable
         MoveTo_NeedsGate(Stage.Asking);
         DropPlace_NeedsGate();
 
-        // Register before the id is sent, because the grant may arrive before the answer.
+        // Register the ID before it's sent, because the handoff message can arrive before the reply.
         _kind.Wake.Add(_id, this);
-        return _place = new QueuePlace(this, Now) { IsInFront = inFront };
+        _place = new QueuePlace(this, Now) { IsInFront = inFront };
+        return _place;
     }
 
-    /// <summary>Joins the queue of a kind that several callers can hold. The call shares its script call with others, which keep their order.</summary>
+    /// <summary>Joins the queue of a lock that multiple callers can hold. The call is batched with others, and the batch preserves their order.</summary>
     private void SendJoin(string id)
     {
         lock (_stripe.Gate)
@@ -125,8 +127,7 @@ internal partial class LockCoordinator : IWakeable
             }
             else
             {
-                // The ask may have reached Redis after the id was given up. If it was granted the lock, give the lock
-                // back.
+                // The poll might have reached Redis after the ID was abandoned. If the ID is now in the queue or holds the lock, remove it.
                 step = reply.Result is AskResult.Gone or AskResult.Refused ? Step.Nothing : Step.Leave(id);
             }
         }
@@ -153,7 +154,10 @@ internal partial class LockCoordinator : IWakeable
         {
             case AskResult.Granted:
                 var token = _kind.HasSeveralHolders ? _place.TokenInQueueOrder(reply.Number) : reply.Number;
-                return StartHold_NeedsGate(id, sent, token, reply.Tokens, joins ? null : _place.HasClaim ? LockResults.Remote : LockResults.Promoted);
+                string? how = null;
+                if (!joins)
+                    how = _place.HasClaim ? LockResults.Remote : LockResults.Promoted;
+                return StartHold_NeedsGate(id, sent, token, reply.Tokens, how);
             case AskResult.Queued or AskResult.QueuedNotSubscribed:
                 _place.OnQueued(sent, Now, TimeSpan.FromMilliseconds(reply.Number));
                 return StayQueued_NeedsGate(TimeSpan.FromMilliseconds(reply.Number));

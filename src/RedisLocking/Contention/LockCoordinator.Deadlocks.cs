@@ -3,7 +3,7 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The part of the coordinator that lets its waiters take part in the search for deadlocks.</summary>
+/// <summary>Contains the members that let the coordinator's waiters participate in deadlock detection.</summary>
 internal partial class LockCoordinator
 {
     public FlowRules Rules => Host.Rules;
@@ -18,9 +18,11 @@ internal partial class LockCoordinator
     {
         lock (_stripe.Gate)
         {
-            // A caller that only waits for a slow Redis may get the lock beside its holders.
+            // A caller that is only waiting for a slow reply isn't blocked: it might acquire the lock together with the current holders.
             var isBlocked = _stage == Stage.Held || IsQueued;
-            return isBlocked && waiter.IsIn_NeedsGate(this) ? new BlockedWait(_kind.Permits, _kind.ReaderId, waiter.Taken_NeedsGate()) : null;
+            if (!isBlocked || !waiter.IsIn_NeedsGate(this))
+                return null;
+            return new BlockedWait(_kind.Permits, _kind.ReaderId, waiter.Taken_NeedsGate());
         }
     }
 

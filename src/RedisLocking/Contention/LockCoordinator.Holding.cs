@@ -7,24 +7,26 @@ using StackExchange.Redis;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The part of the coordinator that has the lock. It gives the hold to one local waiter after the other, and releases the
-/// lock in Redis when no local waiter may have it next.
+/// Contains the transitions for a held lock. The coordinator gives the lock entry to one local waiter after another, and releases the lock in Redis
+/// when no local waiter can have it next.
 /// </summary>
 internal partial class LockCoordinator : IHoldOwner
 {
     /// <summary>
-    /// The release of the last lease, while its hold waits for tokens. It is answered when the hold has a new lease or is released in
-    /// Redis. So it says whether Redis still had the lock, and a provider that closes waits for the hold.
+    /// The result of the previous lease's release, while the entry waits for fencing tokens. It's completed when the entry gets a new lease or is
+    /// released in Redis. It therefore indicates whether Redis still had the lock, and a provider that is being disposed waits for the entry.
     /// </summary>
     private TaskCompletionSource<bool>? _openRelease;
 
-    /// <summary>Whether the holder of the last lease still waits for the result of its release.</summary>
+    /// <summary>Gets whether the previous holder is still waiting for the result of its release.</summary>
     public bool HasOpenRelease => _openRelease is not null;
 
-    /// <summary>For how long a grant vouches for its hold. See the remarks of <see cref="Hold"/>.</summary>
+    /// <summary>
+    /// Gets how long a new entry is known to be valid. In a session, this is the session's TTL, as the remarks of <see cref="Hold"/> explain.
+    /// </summary>
     private TimeSpan FirstTtl => Session?.Ttl ?? _terms.Ttl;
 
-    /// <summary>Creates the lease of a hold that this coordinator did not acquire itself.</summary>
+    /// <summary>Creates a lock entry and a lease for an ID that holds the lock in Redis but that this coordinator didn't acquire.</summary>
     public RedisLease Adopt(string leaseId, TimeSpan until, FencingToken token)
     {
         Hold hold;
@@ -55,17 +57,27 @@ internal partial class LockCoordinator : IHoldOwner
         var hasPassed = false;
         lock (_stripe.Gate)
         {
-            // The queue of the callers that wait for a permit may be younger than this hold.
+            // The permit queue might have been created after this entry was acquired.
             _hadBlockedCaller |= _stripe.FindQueue_NeedsGate(_kind, Name) is { HadBlockedCaller: true };
             var now = Now;
             if (_hold != hold)
-                step = Step.Release(hold, answer); // The hold was lost, but its id may still be in Redis and must be deleted.
+            {
+                // The entry was lost, but its ID might still be in Redis and must be deleted.
+                step = Step.Release(hold, answer);
+            }
             else if (!TryPass_NeedsGate(hold, now, out step))
+            {
                 step = BeginRelease_NeedsGate(hold, answer);
+            }
             else if (_stage == Stage.ToppingUp && (IsShared || !_turn.IsReleaseConfirmed))
-                _openRelease = answer; // After its budget, only Redis can tell whether the lease was alone.
+            {
+                // After the budget has expired, only Redis can confirm that the lease still held the lock.
+                _openRelease = answer;
+            }
             else
+            {
                 hasPassed = true;
+            }
         }
 
         if (hasPassed)
@@ -86,16 +98,16 @@ internal partial class LockCoordinator : IHoldOwner
         return answer;
     }
 
-    /// <summary>The release was answered, or it failed and the id is being swept.</summary>
+    /// <summary>Called when the release has completed, or when it has failed and the ID is being swept.</summary>
     public void OnReleased(Hold hold) => EndTurn(hold);
 
-    /// <summary>It is unknown whether the release has run. Makes sure that the id does not keep the lock.</summary>
+    /// <summary>Ensures that the entry's ID is removed from Redis when it's unknown whether the release ran.</summary>
     public void Sweep(Hold hold) => _kind.SweepReleased(Keys, hold.Id);
 
     public void OnLost(Hold hold)
     {
-        // During a shutdown, the lock must stay in Redis while its holder works. The coordinator therefore keeps the hold until the release.
-        // Otherwise, a late message or reply about the grant would look like an unused grant, which is returned to Redis.
+        // During a shutdown, the lock must remain in Redis while its holder works, so the coordinator keeps the entry until it's released. Otherwise,
+        // a late message or reply about the acquisition would look like an unused grant, and the lock would be released.
         lock (_stripe.Gate)
         {
             if (hold.Loss == LossCause.Shutdown && _stage == Stage.Held)
@@ -121,53 +133,16 @@ internal partial class LockCoordinator : IHoldOwner
 
         _kind.Wake.Remove(hold.Id);
 
-        // A hold that is lost between two leases has no holder that would release it.
+        // An entry that is lost between two leases has no holder to release it.
         if (answer is not null)
             Do(Step.Release(hold, answer));
         Do(step);
     }
 
-    /// <summary>Called before the coordinator forgets a hold that was released or lost.</summary>
+    /// <summary>Called before the coordinator removes an entry that was released or lost.</summary>
     protected virtual void OnTurnEnding_NeedsGate()
     {
     }
-
-    /// <summary>Passes a released hold to the next local waiter. Returns false if it must go back to Redis.</summary>
-    protected virtual bool TryPass_NeedsGate(Hold hold, TimeSpan now, out Step step)
-    {
-        step = Step.Nothing;
-        if (!CanPass_NeedsGate(hold, now))
-            return false;
-
-        _turn.OnReleased(now);
-
-        // Ends the budget, so that the hold gets its full TTL before the next holder starts.
-        if (hold.IsShortAt(now))
-            _turn.EndBudget();
-
-        if (IsReadyToPass_NeedsGate(hold))
-        {
-            step = GiveToNext_NeedsGate(hold, LockResults.Local, now);
-            return true;
-        }
-
-        // A request that is already in flight might be too old to confirm this release, so an unconfirmed release sends its own.
-        MoveTo_NeedsGate(Stage.ToppingUp);
-        if (!_turn.IsReleaseConfirmed || !hold.Tokens.AreExpected)
-            step = Step.FetchTokens(hold, ExpectTokens_NeedsGate(hold));
-        return true;
-    }
-
-    /// <summary>Whether a released hold can pass to the next waiter without another reply from Redis.</summary>
-    private bool IsReadyToPass_NeedsGate(Hold hold) => _turn.IsReleaseConfirmed && hold.Tokens.Left > 0;
-
-    /// <summary>
-    /// Whether the hold can pass to the next local waiter. That waiter must have the same lease settings, and no other
-    /// process may have waited for too long.
-    /// </summary>
-    private bool CanPass_NeedsGate(Hold hold, TimeSpan now) =>
-        _stage == Stage.Held && Waiters.First is { } next && hold.HasTermsOf(next.Terms) && !hold.IsOverAt(now) && !hold.IsPinned
-        && _kind.LocalPassBudget > TimeSpan.Zero && (!_othersWait || _turn.MayPassAt(now));
 
     private Step StartHold_NeedsGate(string id, TimeSpan sent, long token, int tokens, string? how)
     {
@@ -201,22 +176,8 @@ internal partial class LockCoordinator : IHoldOwner
         _turn.Begin(_kind, Waiters.Count, now);
         var step = GiveToNext_NeedsGate(hold, how, now);
 
-        // A grant that no caller has got refuses no caller. They ask again when it is gone.
+        // If no caller received the lock, don't report a conflict to the overdue waiters. They try again after the entry is released.
         return step.What == Step.Kind.Give ? Refuse_NeedsGate(step, TakeOverdue_NeedsGate(failure: null), failure: null) : step;
-    }
-
-    /// <summary>Gives a hold that has a token left to the first waiter, or returns it to Redis if that waiter can't use it.</summary>
-    private Step GiveToNext_NeedsGate(Hold hold, string? how, TimeSpan now)
-    {
-        if (Waiters.First is not { } next || !hold.HasTermsOf(next.Terms))
-            return GiveBack_NeedsGate(hold);
-
-        Waiters.Remove(next);
-        var step = Give_NeedsGate(hold, next, hold.Tokens.Take(), how, now);
-
-        // If the holds are short, tokens for the next callers are fetched while the first one holds the lock.
-        var fetches = _turn.NeedsAnswerAt(now) || (how != LockResults.Local && _grants.PassedOnInLastTurn && hold.Tokens.Left == 0);
-        return fetches && Waiters.Count > 0 && !hold.Tokens.AreExpected && !hold.IsPinned ? step with { Tokens = ExpectTokens_NeedsGate(hold) } : step;
     }
 
     protected Step Give_NeedsGate(Hold hold, Waiter waiter, FencingToken token, string? how, TimeSpan now)
@@ -240,7 +201,7 @@ internal partial class LockCoordinator : IHoldOwner
         return Step.Release(hold, answer ?? TakeOpenRelease_NeedsGate());
     }
 
-    /// <summary>No caller in this process takes the lock.</summary>
+    /// <summary>Releases an entry that no caller in this process can use.</summary>
     private Step GiveBack_NeedsGate(Hold hold)
     {
         if (!_kind.IsLeftUnlessTaken)

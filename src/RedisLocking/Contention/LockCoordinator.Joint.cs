@@ -4,10 +4,10 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The part of the coordinator that takes the result of one call for several locks.</summary>
+/// <summary>Contains the members that receive the result of a single call for multiple locks.</summary>
 internal partial class LockCoordinator
 {
-    /// <summary>The lock was taken together with others, by a call that was sent at <paramref name="sent"/>.</summary>
+    /// <summary>Called when this lock was acquired together with others, by a call that was sent at <paramref name="sent"/>.</summary>
     public void OnGrantedWithOthers(TimeSpan sent, long token)
     {
         Step step;
@@ -16,7 +16,7 @@ internal partial class LockCoordinator
         Do(step);
     }
 
-    /// <summary>The lock was not taken together with others, because another one refused them. This says nothing about this lock.</summary>
+    /// <summary>Withdraws a waiter whose locks weren't acquired together. This doesn't indicate whether this particular lock is held.</summary>
     public void Withdraw(Waiter waiter)
     {
         Step step;
@@ -32,7 +32,7 @@ internal partial class LockCoordinator
         Do(step);
     }
 
-    /// <summary>The call for several locks has failed.</summary>
+    /// <summary>Called when the call for multiple locks has failed.</summary>
     public void OnFailure(StoreFailure failure, TimeSpan deadline)
     {
         Deadline = deadline;

@@ -1,23 +1,25 @@
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The part of the coordinator that leaves when its last waiter has gone. A request that is still unanswered may get the lock. That grant
-/// must refuse no later caller of this process, and a provider that closes must give it back. So both can wait for the end of the request.
+/// Contains the transitions for leaving the queue after the last local waiter is gone. A request that is still pending might acquire the lock. That
+/// acquisition must not cause a conflict for a later caller in this process, and a provider that is being disposed must release it, so both can wait
+/// until the request is cleaned up.
 /// </summary>
 internal partial class LockCoordinator
 {
-    /// <summary>The calls that were sent to join the queue, and have not ended. A leave may overtake them.</summary>
+    /// <summary>The number of pending calls that join the queue. A leave call can overtake them.</summary>
     private byte _openJoins;
 
     private Abandonment? _abandonment;
 
     private Step LeaveIfUnused_NeedsGate() => Waiters.Count == 0 ? LeaveQueue_NeedsGate() : Step.Nothing;
 
-    /// <summary>No caller in this process waits any more. A call in progress or a held lock ends on its own.</summary>
+    /// <summary>Leaves the queue because no local caller is waiting. A pending attempt or a held lock is left to complete normally.</summary>
     protected Step LeaveQueue_NeedsGate()
     {
-        // An upgrade is refused while an earlier one has its place.
-        if (_stage == Stage.Asking ? _openJoins > 0 || _kind.IsLeftUnlessTaken : _stage is Stage.Attempting or Stage.Acknowledging)
+        // An upgrade is rejected while a previous upgrade is still in the queue, so later callers must wait for its removal too.
+        var needsCleanup = _stage == Stage.Asking ? _openJoins > 0 || _kind.IsLeftUnlessTaken : _stage is Stage.Attempting or Stage.Acknowledging;
+        if (needsCleanup)
             Abandon_NeedsGate();
         if (_stage != Stage.Asking)
             return Step.Nothing;
@@ -37,14 +39,15 @@ internal partial class LockCoordinator
         _abandonment.HasNewCaller = false;
     }
 
-    /// <summary>Called after each step of a request that was abandoned.</summary>
-    /// <param name="abandonment">The request.</param>
-    /// <param name="leave">The leave that the step has sent, if any.</param>
+    /// <summary>Completes an abandoned request if nothing remains to clean up. Called after each of its steps.</summary>
+    /// <param name="abandonment">The abandoned request.</param>
+    /// <param name="leave">The leave call that the step sent, if any.</param>
     private async Task EndIfSettledAsync(Abandonment abandonment, Task? leave)
     {
         lock (_stripe.Gate)
         {
-            leave = abandonment.LastLeave = leave ?? abandonment.LastLeave;
+            leave ??= abandonment.LastLeave;
+            abandonment.LastLeave = leave;
             if (!abandonment.HasNewCaller && (_stage != Stage.Gone || _openJoins > 0))
                 return;
             if (_abandonment == abandonment)
@@ -59,7 +62,10 @@ internal partial class LockCoordinator
     {
         public Task LastLeave { get; set; } = Task.CompletedTask;
 
-        /// <summary>Whether the next caller of a mutex has joined the attempt. The grant is then its own. A caller in a session cannot join.</summary>
+        /// <summary>
+        /// Gets or sets whether a new caller of the mutex has joined the attempt, and so receives the lock if it's acquired. A
+        /// caller in a session can't join.
+        /// </summary>
         public bool HasNewCaller { get; set; }
     }
 }

@@ -3,16 +3,15 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The part of the coordinator that handles failed calls. Callers with time left go on waiting, and the coordinator goes on asking
-/// for its id. Unlike an acquire, an ask can be repeated. Its answer tells whether the id has the lock, a place in the queue, or
-/// neither.
+/// Contains the transitions for failed calls. Callers that have time left keep waiting, and the coordinator keeps polling with its ID. Unlike an
+/// acquire call, a poll can be retried, and its reply indicates whether the ID holds the lock, is in the queue, or neither.
 /// </summary>
 internal partial class LockCoordinator
 {
-    /// <summary>Set from a failed call until Redis has said who holds the lock.</summary>
+    /// <summary>The current outage, which lasts from a failed call until Redis reports the state of the lock.</summary>
     private Outage? _outage;
 
-    /// <summary>What a caller gets whose wait ends now, if Redis is away.</summary>
+    /// <summary>Gets the failure to report to a caller that times out during the current Redis outage, or null if there's none.</summary>
     public StoreFailure? Failure => _outage?.Failure;
 
     public void HandleAskFailure(string id, bool joins, StoreFailure failure, TimeSpan deadline)
@@ -25,12 +24,16 @@ internal partial class LockCoordinator
             if (_hold?.Id == id)
                 return;
 
-            // A join that Redis has refused in a hold-off has its place, and the leave may have overtaken it.
+            // A join that Redis rejected during a restart hold-off has still added its queue entry, and the leave call might have overtaken it.
             var mayBeLate = joins && failure.MayHaveRun;
-            step = IsAsking_NeedsGate(id) ? RepeatAsk_NeedsGate(failure, mayBeLate, deadline)
-                : mayBeLate ? Step.Sweep(id)
-                : joins && failure.IsLasting ? Step.Leave(id)
-                : Step.Nothing;
+            if (IsAsking_NeedsGate(id))
+                step = RepeatAsk_NeedsGate(failure, mayBeLate, deadline);
+            else if (mayBeLate)
+                step = Step.Sweep(id);
+            else if (joins && failure.IsLasting)
+                step = Step.Leave(id);
+            else
+                step = Step.Nothing;
         }
 
         Do(step);
@@ -39,15 +42,16 @@ internal partial class LockCoordinator
     private Step RepeatAsk_NeedsGate(StoreFailure failure, bool mayBeLate, TimeSpan deadline)
     {
         _place!.JoinMayBeLate |= mayBeLate;
-        if (_outage is not null || failure is not { MayHaveRun: true, IsLasting: false } || Now >= deadline - ScriptRunner.TooShort)
+        var isFirstLostReply = _outage is null && failure is { MayHaveRun: true, IsLasting: false };
+        if (!isFirstLostReply || Now >= deadline - ScriptRunner.TooShort)
             return WaitOut_NeedsGate(failure);
 
-        // One cut connection fails no caller.
+        // Retry immediately, so that a single dropped connection doesn't fail any caller.
         _outage = new Outage(Now, Failure: null);
         return Step.Ask(_id, joins: false, deadline);
     }
 
-    /// <summary>An attempt has failed, or its grant cannot be used. If it may have run, the id may have the lock.</summary>
+    /// <summary>Handles an attempt that failed or whose result can't be used. If the call might have run, the ID might hold the lock.</summary>
     private Step FailAttempt_NeedsGate(StoreFailure failure)
     {
         _hold = null;
@@ -62,7 +66,7 @@ internal partial class LockCoordinator
     }
 
     private Step FailLateGrant_NeedsGate() => FailAttempt_NeedsGate(
-        new StoreFailure($"the answer took longer than the TTL of {FirstTtl.TotalMilliseconds:0} ms", mayHaveRun: true, innerException: null));
+        new StoreFailure($"the reply took longer than the TTL of {FirstTtl.TotalMilliseconds:0} ms", mayHaveRun: true, innerException: null));
 
     private Step WaitOut_NeedsGate(StoreFailure failure)
     {
@@ -77,7 +81,9 @@ internal partial class LockCoordinator
 
     protected bool WaitsOut_NeedsGate(StoreFailure failure) => _kind.WaitsOut(failure, (Now - _outage?.Since) ?? TimeSpan.Zero);
 
-    /// <param name="Since">When the first call failed. Not when it was sent, because this process may have been paused since.</param>
-    /// <param name="Failure">What a caller gets whose wait ends now. Null while the first call is repeated.</param>
+    /// <param name="Since">
+    /// The time at which the first call failed. The send time isn't used, because this process might have been paused since then.
+    /// </param>
+    /// <param name="Failure">The failure to report to a caller that times out. Null while the first call is being retried.</param>
     private sealed record Outage(TimeSpan Since, StoreFailure? Failure);
 }

@@ -3,32 +3,32 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The part of the coordinator that has its stage and its waiters, and asserts how they change.</summary>
+/// <summary>Contains the coordinator's stage and waiters, and the assertions that validate stage transitions.</summary>
 /// <remarks>
 /// <code>
-///                granted                    released, with a local waiter
-///   Attempting ──────────► Held ─► Releasing ────────────► Attempting or Asking
+///                acquired                   released, with a local waiter
+///   Attempting ──────────► Held ─► Releasing ────────────► Attempting or Waiting
 ///       │ conflict         ▲  ▲ │      │ no local waiter
-///       ▼        granted   │  │ └ next local waiter, without a round trip
-///     Asking ──────────────┘  │        ▼
-///     (queued in Redis)   ToppingUp   Gone
-///                         (fetches tokens for more local waiters)
+///       ▼        acquired  │  │ └ next local waiter, without a round trip
+///     Waiting ─────────────┘  │        ▼
+///     (queued in Redis)       │     Removed
+///                       FetchingTokens (for more local waiters)
 ///
-///   If replicas must acknowledge a grant:
-///                              enough replicas have it
-///   granted ──► Acknowledging ─────────────────────────► Held
-///                     │ too few replicas: all local waiters get the failure
-///                     └──► Releasing (for an upgrade, Gone: it becomes the reader again)
+///   If replicas must acknowledge an acquisition:
+///                               enough replicas acknowledge
+///   acquired ──► Acknowledging ────────────────────────────► Held
+///                     │ too few replicas: all local waiters fail
+///                     └──► Releasing (Removed for an upgrade, which reverts to the reader)
 /// </code>
 /// <para>
-/// Acknowledging is a part of the call that was granted. Callers that join in the meantime, or whose wait ends, share its
-/// outcome. Cancelled callers leave. If the TTL of the grant ends before the acknowledgement, the attempt has failed.
-/// After a failed attempt, callers with time left go on in the stage Asking.
+/// <see cref="Stage.Acknowledging"/> is part of the call that acquired the lock. Callers that join or time out in the meantime share its outcome, and
+/// canceled callers leave. If the entry's TTL expires before the acknowledgment, the attempt fails. After a failed attempt, callers that have time
+/// left continue in <see cref="Stage.Asking"/>.
 /// </para>
 /// </remarks>
 internal partial class LockCoordinator
 {
-    // The tests set this switch, so they check the build that is shipped. Without it, the JIT removes the checks.
+    // Tests turn on this switch, so that the assertions run against the shipped build. If it's off, the JIT compiler removes them.
     private static readonly bool Asserts = AppContext.TryGetSwitch("RedisLocking.Asserts", out var isOn) && isOn;
 
     private Stage _stage = Stage.Attempting;
@@ -36,12 +36,25 @@ internal partial class LockCoordinator
 
     protected enum Stage : byte
     {
+        /// <summary>The initial stage, in which the coordinator tries to acquire the lock without joining the queue in Redis.</summary>
         Attempting,
+
+        /// <summary>The coordinator is joining the queue in Redis or waiting in it, or it's polling during an outage.</summary>
         Asking,
+
+        /// <summary>Redis has granted the lock, and the coordinator is waiting for replicas to acknowledge that.</summary>
         Acknowledging,
+
+        /// <summary>A lease has the lock entry.</summary>
         Held,
+
+        /// <summary>No lease has the lock entry, and the next waiter needs a fencing token or a confirmation from Redis.</summary>
         ToppingUp,
+
+        /// <summary>The lock entry is being released in Redis.</summary>
         Releasing,
+
+        /// <summary>The final stage, in which the coordinator is no longer in the lock table.</summary>
         Gone,
     }
 
@@ -78,6 +91,6 @@ internal partial class LockCoordinator
     private void AssertGate(bool isHeld = true)
     {
         if (Asserts && _stripe.Gate.IsHeldByCurrentThread != isHeld)
-            throw new UnreachableException(isHeld ? "A transition needs the gate." : "A step must not run under the gate.");
+            throw new UnreachableException(isHeld ? "A transition must run under the gate." : "A step must not run under the gate.");
     }
 }

@@ -1,8 +1,8 @@
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The part of the coordinator that stays in the queue in Redis. A stay is cheaper than an ask, and is sent seldom, because a message
-/// tells of the next hand-off. <see cref="QueuePlace"/> decides when.
+/// Contains the transitions that keep the queue entry in Redis alive. A keep-alive (<c>stay.lua</c>) is cheaper than a poll, and it's sent
+/// infrequently because a message announces the next handoff. <see cref="QueuePlace"/> decides when to send it.
 /// </summary>
 internal partial class LockCoordinator
 {
@@ -15,7 +15,7 @@ internal partial class LockCoordinator
         }
     }
 
-    /// <summary>Called when it is time to ask again.</summary>
+    /// <summary>Sends the next keep-alive or poll. Called when the queue entry's timer is due.</summary>
     public void AskAgain(QueuePlace place)
     {
         Step step;
@@ -24,15 +24,17 @@ internal partial class LockCoordinator
         Do(step);
     }
 
-    /// <param name="id">The id of the place.</param>
-    /// <param name="sent">When the stay was sent.</param>
-    /// <param name="reply">Null if the process must ask.</param>
+    /// <summary>Handles the reply to a keep-alive.</summary>
+    /// <param name="id">The ID of the queue entry.</param>
+    /// <param name="sent">The time at which the keep-alive was sent.</param>
+    /// <param name="reply">The reply, or null if the coordinator must poll.</param>
     public void HandleStayReply(string id, TimeSpan sent, StayReply? reply)
     {
         Step step;
         lock (_stripe.Gate)
         {
-            // A stay grants nothing and adds no place, so a late answer leaves nothing to undo. A later call has the newer answer.
+            // A keep-alive doesn't acquire the lock or join the queue, so a late reply needs no cleanup. If a later call was sent,
+            // its reply is newer.
             if (!IsAsking_NeedsGate(id) || !_place!.Awaits(sent))
                 return;
             if (reply is { } stays)
@@ -53,7 +55,7 @@ internal partial class LockCoordinator
         Do(step);
     }
 
-    /// <summary>Makes sure that an answer will come.</summary>
+    /// <summary>Ensures that a reply will arrive, by sending a keep-alive or a poll unless a call is already pending.</summary>
     public Step AskUnlessUnanswered_NeedsGate() => IsUnanswered ? Step.Nothing : AskAgain_NeedsGate();
 
     private Step AskAgain_NeedsGate() =>

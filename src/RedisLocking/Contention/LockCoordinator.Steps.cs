@@ -7,7 +7,7 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The part of the coordinator that runs the steps, outside the gate. It sends calls, handles their answers and ends waits.</summary>
+/// <summary>Contains the members that run steps outside the gate. They send calls, handle the replies, and complete waits.</summary>
 internal partial class LockCoordinator
 {
     private void FailAttempt(StoreFailure failure)
@@ -18,12 +18,13 @@ internal partial class LockCoordinator
         Do(step);
     }
 
-    /// <summary>An acquire without an answer is never sent again. Its id is used to ask for the outcome.</summary>
+    /// <summary>Queries the outcome of an acquire call whose reply was lost, by using its ID. The acquire call itself is never retried.</summary>
     private async Task AskAfterAsync(string id, StoreFailure failure)
     {
         var sent = Now;
         var deadline = Deadline;
-        var reply = await LostAnswer.FindTokenAsync(() => _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline), Host.Clock, deadline).ConfigureAwait(false);
+        var reply = await LostAnswer.FindTokenAsync(
+            () => _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline), Host.Clock, deadline).ConfigureAwait(false);
         if (!reply.IsHeld)
         {
             FailAttempt(failure);
@@ -48,7 +49,7 @@ internal partial class LockCoordinator
         }
         catch (Exception error)
         {
-            // Callers with time left then request the lock again.
+            // Callers that have time left then try to acquire the lock again.
             failure = ServerErrors.ToFailure(error);
         }
 
@@ -73,10 +74,14 @@ internal partial class LockCoordinator
         Step step;
         lock (_stripe.Gate)
         {
-            step = hold.IsOver ? FailLateGrant_NeedsGate()
-                : failure is null ? AcceptGrant_NeedsGate(hold, how)
-                : failure.IsLasting ? FailWaiters_NeedsGate(failure, GiveBack_NeedsGate(hold))
-                : FailAttempt_NeedsGate(failure);
+            if (hold.IsOver)
+                step = FailLateGrant_NeedsGate();
+            else if (failure is null)
+                step = AcceptGrant_NeedsGate(hold, how);
+            else if (failure.IsLasting)
+                step = FailWaiters_NeedsGate(failure, GiveBack_NeedsGate(hold));
+            else
+                step = FailAttempt_NeedsGate(failure);
         }
 
         Do(step);
@@ -134,8 +139,8 @@ internal partial class LockCoordinator
         if (_abandonment is { } abandonment)
             _ = EndIfSettledAsync(abandonment, leave);
 
-        // This comes last. If a caller closes the provider as soon as its wait ends, the provider then waits for the
-        // calls that were sent.
+        // Complete the waits last. If a caller disposes the provider as soon as its wait completes, the provider then waits for the
+        // calls that were sent above.
         if (step.Ended is { } ended)
             End(ended, step);
     }
@@ -153,7 +158,7 @@ internal partial class LockCoordinator
         }
     }
 
-    /// <summary>The exception that callers get.</summary>
+    /// <summary>Creates the exception that a caller receives for a store failure.</summary>
     public static LockUnavailableException Unavailable(LockName name, StoreFailure failure) => failure.OfLock is { } rest
         ? new LockUnavailableException(name, $"Lock '{name}' {rest}.", failure) { IsOtherKind = failure.IsOtherKind }
         : new LockUnavailableException(name, $"Lock '{name}' could not be acquired, and it is unknown whether it is free: {failure.Message}.", failure);

@@ -4,18 +4,25 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The part of the coordinator that reserves fencing tokens for the local waiters. The same call confirms the hold.</summary>
+/// <summary>Contains the transitions that reserve fencing tokens for local waiters. The same call confirms that Redis still has the lock entry.</summary>
 internal partial class LockCoordinator
 {
-    // Only an estimate, so an attempt reads it without the gate. A PermitQueue fetches its tokens itself.
-    private ushort TokensWanted() => IsShared ? _grants.TokensWanted(here: Math.Max(_waiters.Count, 1 + (_waiters.First?.Followers ?? 0))) : (ushort)1;
+    // This is only an estimate, so an attempt can read it without the gate. A PermitQueue fetches its own tokens.
+    private ushort TokensWanted()
+    {
+        if (!IsShared)
+            return 1;
+
+        var expectedWaiters = Math.Max(_waiters.Count, 1 + (_waiters.First?.Followers ?? 0));
+        return _grants.TokensWanted(expectedWaiters);
+    }
 
     private int ExpectTokens_NeedsGate(Hold hold)
     {
-        // If the budget has ended a block that was not used up, the holds are long, and a larger block would be wasted too.
+        // If the budget expired before the block was used up, hold times are long, and a larger block would be wasted too.
         var wanted = hold.Tokens.Left > 0 ? Math.Min(TokensWanted(), (2 * hold.Tokens.Used) + 1) : TokensWanted();
 
-        // Beside the work it is not known yet whether the block is too large, and the answer replaces it.
+        // While a holder is working, it isn't known yet whether the current block is too large, and the reply replaces that block.
         if (_stage == Stage.Held)
             wanted = Math.Max(wanted, hold.Tokens.Left);
         hold.Tokens.Expect(wanted);
@@ -26,8 +33,8 @@ internal partial class LockCoordinator
     {
         hold.Tokens.OnRequestCompleted();
 
-        // The hold was released or lost while the request was in flight. The request can't recreate its ID, so no sweep is needed.
-        // The holder's release removes the ID, and EndTurn does so if the hold is between two leases.
+        // The entry was released or lost while the request was in flight. The request can't recreate its ID, so no sweep is needed. The holder's
+        // release removes the ID, and EndTurn does so if the entry is between two leases.
         if (_hold != hold)
             return Step.Nothing;
 
@@ -36,16 +43,16 @@ internal partial class LockCoordinator
         if (_stage != Stage.ToppingUp)
             return Step.Nothing;
 
-        // The answer may be older than the TTL, for example after a pause of this process.
+        // The reply might be older than the TTL, for example if this process was paused.
         var isHeld = reply.IsHeld && !hold.IsOverAt(now);
         var mayPass = isHeld && (!_othersWait || _turn.MayPassAt(now));
         var isReady = IsReadyToPass_NeedsGate(hold);
         if (mayPass && !isReady && hold.Tokens.AreExpected)
-            return Step.Nothing; // The reply to another request decides.
+            return Step.Nothing; // Wait for the reply to the other pending request.
 
         var step = mayPass && isReady ? GiveToNext_NeedsGate(hold, LockResults.Local, now) : BeginRelease_NeedsGate(hold, answer: null);
 
-        // If the hold is over, the lock may be free. The next attempt then decides the waits that have ended.
+        // If the entry is lost, the lock might be free, so let the next attempt decide the outcome for the waiters that have timed out.
         if (!isHeld && failure is null)
             return step;
         return Refuse_NeedsGate(step, TakeOverdue_NeedsGate(failure), failure);

@@ -9,18 +9,24 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Represents this process for one lock. It has the queue of the local waiters, and calls Redis on their behalf. (If several
-/// callers can hold the lock at once, each hold has its own coordinator: see <see cref="PermitQueue"/>.) This file has the attempts and the ends of waits,
-/// <c>LockCoordinator.Stages.cs</c> the stages, <c>LockCoordinator.Asking.cs</c> and <c>LockCoordinator.Staying.cs</c> the place in the queue in Redis,
-/// <c>LockCoordinator.Holding.cs</c> the held lock, <c>LockCoordinator.Tokens.cs</c> its tokens, <c>LockCoordinator.Outages.cs</c> failed calls,
-/// <c>LockCoordinator.Joint.cs</c> attempts for several locks, <c>LockCoordinator.Leaving.cs</c> the end without a waiter, and
-/// <c>LockCoordinator.Steps.cs</c> runs the steps that they decide on.
+/// Acquires, waits for and releases one lock on behalf of this process. It has the queue of local waiters, and calls Redis for them. If multiple
+/// callers can hold the lock concurrently, each lock entry has a separate coordinator (see <see cref="PermitQueue"/>).
 /// </summary>
 /// <remarks>
-/// Each transition (<c>…_NeedsGate</c>) runs under the stripe's gate and returns a <see cref="Step"/>, which runs after the
-/// gate was released. No call is sent and no wait is ended under the gate, so a call that fails at once never finds a half-finished transition. A
-/// late answer, message or timer finds another stage, hold or id, and does nothing. Nothing is logged or measured under the gate,
-/// because the timer needs it too.
+/// <para>
+/// The coordinator is a state machine, whose stages are shown at <see cref="Stage"/>. It attempts to acquire the lock, waits in the queue in Redis if
+/// the lock is held, gives the lock entry to one local waiter after another, and releases it. When it has neither a waiter nor an entry, it's removed
+/// from the <see cref="LockTable"/> and never reused. This file contains the acquire attempts, timeouts and cancellations. Each of the other files
+/// contains one further part, and starts with a summary.
+/// </para>
+/// <para>The following invariants apply:</para>
+/// <list type="bullet">
+/// <item>Each transition (<c>…_NeedsGate</c>) runs under the stripe's gate and returns a <see cref="Step"/>, which runs after the gate is released.</item>
+/// <item>No call is sent and no wait is completed under the gate, so a call that fails synchronously never observes a partial transition.</item>
+/// <item>Nothing is logged or measured under the gate, because the timer thread needs the gate too.</item>
+/// <item>The coordinator has one current lease ID, and at most one lock entry and one queue entry.</item>
+/// <item>A late reply, message or timer finds a different stage, entry or ID. It completes no wait, but can cause its ID to be removed from Redis.</item>
+/// </list>
 /// </remarks>
 internal partial class LockCoordinator : AcquireCall, ILocalQueue
 {
@@ -33,7 +39,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     private Hold? _hold;
     private TokenEstimator _grants;
 
-    /// <summary>The end of another holder's lease, as far as it is known.</summary>
+    /// <summary>The time at which another holder's lease expires, as last reported by Redis.</summary>
     private TimeSpan _holderUntil;
 
     private Turn _turn;
@@ -53,14 +59,14 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     public override string Id => _id;
 
-    /// <summary>The id, with a mark for acquire.lua if the caller is willing to wait.</summary>
+    /// <summary>Gets the lease ID, followed by a question mark if <c>acquire.lua</c> should add it to the queue when the lock is held.</summary>
     public override string Argument => _place is null ? _id : _id + "?";
 
     public override BatchedTerms Terms => new(LeaseClock.Milliseconds(_terms.Ttl), _reserved);
 
     public LockName Name => Keys.Name;
 
-    /// <summary>Whether this coordinator represents all callers of the process.</summary>
+    /// <summary>Gets whether this coordinator represents all callers in the process.</summary>
     public bool IsShared => _kind.IsSharedInProcess;
 
     public LeaseHost Host => _kind.Host;
@@ -73,7 +79,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     public TimingWheel Wheel => Host.Wheel;
 
-    /// <summary>Sends the first attempt in place of the store. Null afterwards.</summary>
+    /// <summary>Gets or sets the object that sends the first attempt instead of the store. It's reset to null after that attempt.</summary>
     public IFirstAttempt? FirstAttempt { get; set; }
 
     protected LockKind LockKind => _kind;
@@ -84,13 +90,14 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     protected TimeSpan Now => Host.Clock.Now;
 
-    /// <summary>Whether a <see cref="BlockedThread"/> has ever joined. It may still wait for the steps.</summary>
+    /// <summary>Gets whether a <see cref="BlockedThread"/> has ever joined the queue. That thread might still be waiting for a step to run.</summary>
     protected virtual bool HadBlockedCaller => _hadBlockedCaller;
 
-    /// <summary>Whether a call is in progress whose result will show the state of the lock.</summary>
-    private bool IsUnanswered => _stage is Stage.Attempting or Stage.Acknowledging or Stage.ToppingUp or Stage.Releasing || _place is { IsUnanswered: true };
+    /// <summary>Gets whether a call is in progress whose reply will reveal the state of the lock.</summary>
+    private bool IsUnanswered =>
+        _stage is Stage.Attempting or Stage.Acknowledging or Stage.ToppingUp or Stage.Releasing || _place is { IsUnanswered: true };
 
-    /// <summary>Whether a caller that does not wait can be refused without a call to Redis.</summary>
+    /// <summary>Returns whether the lock is known to be held, so that a caller that doesn't wait can fail without a call to Redis.</summary>
     public bool IsTaken_NeedsGate(TimeSpan now, out TimeSpan? expiresIn)
     {
         AssertGate();
@@ -103,10 +110,10 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         };
     }
 
-    /// <summary>Whether the coordinator is for this kind of lock. A name stands for only one kind at a time.</summary>
+    /// <summary>Returns whether the coordinator is for the specified lock type. A name can be used for only one lock type at a time.</summary>
     public bool IsFor(LockKind kind) => kind == _kind;
 
-    /// <exception cref="LockUnavailableException">The coordinator is for another kind of lock.</exception>
+    /// <exception cref="LockUnavailableException">The coordinator is for a different lock type.</exception>
     public void ThrowIfNotFor(LockKind kind)
     {
         if (!IsFor(kind))
@@ -124,22 +131,22 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         return step;
     }
 
-    /// <summary>The first step, for the first waiter.</summary>
+    /// <summary>Returns the first step of a new coordinator, after its first waiter has joined.</summary>
     public Step Begin_NeedsGate() => IsShared || Waiters.First!.AsksOnce ? Step.Attempt() : JoinQueue_NeedsGate();
 
     private void Attempt()
     {
         _sent = Now;
         _reserved = TokensWanted();
-        (var first, FirstAttempt) = (FirstAttempt, null);
+        var first = FirstAttempt;
+        FirstAttempt = null;
         if (first is null)
             _kind.Store.Acquires.Send(this);
         else
             first.Send(this);
     }
 
-    // Opening the connection may take longer than a short TTL, so the lease counts from the time at which the connection
-    // was open.
+    // Opening the connection can take longer than a short TTL, so the lease is measured from the time at which the call is actually sent.
     public override void OnSending(TimeSpan now)
     {
         _sent = now;
@@ -210,18 +217,18 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         Do(step);
     }
 
-    /// <summary>Whether a wait that ends now must be decided by the next answer.</summary>
-    /// <param name="ask">The step that requests this answer, unless a call is in progress.</param>
+    /// <summary>Returns whether a waiter that times out now must wait for the next reply to determine its outcome.</summary>
+    /// <param name="ask">The step that requests that reply. It does nothing if a call is already in progress.</param>
     public bool NeedsAnswer_NeedsGate(out Step ask)
     {
-        // While a call is in progress, it is unknown whether the lock is held. A conflict must not rest on an old answer either,
-        // because Redis may have gone away or lost the lock since.
+        // While a call is in progress, it's unknown whether the lock is held. A conflict must not be based on an old reply either, because Redis
+        // might have become unavailable or lost the lock since then.
         var needsAnswer = IsUnanswered || (_place is { } place && place.IsOutdatedAt(Now));
         ask = needsAnswer ? AskUnlessUnanswered_NeedsGate() : Step.Nothing;
         return needsAnswer;
     }
 
-    /// <summary>Adds waiters to a step that end with the failure, or without one with a conflict.</summary>
+    /// <summary>Adds waiters to a step, which completes them with <paramref name="failure"/>, or with a conflict if it's null.</summary>
     public Step Refuse_NeedsGate(Step step, List<Waiter>? ended, StoreFailure? failure) =>
         step with { Ended = ended, Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
 
@@ -231,7 +238,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             waiter.Fail(new OperationCanceledException(cancellation));
     }
 
-    /// <summary>The table is closing: all waits end. If an acquire in progress is granted the lock, it gives the lock back.</summary>
+    /// <summary>Fails all waiters because the lock table is closing. If a pending attempt acquires the lock, the lock is released again.</summary>
     public void Close(StoreFailure failure)
     {
         Step step;
@@ -240,7 +247,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         Do(step);
     }
 
-    /// <summary>Removes a waiter, whose wait the calling code must then end. Returns false if it is not in this queue.</summary>
+    /// <summary>Removes a waiter, or returns false if it isn't in this queue. The calling code must then complete the wait.</summary>
     private bool TryRemove(Waiter waiter)
     {
         Step step;
@@ -256,14 +263,19 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         return true;
     }
 
-    private TimeSpan? HolderExpiresIn_NeedsGate(TimeSpan now) => (_hold?.Until ?? _holderUntil) is var until && until > now ? until - now : null;
+    private TimeSpan? HolderExpiresIn_NeedsGate(TimeSpan now)
+    {
+        var expiresAt = _hold?.Until ?? _holderUntil;
+        return expiresAt > now ? expiresAt - now : null;
+    }
 
     private Step HandleConflict_NeedsGate(TimeSpan holderUntil)
     {
         _outage = null;
         _holderUntil = holderUntil;
         var refused = TakeOverdue_NeedsGate(failure: null);
-        return Refuse_NeedsGate(Waiters.Count > 0 ? JoinQueue_NeedsGate() : Forget_NeedsGate(), refused, failure: null);
+        var next = Waiters.Count > 0 ? JoinQueue_NeedsGate() : Forget_NeedsGate();
+        return Refuse_NeedsGate(next, refused, failure: null);
     }
 
     private Step ContinueOrForget_NeedsGate()
@@ -289,9 +301,9 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     private Step FailWaiters_NeedsGate(StoreFailure failure, Step step) => step with { Ended = TakeFailed_NeedsGate(failure), Failure = failure };
 
-    /// <summary>A call was answered, or it has failed. Removes the waiters that do not wait for another one.</summary>
+    /// <summary>Removes and returns the waiters that don't wait for another call. Called when a call has completed or failed.</summary>
     protected virtual List<Waiter>? TakeOverdue_NeedsGate(StoreFailure? failure) => Waiters.RemoveAll(static waiter => waiter.AsksOnce);
 
-    /// <summary>The coordinator cannot go on. Removes the waiters that get its failure.</summary>
+    /// <summary>Removes and returns the waiters that receive <paramref name="failure"/>. Called when the coordinator can't continue.</summary>
     protected virtual List<Waiter>? TakeFailed_NeedsGate(StoreFailure failure) => Waiters.RemoveAll(static _ => true);
 }

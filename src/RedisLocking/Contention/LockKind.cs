@@ -9,23 +9,23 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Contention;
 
-/// <summary>A kind of lock: the form of its ids, its store, and its rules for a process.</summary>
-/// <param name="name">The name in metrics and spans.</param>
-/// <param name="idSuffix">The end of its lease ids, by which scripts recognize the kind.</param>
-/// <param name="store">The store that keeps the locks.</param>
-/// <param name="services">The services that all kinds of locks share.</param>
+/// <summary>Represents a lock type, which defines the format of its lease IDs, its store, and how callers in one process share it.</summary>
+/// <param name="name">The name of the lock type in metrics and spans.</param>
+/// <param name="idSuffix">The suffix of its lease IDs, which scripts use to identify the lock type.</param>
+/// <param name="store">The store that contains the locks.</param>
+/// <param name="services">The services that all lock types share.</param>
 internal abstract class LockKind(string name, string idSuffix, ILockStore store, ContentionServices services)
 {
     public string Name => name;
 
-    /// <summary>The name with its article, for messages.</summary>
+    /// <summary>Gets the name with its indefinite article, for use in messages.</summary>
     public virtual string Description => "a " + name;
 
     public ILockStore Store => store;
 
     protected ContentionServices Services => services;
 
-    /// <summary>The end of the ids of its detached leases.</summary>
+    /// <summary>Gets the ID suffix of its detached leases.</summary>
     public virtual string DetachedSuffix => idSuffix;
 
     public LeaseHost Host => services.Host;
@@ -33,59 +33,64 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     public IWakeChannel Wake => services.Wake;
 
     /// <summary>
-    /// Whether a process has one coordinator for all of its callers. True if only one of them can hold the lock. Otherwise
-    /// each hold has its own coordinator, and several can hold the lock at once.
+    /// Gets whether all callers in a process share one coordinator, which is the case for a mutex. Otherwise, each lock entry has a separate
+    /// coordinator, and multiple entries can hold the lock concurrently.
     /// </summary>
     public virtual bool IsSharedInProcess => true;
 
-    /// <summary>Whether its waiters stand in a <see cref="PermitQueue"/>.</summary>
+    /// <summary>Gets whether local waiters are queued in a <see cref="PermitQueue"/>.</summary>
     public virtual bool HasPermitQueue => false;
 
-    /// <summary>How many of them have a place in Redis. More places would give this process several turns in a row.</summary>
+    /// <summary>
+    /// Gets the maximum number of local waiters that have a queue entry in Redis. More entries would give this process multiple consecutive turns.
+    /// </summary>
     public virtual int MostPlaces => Permits;
 
-    /// <summary>Whether two leases of one lock can exclude each other. If so, a holder must not wait for the same lock.</summary>
+    /// <summary>Gets whether two leases on the same lock can exclude each other. If so, a holder must not wait for that lock again.</summary>
     public virtual bool ExcludesItself => true;
 
-    /// <summary>Whether a holder may have the lock beside others: a reader, or one of a semaphore.</summary>
+    /// <summary>Gets whether a holder can hold the lock concurrently with others, which is true for readers and semaphores.</summary>
     public virtual bool HasSeveralHolders => !ExcludesItself;
 
-    /// <summary>The mode of its leases. <see cref="LockMode.Exclusive"/> for a semaphore too.</summary>
+    /// <summary>Gets the mode of its leases. A semaphore uses <see cref="LockMode.Exclusive"/>.</summary>
     public virtual LockMode Mode => LockMode.Exclusive;
 
-    /// <summary>Whether any number of callers can hold the lock together.</summary>
+    /// <summary>Gets whether an unlimited number of callers can hold the lock concurrently.</summary>
     public bool IsReader => HasSeveralHolders && ExcludesItself;
 
-    /// <summary>The number of permits of a semaphore. 1 for other kinds.</summary>
+    /// <summary>Gets the number of permits of a semaphore, or 1 for other lock types.</summary>
     public virtual int Permits => 1;
 
-    /// <summary>The lease that an upgrade replaces. Null for other kinds.</summary>
+    /// <summary>Gets the ID of the read lease that an upgrade replaces, or null for other lock types.</summary>
     public virtual string? ReaderId => null;
 
-    /// <summary>Searches for deadlocks. Null if the waits of this kind take no part.</summary>
+    /// <summary>Gets the deadlock detector, or null if waits for this lock type don't participate in deadlock detection.</summary>
     public virtual DeadlockDetector? Deadlocks => services.Deadlocks;
 
-    /// <summary>Whether an unused grant is left instead of released. True for an upgrade, because the reader's lease continues.</summary>
+    /// <summary>
+    /// Gets whether an unused acquisition is undone with the leave script instead of a release. This is true for an upgrade,
+    /// because the read lease remains valid.
+    /// </summary>
     public virtual bool IsLeftUnlessTaken => false;
 
-    /// <summary>Whether a free lock can be taken as a detached lease in one call.</summary>
+    /// <summary>Gets whether a free lock can be acquired as a detached lease in a single call.</summary>
     public virtual bool GrantsToHandles => false;
 
     /// <inheritdoc cref="IHoldOwner.Session"/>
     public virtual Hold? Session => null;
 
-    /// <summary>Waits until replicas have a grant. Null if grants do not wait for replicas.</summary>
+    /// <summary>Gets the component that waits for replicas to acknowledge an acquisition, or null if acknowledgments aren't required.</summary>
     public ReplicaAcks? Acks => services.Acks;
 
-    /// <summary>How long a lock may pass from waiter to waiter in this process while other processes wait.</summary>
+    /// <summary>Gets how long a lock can pass between waiters in this process while other processes are waiting.</summary>
     public TimeSpan LocalPassBudget => services.LocalPassBudget;
 
     /// <inheritdoc cref="RedisLockOptions.MaxTurn"/>
     public TimeSpan MaxTurn => services.MaxTurn;
 
     /// <summary>
-    /// Whether a caller with a wait goes on after a failure. A store that was never reached is more likely a mistake in the settings
-    /// than an outage.
+    /// Returns whether a caller that has time left keeps waiting after a failure. If the store was never reachable, a configuration error is more
+    /// likely than an outage, so the caller fails.
     /// </summary>
     /// <param name="failure">The failure.</param>
     /// <param name="outage">The time since the first call failed.</param>
@@ -98,7 +103,7 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <inheritdoc cref="ILocalQueue.OnLongWait"/>
     public void OnLongWait(Waiter waiter, ExecutionContext flow) => Deadlocks?.Add(waiter, FlowLeases.Of(Host.Rules, flow));
 
-    /// <summary>Ends the wait of a deadlock's victim, which has left its queue.</summary>
+    /// <summary>Completes the wait of a deadlock victim that has been removed from its queue.</summary>
     public void EndVictim(Waiter waiter, LockDeadlockException deadlock)
     {
         Host.Metrics.VictimEnded(name);
@@ -112,27 +117,28 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     }
 
     /// <inheritdoc cref="IHoldOwner.PinAsync"/>
-    public virtual Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) => throw new InvalidOperationException($"The lease of a {name} cannot be pinned.");
+    public virtual Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
+        throw new InvalidOperationException($"The lease of a {name} cannot be pinned.");
 
     /// <inheritdoc cref="IHoldOwner.PinnedBy"/>
     public virtual Condition? PinnedBy(LockKeys keys, string leaseId) => null;
 
-    /// <summary>Turns a hold into a detached lease.</summary>
+    /// <summary>Converts a lock entry to a detached lease.</summary>
     public abstract Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl);
 
-    /// <summary>When the MinHold of a lease ends. Null if this process knows that it has passed.</summary>
+    /// <summary>Returns when the MinHold of a lease elapses, or null if the lease has none or it's known to have elapsed.</summary>
     public virtual MinHoldEnd? FindMinHoldEnd(RedisLease lease) =>
         lease.MinHoldFrom + lease.MinHold is { } end && end > Host.Clock.Now ? new MinHoldEnd(end) : null;
 
     /// <inheritdoc cref="MinHoldReleases.ReleaseAsync"/>
     public Task<bool> ReleaseAtAsync(LockKeys keys, string leaseId, MinHoldEnd end) => services.MinHolds.ReleaseAsync(store, keys, leaseId, end);
 
-    /// <summary>Removes an id that has no holder in this process, whatever happened to the call that it was sent in.</summary>
+    /// <summary>Removes an ID that has no holder in this process from Redis, regardless of the outcome of the call that sent it.</summary>
     public void Sweep(LockKeys keys, string leaseId) => services.Sweep(store, keys, leaseId);
 
-    /// <summary>Same, for a lease whose release was not answered.</summary>
+    /// <summary>Removes the ID of a lease whose release received no reply.</summary>
     public virtual void SweepReleased(LockKeys keys, string leaseId) => Sweep(keys, leaseId);
 
-    /// <summary>Leaves the queue. If the lock was granted at the same moment, it passes to the next waiter.</summary>
+    /// <summary>Leaves the queue. If the lock was handed to the ID concurrently, it passes to the next waiter.</summary>
     public Task LeaveAsync(LockKeys keys, string leaseId) => services.LeaveAsync(store, keys, leaseId);
 }

@@ -2,22 +2,22 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The scripts of a family of locks. All families use the same KEYS and ARGV, except that <c>acquire</c> may omit some.</summary>
+/// <summary>Contains the scripts for a family of lock types. All families use the same KEYS and ARGV, except that <c>acquire</c> can omit some.</summary>
 /// <param name="AcquireArguments">
-/// How many of the arguments TTL, tokens, claim, channels, start of the provider, and queue TTL
-/// <paramref name="Acquire"/> takes.
+/// The number of common arguments that <paramref name="Acquire"/> takes, from this list: TTL, token count, handoff window, channel prefix, provider
+/// start time and queue TTL.
 /// </param>
-/// <param name="Acquire">Takes free locks, many in one call.</param>
-/// <param name="Release">Ends leases, many in one call.</param>
-/// <param name="Renew">Renews leases, many in one call.</param>
-/// <param name="Extend">Checks whether an id holds the lock. If so, renews the TTL and reserves more tokens.</param>
-/// <param name="Ask">Joins the queue, and later returns its state.</param>
-/// <param name="Stay">Keeps places in their queues, many in one call.</param>
-/// <param name="Leave">Removes an id from the lock and its queue, whatever its state.</param>
-/// <param name="LeaveAt">Releases a lease, and keeps its lock for the rest of its MinHold.</param>
-/// <param name="Detach">Turns a lease into a detached lease.</param>
+/// <param name="Acquire">Acquires a batch of free locks.</param>
+/// <param name="Release">Releases a batch of leases.</param>
+/// <param name="Renew">Renews a batch of leases.</param>
+/// <param name="Extend">Checks whether an ID holds the lock. If so, renews the TTL and reserves more tokens.</param>
+/// <param name="Ask">Joins the queue, or polls the state of an ID that has already joined.</param>
+/// <param name="Stay">Keeps a batch of queue entries alive.</param>
+/// <param name="Leave">Removes an ID from the lock and its queue, regardless of its state.</param>
+/// <param name="LeaveAt">Releases a lease, but leaves the lock held for the rest of its MinHold.</param>
+/// <param name="Detach">Converts a lease to a detached lease.</param>
 /// <param name="Check">Returns the remaining TTL of a lease.</param>
-/// <param name="Force">Takes the lock away from its holders.</param>
+/// <param name="Force">Force-releases the lock.</param>
 /// <param name="TakesLeader">
 /// Whether <paramref name="Release"/>, <paramref name="Renew"/> and <paramref name="Detach"/> also take the key of the
 /// leader's value.

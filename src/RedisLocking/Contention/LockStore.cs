@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Calls the scripts of a family of locks. The methods throw only <see cref="StoreFailure"/>.</summary>
+/// <summary>Runs the scripts for a family of lock types on one Redis server or Cluster. Failed calls throw <see cref="StoreFailure"/>.</summary>
 internal sealed class LockStore : ILockStore
 {
     private readonly ScriptRunner _runner;
@@ -22,8 +22,7 @@ internal sealed class LockStore : ILockStore
     /// <param name="host">The clock and the metrics.</param>
     /// <param name="operationDeadline">The timeout of a call.</param>
     /// <param name="session">
-    /// The key of the session, if the store is for a session's leases. The scripts that grant locks check it. Null
-    /// without a session.
+    /// The key of the session, which the scripts check before they grant a lock, or null if the store isn't for a session's leases.
     /// </param>
     public LockStore(LockScripts scripts, ScriptRunner runner, LeaseHost host, TimeSpan operationDeadline, RedisKey? session = null)
     {
@@ -33,10 +32,16 @@ internal sealed class LockStore : ILockStore
         _since = host.StartedAt.ToUnixTimeMilliseconds();
         _session = session is { } key ? [key] : [];
         OperationDeadline = operationDeadline;
-        Acquires = Share(new BatchedScript(scripts.Acquire, TakesToken: true, TakesQueue: scripts.AcquireArguments > 2, scripts.AcquireArguments, FillAcquire) { Session = session });
-        Releases = Share(new BatchedScript(scripts.Release, TakesToken: true, TakesQueue: true, CommonCount: 2, (_, arguments) => (arguments[0], arguments[1]) = (_claim, _channels), TakesLeader: scripts.TakesLeader));
+
+        var acquire = new BatchedScript(
+            scripts.Acquire, TakesToken: true, TakesQueue: scripts.AcquireArguments > 2, scripts.AcquireArguments, FillAcquire) { Session = session };
+        var release = new BatchedScript(scripts.Release, TakesToken: true, TakesQueue: true, CommonCount: 2, FillRelease, TakesLeader: scripts.TakesLeader);
+        var stay = new BatchedScript(
+            scripts.Stay, TakesToken: true, TakesQueue: true, CommonCount: 2, FillStay, InBackground: true) { Session = session };
+        Acquires = Share(acquire);
+        Releases = Share(release);
         Renewals = Share(BatchedScript.ForRenewals(scripts.Renew, scripts.TakesLeader));
-        Stays = Share(new BatchedScript(scripts.Stay, TakesToken: true, TakesQueue: true, CommonCount: 2, (_, arguments) => (arguments[0], arguments[1]) = (_channels, _queueTtl), InBackground: true) { Session = session });
+        Stays = Share(stay);
 
         BatchingQueue Share(BatchedScript shared) => new(shared, runner, host.Wheel, host.Metrics, operationDeadline);
     }
@@ -47,7 +52,7 @@ internal sealed class LockStore : ILockStore
 
     public bool KeepsUnansweredGrants => !_runner.Identity.IsReadOutside;
 
-    /// <summary>The beginning of the names of all wake channels.</summary>
+    /// <summary>Gets the prefix of all wake channel names.</summary>
     public RedisValue Channels => _channels;
 
     public ICallQueue Acquires { get; }
@@ -58,13 +63,23 @@ internal sealed class LockStore : ILockStore
 
     public ICallQueue Stays { get; }
 
-    /// <summary>The keys of a lock, found by the key of its value.</summary>
+    /// <summary>Returns the keys of the lock that has the specified main key.</summary>
     public LockKeys KeysOf(string lockKey) => _runner.Keys.OfKey(lockKey);
 
-    public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false) =>
-        AskReply.From(await _runner.RunAsync(
-            _scripts.Ask, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), .. _session],
-            [leaseId, LeaseClock.Milliseconds(ttl), tokens, !joins ? 0 : inFront ? 2 : 1, _claim, _channels, _queueTtl, _since], deadline).ConfigureAwait(false));
+    public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
+    {
+        // The script takes 0 to poll, 1 to join at the back, and 2 to join at the front.
+        var joinMode = 0;
+        if (joins)
+            joinMode = inFront ? 2 : 1;
+
+        var reply = await _runner.RunAsync(
+            _scripts.Ask,
+            cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), .. _session],
+            [leaseId, LeaseClock.Milliseconds(ttl), tokens, joinMode, _claim, _channels, _queueTtl, _since],
+            deadline).ConfigureAwait(false);
+        return AskReply.From(reply);
+    }
 
     public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null) =>
         ExtendReply.From(await _runner.RunAsync(
@@ -74,34 +89,42 @@ internal sealed class LockStore : ILockStore
     public async Task<bool> LeaveAsync(LockKeys keys, string leaseId) =>
         (long)await RunOnLockAsync(_scripts.Leave, keys, [leaseId, _claim, _channels]).ConfigureAwait(false) == 1;
 
-    public async Task<bool> LeaveAtAsync(LockKeys keys, string leaseId, MinHoldEnd end) =>
-        (long)await RunOnLockAsync(
-            _scripts.LeaveAt, keys, [leaseId, _claim, _channels, LeaseIdText.Released(leaseId), end.MostLeftAt(_runner.Clock.Now), end.Token]).ConfigureAwait(false) == 1;
+    public async Task<bool> LeaveAtAsync(LockKeys keys, string leaseId, MinHoldEnd end)
+    {
+        var remaining = end.MostLeftAt(_runner.Clock.Now);
+        RedisValue[] arguments = [leaseId, _claim, _channels, LeaseIdText.Released(leaseId), remaining, end.Token];
+        return (long)await RunOnLockAsync(_scripts.LeaveAt, keys, arguments).ConfigureAwait(false) == 1;
+    }
 
     /// <summary>
-    /// Turns a lease into a detached lease. Returns its token, or 0 if the lease has ended. The call can be repeated, and
-    /// then reports the outcome of its first run.
+    /// Converts a lease to a detached lease. Returns its fencing token, or 0 if Redis no longer has the lease. The call is idempotent: a retry
+    /// reports the outcome of the first run.
     /// </summary>
     public async Task<long> DetachAsync(LockKeys keys, string leaseId, string idBeforeToken, string kind, TimeSpan ttl, TimeSpan deadline) =>
         (long)await RunAsync(
             _scripts.Detach,
-            cluster => _scripts.TakesLeader ? [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), keys.Leader] : [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)],
+            cluster => _scripts.TakesLeader
+                ? [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster), keys.Leader]
+                : [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)],
             [leaseId, idBeforeToken, kind, LeaseClock.Milliseconds(ttl), _channels],
             deadline).ConfigureAwait(false);
 
-    /// <summary>The remaining TTL of a lease in milliseconds. Negative if it has ended.</summary>
+    /// <summary>Returns the remaining TTL of a lease in milliseconds, or a negative value if Redis no longer has the lease.</summary>
     public async Task<long> CheckAsync(LockKeys keys, string leaseId) =>
         (long)await RunAsync(_scripts.Check, _ => [keys.LockBytes], [leaseId]).ConfigureAwait(false);
 
-    /// <summary>Takes the lock away from its holders. The script describes the reply.</summary>
-    public async Task<RedisResult[]> ForceAsync(LockKeys keys, int mostHolders, string leaseId, long serverDeadline, TimeSpan deadline) =>
-        (RedisResult[])(await RunOnLockAsync(_scripts.Force, keys, [_claim, _channels, _runner.Keys.ForcedChannel, mostHolders, _runner.Connection.Database, leaseId, serverDeadline], deadline).ConfigureAwait(false))!;
+    /// <summary>Force-releases the lock. The header of <c>force.lua</c> describes the reply.</summary>
+    public async Task<RedisResult[]> ForceAsync(LockKeys keys, int mostHolders, string leaseId, long serverDeadline, TimeSpan deadline)
+    {
+        RedisValue[] arguments = [_claim, _channels, _runner.Keys.ForcedChannel, mostHolders, _runner.Connection.Database, leaseId, serverDeadline];
+        return (RedisResult[])(await RunOnLockAsync(_scripts.Force, keys, arguments, deadline).ConfigureAwait(false))!;
+    }
 
-    /// <summary>Runs a script that only some kinds of locks have, within the timeout of a call.</summary>
+    /// <summary>Runs a script that is specific to a lock type. The deadline defaults to <see cref="OperationDeadline"/> from now.</summary>
     public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
         _runner.RunAsync(script, keys, arguments, deadline ?? _runner.Clock.Now + OperationDeadline);
 
-    /// <summary>Same, for a script that takes a lock, its queue and the token counter.</summary>
+    /// <summary>Runs a script whose keys are the lock, its queue and the fencing token counter.</summary>
     public Task<RedisResult> RunOnLockAsync(RedisScript script, LockKeys keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
         RunAsync(script, cluster => [keys.LockBytes, keys.QueueBytes, Counter(keys, cluster)], arguments, deadline);
 
@@ -109,8 +132,26 @@ internal sealed class LockStore : ILockStore
 
     private void FillAcquire(BatchedTerms terms, RedisValue[] arguments)
     {
-        (arguments[0], arguments[1]) = (terms.Milliseconds, terms.Tokens);
-        if (_scripts.AcquireArguments > 2)
-            (arguments[2], arguments[3], arguments[4], arguments[5]) = (_claim, _channels, _since, _queueTtl);
+        arguments[0] = terms.Milliseconds;
+        arguments[1] = terms.Tokens;
+        if (_scripts.AcquireArguments <= 2)
+            return;
+
+        arguments[2] = _claim;
+        arguments[3] = _channels;
+        arguments[4] = _since;
+        arguments[5] = _queueTtl;
+    }
+
+    private void FillRelease(BatchedTerms terms, RedisValue[] arguments)
+    {
+        arguments[0] = _claim;
+        arguments[1] = _channels;
+    }
+
+    private void FillStay(BatchedTerms terms, RedisValue[] arguments)
+    {
+        arguments[0] = _channels;
+        arguments[1] = _queueTtl;
     }
 }

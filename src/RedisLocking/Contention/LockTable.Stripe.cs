@@ -5,17 +5,17 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    /// <summary>A part of the table. Its gate guards all of its coordinators and queues.</summary>
+    /// <summary>Represents a partition of the lock table. Its gate guards all of its coordinators and permit queues.</summary>
     internal sealed class Stripe
     {
         private TaskCompletionSource? _emptied;
 
         public Lock Gate { get; } = new();
 
-        /// <summary>The coordinators that represent all callers of the process.</summary>
+        /// <summary>Gets the coordinators that represent all callers in the process.</summary>
         public Dictionary<LockName, LockCoordinator> Shared { get; } = [];
 
-        /// <summary>The coordinators that have one place or hold each.</summary>
+        /// <summary>Gets the coordinators that each represent a single queue entry or lock entry.</summary>
         public HashSet<LockCoordinator> Others { get; } = [];
 
         public Dictionary<PermitQueue.Key, PermitQueue> Queues { get; } = [];
@@ -40,9 +40,10 @@ internal sealed partial class LockTable
             TellIfEmpty_NeedsGate();
         }
 
-        public PermitQueue? FindQueue_NeedsGate(LockKind kind, LockName name) => Queues.Count == 0 ? null : Queues.GetValueOrDefault(PermitQueue.Key.Of(kind, name));
+        public PermitQueue? FindQueue_NeedsGate(LockKind kind, LockName name) =>
+            Queues.Count == 0 ? null : Queues.GetValueOrDefault(PermitQueue.Key.Of(kind, name));
 
-        /// <summary>Finds the queue, or adds it.</summary>
+        /// <summary>Returns the permit queue of a lock, and creates it if it doesn't exist.</summary>
         public PermitQueue QueueOf_NeedsGate(LockKind kind, LockKeys keys)
         {
             var key = PermitQueue.Key.Of(kind, keys.Name);
@@ -55,7 +56,9 @@ internal sealed partial class LockTable
             TellIfEmpty_NeedsGate();
         }
 
-        /// <summary>Completes when there is no coordinator left. Called after the last one was added.</summary>
+        /// <summary>
+        /// Returns a task that completes when the stripe has no coordinators or queues left. Call this method after the last one was added.
+        /// </summary>
         public Task EmptiedAsync_NeedsGate() =>
             IsEmpty ? Task.CompletedTask : (_emptied ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 

@@ -7,9 +7,9 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The locks that callers in this process hold, wait for or request. Other locks have no entry. For a mutex, one
-/// coordinator represents all callers of the process. If a lock has an entry, a new caller is refused or waits without a
-/// call to Redis. The waiters of semaphores, readers and writers share a <see cref="PermitQueue"/>.
+/// Tracks the locks that callers in this process hold, wait for or request. For a mutex, one coordinator represents all callers in the process, so a
+/// new caller can fail or start waiting without a call to Redis. The waiters for a semaphore or a reader-writer lock share a
+/// <see cref="PermitQueue"/>.
 /// </summary>
 internal sealed partial class LockTable
 {
@@ -23,7 +23,7 @@ internal sealed partial class LockTable
         _stripes = [.. Enumerable.Range(0, services.Stripes).Select(_ => new Stripe())];
     }
 
-    /// <summary>Acquires a lock. If it is also passed as <paramref name="addToFlow"/>, the caller's flow will know the lease.</summary>
+    /// <summary>Acquires a lock. If <paramref name="addToFlow"/> is specified, the lease is also recorded in the caller's async flow.</summary>
     public ValueTask<ILockLease?> AcquireAsync(
         LockKind kind, LockKeys keys, LeaseTerms terms, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken,
         IFirstAttempt? firstAttempt = null, DistributedLock? addToFlow = null)
@@ -51,8 +51,8 @@ internal sealed partial class LockTable
     }
 
     /// <summary>
-    /// Same, for a caller that waits for several locks. The waiter may already have got its result when this returns.
-    /// Returns a conflict if the lock is refused at once.
+    /// Queues a waiter for one of the multiple locks that it needs. The waiter might already have its result when this method returns. Returns a
+    /// conflict if the attempt fails without a call to Redis, and otherwise null.
     /// </summary>
     public LockAttempt? Ask(RedisLock one, bool asksOnce, Waiter waiter)
     {
@@ -72,8 +72,8 @@ internal sealed partial class LockTable
     }
 
     /// <summary>
-    /// Adds a coordinator for a lock that is requested together with others in one call. Returns null if this process
-    /// already has a coordinator for the lock. In that case, also reports whether the lock is held.
+    /// Adds a coordinator for a lock that is requested together with others in a single call. Returns null if this process already has a coordinator
+    /// for the lock. In that case, <paramref name="taken"/> is a conflict if the lock is known to be held.
     /// </summary>
     public LockCoordinator? TryEnter(RedisLock one, out Caller? caller, out LockAttempt? taken)
     {
@@ -96,7 +96,10 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>Adds a waiter if this process already holds or waits for the lock. Returns false if it does not, or if the lock is of another kind.</summary>
+    /// <summary>
+    /// Adds a waiter if this process already holds or waits for the lock. Returns false if it doesn't, or if the name is in use for
+    /// a different lock type.
+    /// </summary>
     public bool TryJoin(RedisLock one, Waiter waiter)
     {
         LockCoordinator? coordinator;
@@ -117,7 +120,7 @@ internal sealed partial class LockTable
         return true;
     }
 
-    /// <summary>Whether this process already has a coordinator for the lock. It then knows more than Redis would answer.</summary>
+    /// <summary>Returns whether this process already has a shared coordinator for the lock. If so, a new caller must go through that coordinator.</summary>
     public bool Contends(LockName name)
     {
         var stripe = StripeOf(name);
@@ -128,7 +131,7 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>Adds a coordinator for a hold that exists already, and returns its lease.</summary>
+    /// <summary>Adds a coordinator for a lease ID that already holds the lock in Redis, and returns its lease.</summary>
     public RedisLease Adopt(LockKind kind, LockKeys keys, LeaseTerms terms, string leaseId, TimeSpan until, FencingToken token)
     {
         var stripe = StripeOf(keys.Name);
@@ -138,7 +141,7 @@ internal sealed partial class LockTable
         return made.Adopt(leaseId, until, token);
     }
 
-    /// <summary>The holds that have a lease and have not ended.</summary>
+    /// <summary>Returns the active lock entries that have a lease.</summary>
     public List<Hold> Holds()
     {
         var holds = new List<Hold>();
@@ -157,8 +160,8 @@ internal sealed partial class LockTable
         return holds;
     }
 
-    /// <summary>Grants no more locks: all waits end, and new calls are refused.</summary>
-    /// <param name="why">The reason, as the end of a sentence.</param>
+    /// <summary>Closes the table, which fails all waiters and rejects new calls.</summary>
+    /// <param name="why">The reason, as a clause that completes an exception message.</param>
     public void Close(string why = "the provider was closed")
     {
         _closed = true;
@@ -168,7 +171,11 @@ internal sealed partial class LockTable
             PermitQueue[] queues;
             LockCoordinator[] coordinators;
             lock (stripe.Gate)
-                (queues, coordinators) = ([.. stripe.Queues.Values], [.. stripe.Shared.Values, .. stripe.Others]);
+            {
+                queues = [.. stripe.Queues.Values];
+                coordinators = [.. stripe.Shared.Values, .. stripe.Others];
+            }
+
             foreach (var queue in queues)
                 queue.Close(failure);
             foreach (var coordinator in coordinators)
@@ -177,8 +184,8 @@ internal sealed partial class LockTable
     }
 
     /// <summary>
-    /// Completes when no call is in progress: attempts are answered and given back, and leases are released. Call it
-    /// after <see cref="Close"/>.
+    /// Returns a task that completes when all attempts have completed and all leases and unused acquisitions are released. Call
+    /// this method after <see cref="Close"/>.
     /// </summary>
     public async Task EmptiedAsync()
     {
@@ -191,7 +198,9 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>Same, but also waits for all ids that were given up. Called once per provider.</summary>
+    /// <summary>
+    /// Waits like <see cref="EmptiedAsync"/>, and then also waits for the cleanup of all abandoned IDs. Call this method once per provider.
+    /// </summary>
     public async Task SettledAsync()
     {
         await EmptiedAsync().ConfigureAwait(false);
@@ -199,8 +208,8 @@ internal sealed partial class LockTable
         await _services.LeftAsync().ConfigureAwait(false);
     }
 
-    /// <summary>The coordinator that represents all callers of the process.</summary>
-    /// <exception cref="LockUnavailableException">The lock is of another kind.</exception>
+    /// <summary>Returns the coordinator that represents all callers in the process, or null if there's none.</summary>
+    /// <exception cref="LockUnavailableException">The name is in use for a different lock type.</exception>
     private LockCoordinator? Find_NeedsGate(Stripe stripe, LockKind kind, LockName name)
     {
         var coordinator = TryFind_NeedsGate(stripe, kind, name);
@@ -208,7 +217,9 @@ internal sealed partial class LockTable
         return coordinator;
     }
 
-    /// <summary>Same, but accepts any kind of lock.</summary>
+    /// <summary>
+    /// Returns the coordinator that represents all callers in the process, even if it's for a different lock type, or null if there's none.
+    /// </summary>
     private LockCoordinator? TryFind_NeedsGate(Stripe stripe, LockKind kind, LockName name)
     {
         ObjectDisposedException.ThrowIf(_closed, typeof(ILockProvider));
@@ -216,9 +227,10 @@ internal sealed partial class LockTable
     }
 
     /// <summary>Adds a waiter, and creates the coordinator if needed. Run the returned step after releasing the gate.</summary>
-    private static Step Join_NeedsGate(Stripe stripe, LockKind kind, LockKeys keys, LeaseTerms terms, Waiter waiter, bool asksOnce, [NotNull] ref LockCoordinator? coordinator)
+    private static Step Join_NeedsGate(
+        Stripe stripe, LockKind kind, LockKeys keys, LeaseTerms terms, Waiter waiter, bool asksOnce, [NotNull] ref LockCoordinator? coordinator)
     {
-        // A caller without a wait asks Redis itself, because only Redis knows whether there is room.
+        // A caller that doesn't wait gets a separate coordinator, because only Redis knows whether a permit is available.
         if (kind.HasPermitQueue && !asksOnce)
             return stripe.QueueOf_NeedsGate(kind, keys).Join_NeedsGate(waiter, kind, terms, out coordinator);
 

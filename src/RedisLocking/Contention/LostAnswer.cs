@@ -3,13 +3,16 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Finds the outcome of an acquire that got no answer. The acquire itself is never sent again.</summary>
+/// <summary>Determines the outcome of an acquire call whose reply was lost. The acquire call itself is never retried.</summary>
 internal static class LostAnswer
 {
-    /// <summary>Returns the answer to the question. Returns the default if there is none until the deadline: the caller then gets the failure of the acquire.</summary>
-    /// <param name="question">Asks Redis for the token of the acquire's id. It can be repeated.</param>
+    /// <summary>
+    /// Returns the result of <paramref name="question"/>, or the default value if there's none by the deadline. In that case, the caller receives the
+    /// failure of the acquire call.
+    /// </summary>
+    /// <param name="question">Queries Redis for the fencing token of the lease ID. It must be safe to retry.</param>
     /// <param name="clock">The clock.</param>
-    /// <param name="deadline">The deadline of the acquire.</param>
+    /// <param name="deadline">The deadline of the acquire call.</param>
     public static async Task<TAnswer> FindTokenAsync<TAnswer>(Func<Task<TAnswer>> question, MonotonicClock clock, TimeSpan deadline)
         where TAnswer : struct
     {

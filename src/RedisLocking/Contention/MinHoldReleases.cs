@@ -4,16 +4,16 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Releases leases whose <see cref="LeaseOptions.MinHold"/> may not have passed, and knows those that Redis has not confirmed.</summary>
+/// <summary>Releases leases whose <see cref="LeaseOptions.MinHold"/> might not have elapsed, and tracks the releases that Redis hasn't confirmed.</summary>
 internal sealed class MinHoldReleases(Sweeper sweeper)
 {
     private readonly ConcurrentDictionary<string, bool> _unconfirmed = new(StringComparer.Ordinal);
 
-    /// <summary>Whether Redis may still have this id. No other call may remove it then, because that would free the lock too soon.</summary>
+    /// <summary>Returns whether Redis might still have the ID. If so, no other call can remove it, because that would free the lock too early.</summary>
     public bool IsUnconfirmed(string leaseId) => _unconfirmed.ContainsKey(leaseId);
 
-    /// <summary>Returns whether the lease held the lock.</summary>
-    /// <exception cref="StoreFailure">Redis did not answer. The release is repeated in the background.</exception>
+    /// <summary>Releases a lease, and returns whether it held the lock.</summary>
+    /// <exception cref="StoreFailure">Redis didn't respond. The release is retried in the background.</exception>
     public async Task<bool> ReleaseAsync(ILockStore store, LockKeys keys, string leaseId, MinHoldEnd end)
     {
         _unconfirmed[leaseId] = true;
@@ -30,7 +30,7 @@ internal sealed class MinHoldReleases(Sweeper sweeper)
         }
     }
 
-    /// <summary>Repeats a release that was not answered.</summary>
+    /// <summary>Retries a release that received no reply.</summary>
     public void Sweep(ILockStore store, LockKeys keys, string leaseId, MinHoldEnd end) =>
         sweeper.Sweep(leaseId, () => store.LeaveAtAsync(keys, leaseId, end), onEnd: () => Forget(leaseId));
 

@@ -6,12 +6,22 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Speaks to Redis about one place of a <see cref="PermitQueue"/>, and later about its hold. It asks like any coordinator, but the
-/// waiters belong to the queue, which decides about them.
+/// Coordinates one queue entry of a <see cref="PermitQueue"/> in Redis, and later the lock entry that it acquires. It has the same stages as any
+/// <see cref="LockCoordinator"/>, but the waiters belong to the permit queue, which decides their outcomes.
 /// </summary>
 /// <remarks>
-/// The hold passes between local waiters for its <see cref="Turn"/>, which begins again whenever a call for tokens finds that no other
-/// process waits. No call is made only to find that out, so a hold that outlasts its turn goes back to Redis at once.
+/// <para>The coordinator is in one of four states:</para>
+/// <list type="bullet">
+/// <item>Waiting. It has a queue entry in Redis, and works for a <see cref="Group"/> of waiters.</item>
+/// <item>In use. A lease has its lock entry, and it has no group.</item>
+/// <item>Idle (<see cref="IsIdle"/>). It has a lock entry and a group, and waits for a fencing token or for a confirmation from Redis.</item>
+/// <item>Withdrawn. It has no group, and leaves the queue in Redis or releases its entry.</item>
+/// </list>
+/// <para>The coordinator is in its group's list exactly while <see cref="Group"/> isn't null. All of its state is guarded by the stripe's gate.</para>
+/// <para>
+/// The lock entry passes between local waiters for one <see cref="Turn"/>, which restarts whenever a token request finds that no other process is
+/// waiting. No call is sent only to check that, so an entry that outlasts its turn is released in Redis immediately.
+/// </para>
 /// </remarks>
 internal sealed class PermitCoordinator : LockCoordinator
 {
@@ -27,44 +37,47 @@ internal sealed class PermitCoordinator : LockCoordinator
         Node = new LinkedListNode<PermitCoordinator>(this);
     }
 
-    /// <summary>The waiters that it works for. Null while a lease has its hold, and after it was given up.</summary>
+    /// <summary>Gets or sets the waiters that the coordinator works for. Null while a lease has its entry, and after it was withdrawn.</summary>
     public WaiterGroup? Group { get; set; }
 
     public LinkedListNode<PermitCoordinator> Node { get; }
 
-    /// <summary>The number of the latest waiter that may get the token of its grant.</summary>
+    /// <summary>Gets the arrival number of the latest waiter that can receive the fencing token of its acquisition.</summary>
     public long Arrivals { get; init; }
 
-    /// <summary>Whether it has joined in front, to enter with a reader whose turn had come.</summary>
+    /// <summary>Gets whether the coordinator joined at the front of the queue, to enter together with a reader that just acquired the lock.</summary>
     public bool IsFollower { get; init; }
 
-    /// <summary>The token with which Redis granted its hold.</summary>
+    /// <summary>Gets the fencing token with which Redis granted the lock entry.</summary>
     public long FirstToken { get; private set; }
 
-    /// <summary>Whether its hold waits for a token.</summary>
+    /// <summary>Gets whether the lock entry is waiting for a fencing token or a confirmation.</summary>
     public bool IsIdle => CurrentStage == Stage.ToppingUp;
 
     public bool IsExclusive => !LockKind.HasSeveralHolders;
 
-    /// <summary>Whether its hold may be named in a call for tokens. That call sets the full TTL, which must not prolong a longest hold.</summary>
+    /// <summary>
+    /// Gets whether the lock entry can be included in a token request. That request resets the TTL, which must not extend a lease
+    /// beyond its maximum hold time.
+    /// </summary>
     public bool MayFetch => IsIdle || (MayPassAt(Now) && Hold_NeedsGate()!.For.MaxHold is null);
 
-    /// <summary>Whether its queue has a request for tokens in flight. Tests wait for the reply before they advance the clock.</summary>
+    /// <summary>Gets whether the permit queue has a token request in flight. Tests wait for the reply before they advance the clock.</summary>
     public bool AreTokensExpected => _queue.AreTokensExpected;
 
     protected override bool HadBlockedCaller => base.HadBlockedCaller || _queue.HadBlockedCaller;
 
     protected override ref WaiterList Waiters => ref Group is { } group ? ref group.Waiters : ref base.Waiters;
 
-    /// <summary>Whether its hold may go to a waiter without another reply from Redis.</summary>
+    /// <summary>Gets whether the lock entry can be given to a waiter without another reply from Redis.</summary>
     public bool IsConfirmed => _how != LockResults.Local || Turn.IsReleaseConfirmed;
 
-    /// <summary>Whether a lease of its hold would begin with at least half of the TTL.</summary>
+    /// <summary>Returns whether a new lease on the lock entry would start with at least half of the TTL.</summary>
     public bool HasTimeLeftAt(TimeSpan now) => Hold_NeedsGate() is { } hold && !hold.IsOverAt(now) && !hold.IsShortAt(now);
 
     /// <summary>
-    /// Whether a request that is sent now should also confirm its hold. A confirmation is valid only for the budget, so a lease that has
-    /// already run for longer probably wouldn't use it. Omitting such leases keeps the request small for a semaphore with many permits.
+    /// Returns whether a request that is sent now should also confirm the lock entry. A confirmation is valid only for the budget, so a lease that
+    /// has already run for longer probably wouldn't use it. Omitting such leases keeps the request small for a semaphore with many permits.
     /// </summary>
     public bool NeedsConfirmationAt(TimeSpan now) => IsIdle || now - _leaseStartedAt < LockKind.LocalPassBudget;
 
@@ -73,7 +86,10 @@ internal sealed class PermitCoordinator : LockCoordinator
 
     public Step Begin_NeedsGate(bool inFront) => JoinQueue_NeedsGate(inFront);
 
-    /// <summary>Its released hold passes on. The queue that requested it may be gone by now.</summary>
+    /// <summary>
+    /// Prepares a released entry to pass to a waiter in <paramref name="queue"/>. The queue that originally requested the entry
+    /// might no longer exist.
+    /// </summary>
     public void PassIn_NeedsGate(PermitQueue queue, TimeSpan now)
     {
         _queue = queue;
@@ -89,7 +105,7 @@ internal sealed class PermitCoordinator : LockCoordinator
 
     public void Confirm_NeedsGate(bool othersWait, int waiters, TimeSpan sent, TimeSpan now) => Turn.Confirm(LockKind, othersWait, waiters, sent, now);
 
-    /// <summary>Prevents its hold from passing to another waiter.</summary>
+    /// <summary>Prevents the lock entry from passing to another waiter.</summary>
     public void StopPassing_NeedsGate() => Turn.End();
 
     public Step Give_NeedsGate(Waiter waiter, FencingToken token, int waiters, TimeSpan now)
@@ -100,18 +116,18 @@ internal sealed class PermitCoordinator : LockCoordinator
         return Give_NeedsGate(Hold_NeedsGate()!, waiter, token, _how, now);
     }
 
-    /// <summary>Leaves the queue in Redis, or releases the idle hold. A grant that waits for replicas is given back afterwards.</summary>
+    /// <summary>Leaves the queue in Redis, or releases an idle entry. An acquisition that is waiting for replicas is released after that wait.</summary>
     public Step GiveUp_NeedsGate() => IsIdle ? BeginRelease_NeedsGate(Hold_NeedsGate()!, answer: null) : LeaveQueue_NeedsGate();
 
     public override void Do(Step step)
     {
-        // These come first. A place that was given up must have left before a caller goes on, and followers must join before
-        // their reader can release.
+        // Run the queue's steps first. A withdrawn queue entry must be removed before a caller continues, and followers must join
+        // before their reader can release the lock.
         _queue.RunSteps();
         Run(step);
     }
 
-    /// <summary>Runs one step that the queue has collected.</summary>
+    /// <summary>Runs a step that the permit queue has collected.</summary>
     public void Run(Step step) => base.Do(step);
 
     protected override Step StartTurn_NeedsGate(Hold hold, string? how)
@@ -119,7 +135,8 @@ internal sealed class PermitCoordinator : LockCoordinator
         if (Group is null)
             return base.StartTurn_NeedsGate(hold, how);
 
-        (FirstToken, _how) = (hold.Tokens.Take().Value, how);
+        FirstToken = hold.Tokens.Take().Value;
+        _how = how;
         MoveTo_NeedsGate(Stage.Held);
         var step = _queue.OnGranted_NeedsGate(this, hasWaited: how is not null, Now);
         return step.Ended is null ? step : Refuse_NeedsGate(step, step.Ended, failure: null);
@@ -129,16 +146,20 @@ internal sealed class PermitCoordinator : LockCoordinator
     {
         step = Step.Nothing;
 
-        // A local reader that waits beside a reader waits for a writer, which must not be passed.
-        return !LockKind.IsReader && MayPassAt(now)
-            && Stripe.FindQueue_NeedsGate(LockKind, Name) is { } queue && queue.TryPass_NeedsGate(this, LockKind, hold.For, now, out step);
+        // If a local reader is waiting while a reader holds the lock, it's waiting behind a writer, which it must not overtake.
+        if (LockKind.IsReader || !MayPassAt(now))
+            return false;
+
+        var queue = Stripe.FindQueue_NeedsGate(LockKind, Name);
+        return queue is not null && queue.TryPass_NeedsGate(this, LockKind, hold.For, now, out step);
     }
 
     protected override Step ApplyFetchedTokens_NeedsGate(Hold hold, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
     {
         if (reply.IsHeld)
             hold.Extended(sent);
-        return Refuse_NeedsGate(Step.Nothing, _queue.OnFetched_NeedsGate(this, reply, failure, sent, Now), failure);
+        var ended = _queue.OnFetched_NeedsGate(this, reply, failure, sent, Now);
+        return Refuse_NeedsGate(Step.Nothing, ended, failure);
     }
 
     protected override void OnTurnEnding_NeedsGate()

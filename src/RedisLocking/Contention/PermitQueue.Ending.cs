@@ -4,14 +4,14 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The part of the queue that ends waits without a lease. A waiter whose time ends while a call is in progress is overdue
-/// (<see cref="Waiter.AsksOnce"/>), and an answer decides about it.
+/// Contains the transitions that complete waits without a lease. A waiter that times out while a call is in progress is overdue
+/// (<see cref="Waiter.AsksOnce"/>), and the next reply determines its outcome.
 /// </summary>
 internal sealed partial class PermitQueue
 {
     private bool _hasOverdue;
 
-    /// <summary>A coordinator was given up, for whose answer an overdue waiter may be waiting.</summary>
+    /// <summary>Whether a coordinator was withdrawn while an overdue waiter might have been waiting for its reply.</summary>
     private bool _hasLostAnswer;
 
     public void TimeOut(WaiterGroup group, Waiter waiter)
@@ -25,7 +25,8 @@ internal sealed partial class PermitQueue
             coordinator = CoordinatorFor(group);
             if (coordinator.Failure is null && coordinator.NeedsAnswer_NeedsGate(out step))
             {
-                waiter.AsksOnce = _hasOverdue = true;
+                _hasOverdue = true;
+                waiter.AsksOnce = true;
             }
             else
             {
@@ -38,7 +39,7 @@ internal sealed partial class PermitQueue
         coordinator.Do(step);
     }
 
-    /// <summary>Removes a waiter, whose wait the calling code must then end. Returns false if it is not in this group.</summary>
+    /// <summary>Removes a waiter, or returns false if it isn't in the group. The calling code must then complete the wait.</summary>
     public bool TryRemove(WaiterGroup group, Waiter waiter)
     {
         lock (stripe.Gate)
@@ -57,10 +58,13 @@ internal sealed partial class PermitQueue
     public BlockedWait? Describe(WaiterGroup group, Waiter waiter)
     {
         lock (stripe.Gate)
-            return waiter.IsIn_NeedsGate(group) && CoordinatorFor(group).IsQueued ? new BlockedWait(group.Kind.Permits, ReaderId: null, waiter.Taken_NeedsGate()) : null;
+        {
+            var isBlocked = waiter.IsIn_NeedsGate(group) && CoordinatorFor(group).IsQueued;
+            return isBlocked ? new BlockedWait(group.Kind.Permits, ReaderId: null, waiter.Taken_NeedsGate()) : null;
+        }
     }
 
-    /// <summary>The table is closing: all waits end.</summary>
+    /// <summary>Fails all waiters because the lock table is closing.</summary>
     public void Close(StoreFailure failure)
     {
         PermitCoordinator coordinator;
@@ -76,10 +80,10 @@ internal sealed partial class PermitQueue
         coordinator.Do(step);
     }
 
-    /// <summary>A coordinator cannot go on. Returns the waiters that get its failure.</summary>
+    /// <summary>Handles a coordinator that can't continue, and returns the waiters that receive its failure.</summary>
     /// <param name="coordinator">The coordinator.</param>
-    /// <param name="failure">Its failure.</param>
-    /// <param name="isWaitedOut">Whether waiters with time left go on.</param>
+    /// <param name="failure">The failure.</param>
+    /// <param name="isWaitedOut">Whether waiters that have time left keep waiting.</param>
     public List<Waiter>? OnFailed_NeedsGate(PermitCoordinator coordinator, StoreFailure failure, bool isWaitedOut)
     {
         Drop_NeedsGate(coordinator);
@@ -87,7 +91,8 @@ internal sealed partial class PermitQueue
     }
 
     /// <summary>
-    /// A call has ended. Removes the overdue waiters. If Redis has answered, those stay that another call in progress may still serve.
+    /// Removes and returns the overdue waiters after a call has completed. If the call succeeded, waiters that another pending call
+    /// might still serve remain in the queue.
     /// </summary>
     public List<Waiter>? TakeOverdue_NeedsGate(PermitCoordinator? answered, StoreFailure? failure)
     {
@@ -109,9 +114,10 @@ internal sealed partial class PermitQueue
         return ended;
     }
 
-    private void TakeOverdue_NeedsGate(WaiterGroup group, LinkedListNode<PermitCoordinator>? spared, PermitCoordinator? answered, ref List<Waiter>? ended)
+    private void TakeOverdue_NeedsGate(
+        WaiterGroup group, LinkedListNode<PermitCoordinator>? spared, PermitCoordinator? answered, ref List<Waiter>? ended)
     {
-        // Redis serves places in their order. So the n-th waiter can only be served if none of the first n places is known to wait.
+        // Redis serves queue entries in order, so the nth waiter can still be served only if none of the first n entries is known to be waiting.
         var waiter = group.Waiters.First;
         for (; spared is not null && spared.Value != answered && spared.Value.NeedsAnswer_NeedsGate(out var ask); spared = spared.Next)
         {
@@ -133,11 +139,15 @@ internal sealed partial class PermitQueue
         }
     }
 
-    /// <summary>Makes sure that an answer will come for the overdue waiters.</summary>
+    /// <summary>Ensures that a reply will arrive for the overdue waiters.</summary>
     private void ReplaceLostAnswer_NeedsGate()
     {
-        if (_hasLostAnswer && _groups.First?.Value is { } first && CoordinatorFor(first) is var coordinator)
+        if (_hasLostAnswer && _groups.First?.Value is { } first)
+        {
+            var coordinator = CoordinatorFor(first);
             Add_NeedsGate(coordinator, coordinator.AskUnlessUnanswered_NeedsGate());
+        }
+
         _hasLostAnswer = false;
     }
 

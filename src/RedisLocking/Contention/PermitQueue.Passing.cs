@@ -5,43 +5,44 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The part of the queue that gives holds to waiters: those that Redis has granted, and those that a local holder has released.
-/// A hold for whose waiter there is no token yet is idle, until one call has fetched tokens for all waiters. The same call confirms
-/// the holds whose IDs it includes, and no others, because a failover can lose some permits and keep the rest.
+/// Contains the transitions that give lock entries to waiters, both entries that Redis has granted and entries that a local holder has released. If
+/// there's no fencing token for the waiter yet, the entry is idle until a single call has fetched tokens for all waiters. That call confirms only the
+/// entries whose IDs it includes, because a failover can lose some permits and keep the rest.
 /// </summary>
 internal sealed partial class PermitQueue
 {
-    /// <summary>The coordinators that have needed an answer in their turn. The oldest of them fetches the tokens, so that all can use them.</summary>
+    /// <summary>
+    /// The coordinators that needed a reply during their turn. The oldest one fetches the tokens, so that all of them can use those tokens.
+    /// </summary>
     private HashSet<PermitCoordinator>? _passing;
 
-    /// <summary>The coordinators whose IDs the pending request for tokens includes, in addition to the ID of its source.</summary>
+    /// <summary>The coordinators whose IDs the pending token request includes, in addition to the ID of its source.</summary>
     private PermitCoordinator[] _othersInRequest = [];
 
     private PermitTokens _tokens;
     private int _idle;
 
-    /// <summary>Whether a hold that is in use will need an answer before it can pass on.</summary>
+    /// <summary>Whether an entry that is in use needs a reply from Redis before it can pass to another waiter.</summary>
     private bool _needsAnswer;
 
-    /// <summary>Whether a request for tokens is in flight.</summary>
+    /// <summary>Gets whether a token request is in flight.</summary>
     public bool AreTokensExpected => _tokens.AreExpected;
 
-    /// <summary>Redis has granted the lock to a place.</summary>
+    /// <summary>Called when Redis has granted the lock to one of the queue entries.</summary>
     public Step OnGranted_NeedsGate(PermitCoordinator coordinator, bool hasWaited, TimeSpan now)
     {
         var group = coordinator.Group!;
         Detach_NeedsGate(coordinator);
-        var step = group.NextArrival <= coordinator.Arrivals && _tokens.TryUse(coordinator.FirstToken)
-            ? Give_NeedsGate(coordinator, group, coordinator.FirstToken, now)
-            : GiveOrKeep_NeedsGate(coordinator, group, now);
+        var canUseFirstToken = group.NextArrival <= coordinator.Arrivals && _tokens.TryUse(coordinator.FirstToken);
+        var step = canUseFirstToken ? Give_NeedsGate(coordinator, group, coordinator.FirstToken, now) : GiveOrKeep_NeedsGate(coordinator, group, now);
 
-        // Followers bring no followers, because a stream of readers would then starve the writer of another process.
+        // A follower doesn't admit more followers, because a continuous stream of readers would starve a writer in another process.
         if (group.Kind.IsReader && !coordinator.IsFollower)
             AddFollowers_NeedsGate(inFront: hasWaited);
         return step with { Ended = TakeOverdue_NeedsGate(answered: null, failure: null) };
     }
 
-    /// <summary>Takes a released hold for the first waiters. Returns false if it must go back to Redis.</summary>
+    /// <summary>Passes a released entry to the first group of waiters. Returns false if it must be released in Redis instead.</summary>
     public bool TryPass_NeedsGate(PermitCoordinator coordinator, LockKind kind, LeaseTerms terms, TimeSpan now, out Step step)
     {
         step = Step.Nothing;
@@ -53,14 +54,14 @@ internal sealed partial class PermitQueue
         return true;
     }
 
-    /// <summary>An idle hold was lost.</summary>
+    /// <summary>Called when an idle entry is lost.</summary>
     public void OnLost_NeedsGate(PermitCoordinator coordinator)
     {
         Drop_NeedsGate(coordinator);
         Settle_NeedsGate();
     }
 
-    /// <summary>The call for tokens has ended. Returns the waiters that end without a lease.</summary>
+    /// <summary>Applies the result of a token request, and returns the waiters that complete without a lease.</summary>
     public List<Waiter>? OnFetched_NeedsGate(PermitCoordinator source, ExtendReply reply, StoreFailure? failure, TimeSpan sent, TimeSpan now)
     {
         _tokens.OnFetched(reply.Token, reply.Count);
@@ -74,7 +75,7 @@ internal sealed partial class PermitQueue
             if (coordinator is not { IsIdle: true, Group: { } group })
                 continue;
 
-            // The answer may be old, for example after a pause of this process.
+            // The reply might be stale, for example if this process was paused.
             if (failure is not null || !coordinator.HasTimeLeftAt(now))
             {
                 Drop_NeedsGate(coordinator);
@@ -86,7 +87,7 @@ internal sealed partial class PermitQueue
             }
             else if (coordinator.HasOpenRelease)
             {
-                // A release waits for at most one request for tokens, so that it completes within two calls.
+                // A release waits for at most one token request, so that it completes within two calls.
                 Drop_NeedsGate(coordinator);
             }
         }
@@ -122,7 +123,8 @@ internal sealed partial class PermitQueue
 
     private Step Give_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, long token, TimeSpan now)
     {
-        var (waiter, waiters) = (group.Waiters.First!, group.Waiters.Count);
+        var waiter = group.Waiters.First!;
+        var waiters = group.Waiters.Count;
         Remove_NeedsGate(group, waiter);
         var step = coordinator.Give_NeedsGate(waiter, new FencingToken(token), waiters, now);
         if (waiters > 1 && coordinator.NeedsAnswerAt(now))

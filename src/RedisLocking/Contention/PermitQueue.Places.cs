@@ -1,8 +1,9 @@
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The part of the queue that keeps places in Redis for its first waiters, up to <see cref="LockKind.MostPlaces"/>. It does so even
-/// while this process holds every permit. So Redis alone decides whether there is room, and each waiter has an answer to rely on.
+/// Contains the transitions that maintain queue entries in Redis for the first waiters, up to <see cref="LockKind.MostPlaces"/>.
+/// The entries exist even while this process holds every permit, so that only Redis decides whether a permit is available, and each
+/// waiter's outcome is based on a reply.
 /// </summary>
 internal sealed partial class PermitQueue
 {
@@ -15,7 +16,7 @@ internal sealed partial class PermitQueue
 
     private bool HasRoomFor(WaiterGroup group) => PlacesLike(group) < group.Kind.MostPlaces;
 
-    /// <summary>The coordinator that will learn first whether the waiters of the group can have the lock.</summary>
+    /// <summary>Returns the coordinator that will be the first to find out whether the group's waiters can acquire the lock.</summary>
     private PermitCoordinator CoordinatorFor(WaiterGroup group)
     {
         for (var other = _groups.First; group.Coordinators.Count == 0; other = other.Next)
@@ -26,15 +27,26 @@ internal sealed partial class PermitQueue
     private void AddPlaces_NeedsGate()
     {
         while (SkipCovered_NeedsGate() is { } group && HasRoomFor(group))
-            Add_NeedsGate(AddPlace_NeedsGate(group, inFront: false, out var join), join);
+        {
+            var coordinator = AddPlace_NeedsGate(group, inFront: false, out var join);
+            Add_NeedsGate(coordinator, join);
+        }
     }
 
-    /// <summary>A reader was granted the lock. All local readers before the next local writer enter with it, however many they are.</summary>
-    /// <param name="inFront">Whether the reader has waited in Redis. The others have then waited with it, and keep its turn.</param>
+    /// <summary>
+    /// Adds queue entries for all local readers ahead of the next local writer, without a limit, so that they enter with a reader
+    /// that just acquired the lock.
+    /// </summary>
+    /// <param name="inFront">
+    /// Whether that reader waited in Redis. If so, the others waited with it, and they join at the front to keep its position.
+    /// </param>
     private void AddFollowers_NeedsGate(bool inFront)
     {
         while (_writerPlaces == 0 && SkipCovered_NeedsGate() is { Kind.IsReader: true } group)
-            Add_NeedsGate(AddPlace_NeedsGate(group, inFront, out var join), join);
+        {
+            var coordinator = AddPlace_NeedsGate(group, inFront, out var join);
+            Add_NeedsGate(coordinator, join);
+        }
     }
 
     private WaiterGroup? SkipCovered_NeedsGate()
@@ -54,7 +66,9 @@ internal sealed partial class PermitQueue
         return coordinator;
     }
 
-    /// <summary>Gives up the youngest coordinator if the group has one too many. The older places go on for the remaining waiters.</summary>
+    /// <summary>
+    /// Withdraws the newest coordinator if the group has more coordinators than waiters. The older queue entries continue for the remaining waiters.
+    /// </summary>
     private void Trim_NeedsGate(WaiterGroup group)
     {
         if (group.Coordinators.Count <= group.Waiters.Count)
@@ -63,7 +77,7 @@ internal sealed partial class PermitQueue
         _hasLostAnswer = _hasOverdue;
     }
 
-    /// <summary>Gives up a coordinator whose waiter needs another one.</summary>
+    /// <summary>Withdraws a coordinator whose waiter still needs one, so that a replacement is created.</summary>
     private void Drop_NeedsGate(PermitCoordinator coordinator)
     {
         Withdraw_NeedsGate(coordinator);

@@ -3,8 +3,8 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The part of the queue that runs the steps of its coordinators. Only one thread does so at a time, so that places join the queue in
-/// Redis in their order.
+/// Contains the members that run the steps of the queue's coordinators. Only one thread runs steps at a time, so that entries join
+/// the queue in Redis in order.
 /// </summary>
 internal sealed partial class PermitQueue : IThreadPoolWorkItem
 {
@@ -14,8 +14,9 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
     private int _runner = NoThread;
 
     /// <summary>
-    /// How many more steps the running thread takes: those that it found, and those that it adds itself. Another thread takes the
-    /// rest. Otherwise other threads could keep this one busy for ever, and it may be the thread that renews leases.
+    /// The number of steps that the running thread still has to run: the steps that were queued when it started, plus the ones that
+    /// it adds itself. Another thread runs the rest. Without this limit, other threads could keep it busy indefinitely, and it
+    /// might be the thread that renews leases.
     /// </summary>
     private int _share;
 
@@ -23,14 +24,15 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
 
     public void RunSteps()
     {
-        // A thread that has added a step sees it without the gate.
+        // A thread that has added a step can see that step without taking the gate.
         if (_steps is not { Count: > 0 })
             return;
         lock (stripe.Gate)
         {
             if (_runner != NoThread)
                 return;
-            (_runner, _share) = (Environment.CurrentManagedThreadId, _steps.Count);
+            _runner = Environment.CurrentManagedThreadId;
+            _share = _steps.Count;
         }
 
         while (TryTakeStep(out var next))

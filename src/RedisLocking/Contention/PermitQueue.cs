@@ -6,14 +6,15 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// The callers of this process that wait for one semaphore, or for one lock of readers and writers, in their order. It exists only
-/// while there are any. This file has the waiters, <c>PermitQueue.Places.cs</c> the places that the first of them have in Redis,
-/// <c>PermitQueue.Passing.cs</c> gives them the holds, and <c>PermitQueue.Ending.cs</c> ends waits without a lease.
+/// Queues the callers in this process that wait for one semaphore or reader-writer lock, in arrival order. The queue exists only
+/// while it has waiters or pending work. This file manages the waiters. The other files manage their queue entries in Redis, give
+/// them lock entries, and complete waits without a lease.
 /// </summary>
 /// <remarks>
-/// Neighbors that ask for the same form a <see cref="WaiterGroup"/>. A group has at most one <see cref="PermitCoordinator"/> for
-/// each waiter, and whichever of them has a hold first serves its first waiter. The stripe's gate guards all of them. One
-/// transition can concern several coordinators, so <c>PermitQueue.Steps.cs</c> collects their steps and runs them after the gate was released.
+/// Adjacent waiters with the same mode and lease settings form a <see cref="WaiterGroup"/>. A group has at most one <see cref="PermitCoordinator"/>
+/// per waiter, and whichever coordinator gets a lock entry first serves the group's first waiter. The stripe's gate guards the queue, its groups and
+/// their coordinators. One transition can affect multiple coordinators, so their steps are collected and run after the gate is released
+/// (<see cref="RunSteps"/>).
 /// </remarks>
 internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys, PermitQueue.Key key)
 {
@@ -24,7 +25,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
 
     public LockName Name => keys.Name;
 
-    /// <summary>Whether a <see cref="BlockedThread"/> has ever joined. It may still wait for the steps.</summary>
+    /// <summary>Gets whether a <see cref="BlockedThread"/> has ever joined the queue. That thread might still be waiting for a step to run.</summary>
     public bool HadBlockedCaller { get; private set; }
 
     /// <summary>Adds a waiter. Run the returned step with <paramref name="coordinator"/> after releasing the gate.</summary>
@@ -57,7 +58,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
         return Step.Nothing;
     }
 
-    /// <summary>Removes a waiter, and the coordinator that its group no longer needs. Call <see cref="Settle_NeedsGate"/> afterwards.</summary>
+    /// <summary>Removes a waiter, and any coordinator that its group no longer needs. Call <see cref="Settle_NeedsGate"/> afterward.</summary>
     private void Remove_NeedsGate(WaiterGroup group, Waiter waiter)
     {
         group.Waiters.Remove(waiter);
@@ -70,7 +71,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
         _groups.Remove(group.Node);
     }
 
-    /// <summary>The end of every transition: requests the places and tokens that are missing.</summary>
+    /// <summary>Requests any missing queue entries and fencing tokens. This is the last part of every transition.</summary>
     private void Settle_NeedsGate()
     {
         AddPlaces_NeedsGate();
@@ -79,7 +80,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
         ForgetIfUnused_NeedsGate();
     }
 
-    // A provider that closes waits for the queue, and so for its steps.
+    // A provider that is being disposed waits until the queue is removed, so the queue must remain until its steps have run.
     private void ForgetIfUnused_NeedsGate()
     {
         if (_isForgotten || _waiters > 0 || HasSteps || _tokens.AreExpected)
@@ -88,9 +89,12 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
         stripe.Remove_NeedsGate(key);
     }
 
-    /// <summary>Callers that name different numbers of permits, or different kinds, have their own queues, so that Redis hears of each.</summary>
-    /// <param name="Name">The lock.</param>
-    /// <param name="Permits">0 for readers and writers.</param>
+    /// <summary>
+    /// Identifies a queue. Callers that specify a different number of permits or a different lock type have separate queues, so
+    /// that each variant reaches Redis.
+    /// </summary>
+    /// <param name="Name">The name of the lock.</param>
+    /// <param name="Permits">The number of permits, or 0 for a reader-writer lock.</param>
     internal readonly record struct Key(LockName Name, int Permits)
     {
         public static Key Of(LockKind kind, LockName name) => new(name, kind.ExcludesItself ? 0 : kind.Permits);

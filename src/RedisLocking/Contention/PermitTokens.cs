@@ -1,14 +1,15 @@
 namespace RedisLocking.Contention;
 
-/// <summary>The fencing tokens that the holds of a <see cref="PermitQueue"/> share. Guarded by its gate.</summary>
+/// <summary>Manages the fencing tokens that the lock entries of a <see cref="PermitQueue"/> share. Guarded by the queue's gate.</summary>
 /// <remarks>
-/// Other processes grant permits at the same time. So a waiter gets only a token that was reserved after it had arrived, which is
-/// greater than that of every grant before its request. Inside the queue, each token is greater than the last one. A hold uses only
-/// tokens that were reserved after its own grant, by a hold that is at least as old. So Redis still had both of them then.
+/// Other processes acquire permits concurrently. A waiter therefore receives only a token that was reserved after it arrived, which is greater than
+/// the token of every acquisition before its request. Within the queue, each token is greater than the previous one. An entry uses only tokens that
+/// were reserved after its own acquisition, by an entry that is at least as old, which implies that Redis still had both entries at that time.
 /// </remarks>
 internal struct PermitTokens
 {
-    // All locks share the tokens that the counter may be ahead of the clock. So a call asks for at most twice as many as the last has served.
+    // The counter can be only a limited number of tokens ahead of the clock, and all locks share that allowance. Beyond an initial block, a request
+    // therefore reserves at most twice as many tokens as were used from the previous block.
     private const int FirstTokens = 64;
     private const int MostTokens = 2048;
 
@@ -19,7 +20,9 @@ internal struct PermitTokens
 
     public readonly bool AreExpected => _expected.Count > 0;
 
-    /// <summary>Whether the token of a grant is still greater than all that waiters have got. If so, it counts as given.</summary>
+    /// <summary>
+    /// Marks the fencing token of an acquisition as used if it's greater than every token that a waiter has received. Otherwise, returns false.
+    /// </summary>
     public bool TryUse(long token)
     {
         if (token <= _last)
@@ -28,9 +31,10 @@ internal struct PermitTokens
         return true;
     }
 
-    /// <param name="hold">The token with which Redis granted the hold.</param>
-    /// <param name="arrival">The number of the waiter.</param>
-    /// <param name="token">The waiter's token.</param>
+    /// <summary>Takes the next reserved token, if it's valid for the specified lock entry and waiter.</summary>
+    /// <param name="hold">The fencing token with which Redis granted the entry.</param>
+    /// <param name="arrival">The waiter's arrival number.</param>
+    /// <param name="token">The token for the waiter.</param>
     public bool TryTake(long hold, long arrival, out long token)
     {
         token = _block.First + _used;
@@ -41,31 +45,36 @@ internal struct PermitTokens
         return true;
     }
 
-    /// <summary>A call for tokens will be sent. Returns how many it asks for.</summary>
-    /// <param name="source">The token with which Redis granted the hold that the call names.</param>
-    /// <param name="arrivals">The number of the latest waiter.</param>
-    /// <param name="waiters">How many wait.</param>
-    /// <param name="forLaterWaiters">Whether waiters can use them that have not arrived yet.</param>
+    /// <summary>Records that a token request is about to be sent, and returns the number of tokens to request.</summary>
+    /// <param name="source">The fencing token with which Redis granted the entry that sends the request.</param>
+    /// <param name="arrivals">The arrival number of the latest waiter.</param>
+    /// <param name="waiters">The number of waiters.</param>
+    /// <param name="forLaterWaiters">Whether waiters that haven't arrived yet can use the tokens.</param>
     public int Expect(long source, long arrivals, int waiters, bool forLaterWaiters)
     {
-        var count = Math.Clamp(2 * _used, Math.Min(waiters, FirstTokens), forLaterWaiters ? MostTokens : Math.Min(waiters, MostTokens));
+        var minCount = Math.Min(waiters, FirstTokens);
+        var maxCount = forLaterWaiters ? MostTokens : Math.Min(waiters, MostTokens);
+        var count = Math.Clamp(2 * _used, minCount, maxCount);
         _expected = new Block(First: _last, count, source, arrivals);
         return count;
     }
 
-    /// <param name="first">The first of the reserved tokens. 0 if the call has reserved none.</param>
-    /// <param name="count">How many there are.</param>
+    /// <summary>Replaces the current block with the result of the pending request.</summary>
+    /// <param name="first">The first reserved token, or 0 if the request reserved none.</param>
+    /// <param name="count">The number of reserved tokens.</param>
     public void OnFetched(long first, int count)
     {
-        // Redis has lost its counter, and its clock is behind. No token would be greater than the last one.
+        // Redis has lost its counter and its clock is behind, so no new token would be greater than the last one. Start over.
         if (first != 0 && first <= _expected.First)
             _last = 0;
-        (_block, _used, _expected) = (first == 0 ? default : _expected with { First = first, Count = count }, 0, default);
+        _block = first == 0 ? default : _expected with { First = first, Count = count };
+        _used = 0;
+        _expected = default;
     }
 
-    /// <param name="First">The first token. Until the answer, the last token that was given before the call.</param>
-    /// <param name="Count">How many there are.</param>
-    /// <param name="Source">The token of the hold that has reserved them.</param>
-    /// <param name="Arrivals">The number of the latest waiter that may get one.</param>
+    /// <param name="First">The first token. While the request is pending, the last token that was used before it was sent.</param>
+    /// <param name="Count">The number of tokens.</param>
+    /// <param name="Source">The fencing token of the lock entry that reserved the block.</param>
+    /// <param name="Arrivals">The arrival number of the latest waiter that can receive a token from the block.</param>
     private readonly record struct Block(long First, int Count, long Source, long Arrivals);
 }

@@ -3,9 +3,9 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The place of a coordinator in the queue in Redis. It knows when to ask again. Guarded by the gate of the coordinator.</summary>
-/// <param name="coordinator">The coordinator that waits.</param>
-/// <param name="joinSent">When the ask was sent that joins the queue.</param>
+/// <summary>Represents a coordinator's entry in the queue in Redis, and schedules its next poll or keep-alive. Guarded by the coordinator's gate.</summary>
+/// <param name="coordinator">The waiting coordinator.</param>
+/// <param name="joinSent">The time at which the call that joins the queue was sent.</param>
 internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent) : IScheduled
 {
     private TimeSpan? _askSent = joinSent;
@@ -16,44 +16,54 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
     private bool _isSlow;
     private WheelLinks _links;
 
-    /// <summary>Whether the latest ask or stay has no answer yet.</summary>
+    /// <summary>Gets whether the latest poll or keep-alive is still waiting for its reply.</summary>
     public bool IsUnanswered => _askSent is not null;
 
-    /// <summary>Whether Redis has answered that the place is in the queue.</summary>
+    /// <summary>Gets whether Redis has confirmed that the entry is in the queue.</summary>
     public bool IsQueued { get; private set; }
 
-    /// <summary>The ask that joins the queue got no answer. It may still arrive after all later calls, and join the queue or even get the lock.</summary>
+    /// <summary>
+    /// Gets or sets whether the call that joins the queue received no reply. That call might still arrive after all later calls, and join the queue
+    /// or even acquire the lock.
+    /// </summary>
     public bool JoinMayBeLate { get; set; }
 
-    /// <summary>The token with which the lock was handed to this place, if a message has said so.</summary>
+    /// <summary>Gets or sets the fencing token from the handoff message, or null if no such message has arrived.</summary>
     public long? ClaimToken { get; set; }
 
     public bool HasClaim => ClaimToken is not null;
 
-    /// <summary>Whether the place joins the queue in front, because the previous one missed its turn.</summary>
+    /// <summary>
+    /// Gets whether the entry joins at the front of the queue, because the previous entry missed its handoff window or because it follows a reader.
+    /// </summary>
     public bool IsInFront { get; init; }
 
     /// <summary>
-    /// Whether the next place joins in front if this one is gone. Redis removes places only from the head. Not twice in a row, because
-    /// each missed turn costs the other waiters a claim.
+    /// Gets whether a replacement joins at the front if this entry is no longer in the queue. That's fair because Redis removes entries only from the
+    /// head. It isn't allowed twice in a row, because each missed handoff delays the other waiters by one handoff window.
     /// </summary>
     public bool KeepsTurn => (IsQueued || HasClaim) && !IsInFront;
 
     ref WheelLinks IScheduled.Links => ref _links;
 
     /// <summary>
-    /// The token for a lock with several holders, after an ask has returned this one. The token of the hand-off keeps the order of the
-    /// queue among them. Tokens follow the clock, so one that is more than a claim older may be that of a former primary.
+    /// Returns the fencing token to use for a lock with multiple holders, given the token that a poll returned. The token from the handoff message is
+    /// preferred, because it preserves the queue order among the holders. Tokens follow the clock, so a token that is older by a handoff window or
+    /// more might be from a previous primary and isn't used.
     /// </summary>
-    public long TokenInQueueOrder(long ofAsk) => ClaimToken is { } first && ofAsk - first < WaitTimes.Claim.TotalMicroseconds ? first : ofAsk;
+    public long TokenInQueueOrder(long ofAsk) =>
+        ClaimToken is { } first && ofAsk - first < WaitTimes.Claim.TotalMicroseconds ? first : ofAsk;
 
-    /// <summary>Whether the last answer is older than it would be without quiet pauses.</summary>
+    /// <summary>Returns whether the last reply is older than it would be if the entry polled at the base interval.</summary>
     public bool IsOutdatedAt(TimeSpan now) => _pause > WaitTimes.AskEvery && now - _answeredAt > WaitTimes.AskEvery;
 
-    /// <summary>Whether a stay is enough. Without messages and on a slow network, the ask after a stay would miss the claim.</summary>
+    /// <summary>
+    /// Returns whether a keep-alive is sufficient. If messages don't arrive and the network is slow, a poll that follows a
+    /// keep-alive would miss the handoff window.
+    /// </summary>
     public bool MayStay(TimeSpan longestPause) => IsQueued && !HasClaim && (longestPause > WaitTimes.AskEvery || !_isSlow);
 
-    /// <summary>Whether the call that was sent at this time is the latest.</summary>
+    /// <summary>Returns whether the call that was sent at <paramref name="sent"/> is the latest one and is still pending.</summary>
     public bool Awaits(TimeSpan sent) => _askSent == sent;
 
     public void OnSent(TimeSpan now) => _askSent = now;
@@ -64,36 +74,39 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
             _askSent = null;
     }
 
-    /// <summary>An ask has found the place in the queue. It does not request alerts, so the first stay follows soon.</summary>
-    /// <param name="sent">When the ask was sent.</param>
-    /// <param name="now">The time.</param>
-    /// <param name="holderLeft">The remaining TTL of the first lease that must end. Zero if it is unknown.</param>
+    /// <summary>Records that a poll found the entry in the queue. A poll doesn't request alerts, so the first keep-alive follows soon.</summary>
+    /// <param name="sent">The time at which the poll was sent.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="holderLeft">The remaining TTL of the first lease that blocks this entry, or zero if it's unknown.</param>
     public void OnQueued(TimeSpan sent, TimeSpan now, TimeSpan holderLeft)
     {
         IsQueued = true;
         _pause = WaitTimes.AskEvery;
-        ScheduleAfterAnswer(sent, now, now + (holderLeft > TimeSpan.Zero ? Min(_pause, holderLeft) : _pause));
+        var delay = holderLeft > TimeSpan.Zero ? Min(_pause, holderLeft) : _pause;
+        ScheduleAfterAnswer(sent, now, now + delay);
     }
 
-    /// <summary>A stay has found that the place waits on. The pauses double, so a lost message costs a short wait little.</summary>
+    /// <summary>
+    /// Records that a keep-alive found the entry still waiting. The interval doubles each time, so a lost message adds little to a short wait.
+    /// </summary>
     public void OnStayed(TimeSpan sent, TimeSpan now, StayReply reply, TimeSpan longestPause)
     {
         OnAnswered(sent);
 
-        // Without an alert, the place must see each claim before it ends.
+        // Without an alert, the entry must check at least once per handoff window.
         _pause = Min(2 * _pause, reply.WillBeTold ? longestPause : Min(longestPause, WaitTimes.Claim));
 
-        // The answer may be old, for example after a pause of this process.
+        // The reply might be stale, for example if this process was paused.
         var seen = Min(now, sent + WaitTimes.AskEvery);
 
-        // Rounded down, so that many places are due together and share a call.
+        // Round down, so that many entries are due together and can be batched.
         var next = seen + _pause;
         if (_pause > WaitTimes.Claim)
             next -= TimeSpan.FromTicks(next.Ticks % WaitTimes.AskEvery.Ticks);
         ScheduleAfterAnswer(sent, now, Min(Max(next, now + WaitTimes.AskEvery), seen + reply.HolderLeft));
     }
 
-    /// <summary>Asks again after the pause at the latest, because the lock may be free by then.</summary>
+    /// <summary>Ensures that the next call is sent within <paramref name="pause"/>, because the lock might be free by then.</summary>
     public void AskWithin(TimeSpan now, TimeSpan pause)
     {
         if (_askAgainAt > now && _askAgainAt <= now + Max(pause, WaitTimes.AskEvery))
@@ -103,7 +116,7 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
             Schedule(_askAgainAt);
     }
 
-    /// <summary>Schedules the next ask after one that has failed.</summary>
+    /// <summary>Schedules the next call after a failure.</summary>
     public void AskLater(TimeSpan now) => Schedule(now + WaitTimes.AskEvery);
 
     public void OnDue() => coordinator.AskAgain(this);
@@ -114,11 +127,16 @@ internal sealed class QueuePlace(LockCoordinator coordinator, TimeSpan joinSent)
 
     private void ScheduleAfterAnswer(TimeSpan sent, TimeSpan now, TimeSpan next)
     {
-        (_answeredAt, _isSlow) = (now, now - sent > WaitTimes.AskEvery);
+        _answeredAt = now;
+        _isSlow = now - sent > WaitTimes.AskEvery;
 
-        // A message that arrived after the call was sent may be newer than the answer.
+        // A message that arrived after the call was sent might be newer than the reply.
         Schedule(_askAgainAt > sent ? Min(_askAgainAt, next) : next);
     }
 
-    private void Schedule(TimeSpan due) => coordinator.Wheel.Schedule(this, _dueAt = due);
+    private void Schedule(TimeSpan due)
+    {
+        _dueAt = due;
+        coordinator.Wheel.Schedule(this, due);
+    }
 }

@@ -10,7 +10,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Contention;
 
-/// <summary>A lock in Redis of any kind. Adds metrics and traces to its operations.</summary>
+/// <summary>Represents a lock of any type in Redis, and records metrics and traces for its operations.</summary>
 internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTable table) : DistributedLock(keys.Name)
 {
     protected RedisLock(RedisLock original)
@@ -26,7 +26,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     public override FlowRules Rules => Host.Rules;
 
-    /// <summary>Whether metrics or traces are collected.</summary>
+    /// <summary>Gets whether metrics or traces are collected for this lock.</summary>
     public bool IsObserved => (Host.Metrics.MeasuresWaits || LockActivities.HasListeners) && keys.IsMeasured;
 
     public virtual bool IsOfSession => false;
@@ -34,23 +34,26 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     /// <inheritdoc cref="LeaseHost.CleanedUpAsync"/>
     public Task OpenReleases => Host.CleanedUpAsync(Name);
 
-    /// <summary>Used only if this process neither holds, requests nor releases the lock.</summary>
+    /// <summary>
+    /// Gets the object that sends the first attempt. It's used only if this process isn't already holding, requesting or releasing the lock.
+    /// </summary>
     protected virtual IFirstAttempt? FirstAttempt => null;
 
     private LeaseHost Host => kind.Host;
 
     private LockTable Table => table;
 
-    /// <summary>Whether the lock belongs to this table.</summary>
+    /// <summary>Returns whether the lock belongs to the specified table.</summary>
     public bool IsOf(LockTable locks) => locks == table;
 
     public override bool ExcludesItself => kind.ExcludesItself;
 
     public override LockAccess Access => new(kind.Mode, kind.Permits, terms.MinHold);
 
-    public override bool WaitsOut(LockUnavailableException failure) => failure.InnerException is StoreFailure inner && kind.WaitsOut(inner, outage: TimeSpan.Zero);
+    public override bool WaitsOut(LockUnavailableException failure) =>
+        failure.InnerException is StoreFailure inner && kind.WaitsOut(inner, outage: TimeSpan.Zero);
 
-    // If no other code stands between the table and the caller, the waiter completes the flow's entry. That saves an async frame.
+    // If no other code runs between the table and the caller, the waiter completes the async flow's entry itself, which saves an async frame.
     protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         IsObserved || IsOfSession || !OpenReleases.IsCompleted
             ? base.AcquireInFlowAsync(wait, onConflict, cancellationToken)
@@ -73,17 +76,21 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         return await base.AcquireDetachedCoreAsync(budget.Left, cancellationToken).ConfigureAwait(false);
     }
 
-    private ValueTask<ILockLease?> AskAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) => OpenReleases is { IsCompleted: false } releases
-        ? AskBehindAsync(releases, wait, onConflict, cancellationToken)
-        : table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken, FirstAttempt);
+    private ValueTask<ILockLease?> AskAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        var releases = OpenReleases;
+        return releases.IsCompleted
+            ? table.AcquireAsync(kind, keys, terms, wait, onConflict, cancellationToken, FirstAttempt)
+            : AskBehindAsync(releases, wait, onConflict, cancellationToken);
+    }
 
     /// <summary>
-    /// Asks without waiting for the open releases, because Redis mostly gets them first. That is not certain: a release may be sent
-    /// again, or in a later batch. So a refusal counts only after they have ended.
+    /// Tries to acquire the lock without waiting for the pending releases, because Redis usually receives them first. That isn't guaranteed, because
+    /// a release can be retried or sent in a later batch. After a conflict, this method therefore waits for the releases and tries once more.
     /// </summary>
     private async ValueTask<ILockLease?> AskBehindAsync(Task releases, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        // A caller that overtook its release would have two permits for a moment, and a caller beside it could be refused for that.
+        // A caller that overtook its own release would briefly have two permits, which could cause a conflict for a concurrent caller.
         if (kind.Permits > 1 && !Host.Background.WaitAsync(Name, CancellationToken.None).IsCompleted)
             return await AskAfterAsync(wait, onConflict).ConfigureAwait(false);
 
@@ -112,9 +119,9 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
     }
 
-    /// <summary>Takes the lock as a detached lease if it is free. Records the result like any other acquire.</summary>
-    /// <param name="scripted">The kind of the lock.</param>
-    /// <param name="wait">The wait that follows a conflict or an outage.</param>
+    /// <summary>Acquires the lock as a detached lease if it's free, and records the result like any other acquisition.</summary>
+    /// <param name="scripted">The lock type.</param>
+    /// <param name="wait">The time that the caller waits after a conflict or an outage.</param>
     private async Task<Detachment?> TakeAsync(ScriptedKind scripted, WaitBudget wait)
     {
         using var span = LockActivities.StartAcquire(Name, kind.Name);
@@ -152,7 +159,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     {
         if (!cancellationToken.IsCancellationRequested)
             return HandleText.Write([taken.Grant]);
-        await kind.LeaveAsync(keys, taken.Lease.LeaseId).ConfigureAwait(false); // A release would keep the lock for its MinHold.
+        await kind.LeaveAsync(keys, taken.Lease.LeaseId).ConfigureAwait(false); // A normal release would leave the lock held for its MinHold.
         throw new OperationCanceledException(cancellationToken);
     }
 

@@ -3,17 +3,21 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Releases a hold in Redis. The answer says whether the lock was still held. It is null if no caller waits for the result.</summary>
+/// <summary>
+/// Represents a call that releases a lock entry in Redis. <paramref name="answer"/> receives whether the lock was still held, and is null if no
+/// caller waits for the result.
+/// </summary>
 internal sealed class ReleaseCall(LockCoordinator coordinator, Hold hold, TaskCompletionSource<bool>? answer) : BatchedCall
 {
-    // The longer a hold, the more likely it has a waiter, and the less a few microseconds of its release count.
+    // The longer a lock is held, the more likely it has a waiter, and the less a few microseconds saved on its release matter.
     private static readonly TimeSpan ShortHold = TimeSpan.FromMilliseconds(10);
 
     public override LockKeys Keys => hold.Keys;
 
     public override string Id => hold.Id;
 
-    public override bool IsProbablyUnmarked => !hold.IsPinned && !hold.IsContended && hold.Lease is { } lease && hold.Host.Clock.Now - lease.GrantedAt < ShortHold;
+    public override bool IsProbablyUnmarked =>
+        !hold.IsPinned && !hold.IsContended && hold.Lease is { } lease && hold.Host.Clock.Now - lease.GrantedAt < ShortHold;
 
     public void Send(LockKind kind)
     {
@@ -27,8 +31,7 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, Hold hold, TaskCo
     {
         if (answer is not null)
         {
-            // By our clock, a lease ends before it ends in Redis. It may therefore still exist there although its holder
-            // was told that it is lost.
+            // A lease expires on the local clock before it expires in Redis, so Redis might still have it after its holder was notified of the loss.
             var stillOurs = reply != 0 && !hold.WasLost;
             coordinator.Host.Released(hold, stillOurs);
             answer.SetResult(stillOurs);
@@ -66,10 +69,10 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, Hold hold, TaskCo
             coordinator.Host.ReleaseFailed(hold, failure);
             var outcome = coordinator.Host.IsClosing
                 ? "The provider has been disposed, so the lock might stay held until its TTL expires. Release leases before you dispose their provider."
-                : "The lock is freed as soon as Redis answers, by its TTL at the latest.";
+                : "The lock is released as soon as Redis responds, or when its TTL expires.";
             var message = $"The release of lock '{hold.Keys.Name}' was not confirmed: {failure.Message}. {outcome}";
             answer.SetException(new LockUnavailableException(hold.Keys.Name, message, failure));
-            _ = answer.Task.Exception; // Marks the exception as observed, because the holder may not await the task.
+            _ = answer.Task.Exception; // Marks the exception as observed, because the holder might not await the task.
         }
 
         coordinator.OnReleased(hold);

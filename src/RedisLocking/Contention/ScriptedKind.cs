@@ -5,10 +5,11 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>A kind of lock whose operations are all scripts on one Redis server.</summary>
-internal abstract class ScriptedKind(string name, string idSuffix, LockStore store, ContentionServices services) : LockKind(name, idSuffix, store, services)
+/// <summary>Represents a lock type whose operations are all scripts on a single Redis server or Cluster.</summary>
+internal abstract class ScriptedKind(string name, string idSuffix, LockStore store, ContentionServices services)
+    : LockKind(name, idSuffix, store, services)
 {
-    /// <summary>The store, with the operations that only some kinds have.</summary>
+    /// <summary>Gets the store, including the operations that a quorum doesn't support.</summary>
     public LockStore Scripts => store;
 
     /// <inheritdoc cref="LeaseDetacher.TakeAsync"/>

@@ -2,7 +2,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Keeps a place in its queue, and finds out whether it must ask. Many share one script call.</summary>
+/// <summary>Represents a batched call to <c>stay.lua</c>, which keeps a queue entry alive and reports whether its coordinator must poll.</summary>
 internal sealed class StayCall(LockCoordinator coordinator, string id, TimeSpan sent, bool withEcho) : BatchedCall
 {
     public override LockKeys Keys => coordinator.Keys;
@@ -15,7 +15,7 @@ internal sealed class StayCall(LockCoordinator coordinator, string id, TimeSpan 
 
     public override void OnFailure(StoreFailure failure)
     {
-        // The refusal may be about another lock of the batch. An ask gets the answer for this one.
+        // The error might concern another lock in the batch. A poll gets the result for this lock.
         if (failure.IsLasting)
             coordinator.HandleStayReply(id, sent, reply: null);
         else

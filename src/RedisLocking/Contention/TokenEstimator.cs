@@ -1,30 +1,37 @@
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Counts how often a lock has passed between callers of this process, in this turn and the previous one. Estimates from
-/// this how many tokens to reserve. Guarded by its owner.
+/// Estimates how many fencing tokens to reserve, based on the number of leases in the current and the previous turn. Guarded by its owner's gate.
 /// </summary>
 internal struct TokenEstimator
 {
-    // A turn of 2 ms uses fewer tokens than this. Fetching tokens during a turn costs a round trip, and separates callers
-    // that follow each other through several locks. But all locks share the tokens that the counter may be ahead of the
-    // clock (Scripting/token.lua). The number is therefore that of the last turn, and grows only slowly if that was too few.
+    // A turn of 2 ms uses fewer tokens than the maximum. Fetching tokens during a turn costs a round trip, and separates callers that follow each
+    // other through multiple locks. However, the counter can be only a limited number of tokens ahead of the clock, and all locks share that
+    // allowance (Scripting/token.lua). The estimate is therefore the previous turn's count, and it grows only slowly if that was too few.
     private const int MostTokens = 2048;
     private const int MostMoreTokens = 256;
 
     private int _soFar;
     private int _ofLastTurn;
 
-    /// <summary>Whether the lock passed to a second caller in the last turn. The holds are then short.</summary>
+    /// <summary>Gets whether the lock passed to a second caller in the previous turn, which indicates short hold times.</summary>
     public readonly bool PassedOnInLastTurn => _ofLastTurn > 1;
 
     /// <summary>Starts the next turn.</summary>
-    public void Begin() => (_ofLastTurn, _soFar) = (_soFar, 0);
+    public void Begin()
+    {
+        _ofLastTurn = _soFar;
+        _soFar = 0;
+    }
 
-    /// <summary>Counts a grant. Returns the number of earlier grants in this turn.</summary>
+    /// <summary>Counts a lease, and returns the number of previous leases in this turn.</summary>
     public int Next() => _soFar++;
 
-    /// <summary>Estimates how many tokens this turn needs, from the current waiters and the previous turn.</summary>
-    public readonly ushort TokensWanted(int here) =>
-        (ushort)Math.Clamp(Math.Max(here, Math.Max(Math.Min(_soFar, MostMoreTokens), _ofLastTurn - _soFar)), 1, MostTokens);
+    /// <summary>Estimates how many tokens this turn still needs, based on the number of waiters and the previous turn.</summary>
+    public readonly ushort TokensWanted(int waiters)
+    {
+        var growth = Math.Min(_soFar, MostMoreTokens);
+        var expected = Math.Max(growth, _ofLastTurn - _soFar);
+        return (ushort)Math.Clamp(Math.Max(waiters, expected), 1, MostTokens);
+    }
 }

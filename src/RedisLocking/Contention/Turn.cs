@@ -1,14 +1,15 @@
 namespace RedisLocking.Contention;
 
-/// <summary>Decides for how long a hold passes between the callers of this process. Guarded by its owner.</summary>
+/// <summary>Determines how long a lock entry can pass between callers in this process before it's released in Redis. Guarded by its owner's gate.</summary>
 /// <remarks>
-/// A hold passes to the next caller only if it was released within the budget. The budget is measured from the time at which the last request
-/// that confirmed this hold was sent, because Redis can lose the hold while the reply is in flight. If another process waits, a reply renews
-/// the budget only while the turn lasts: until the callers that waited at its start are served, and for a few handoffs at most.
+/// An entry passes to the next caller only if it was released within the budget (<see cref="LockKind.LocalPassBudget"/>). The budget is measured from
+/// the time at which the last request that confirmed the entry was sent, because Redis can lose the entry while the reply is in flight. If another
+/// process is waiting, a reply renews the budget only while the turn lasts: until the callers that were waiting at its start are served, and for a
+/// limited number of round trips.
 /// </remarks>
 internal struct Turn
 {
-    // A hand-off takes two round trips. So it costs a ninth of the time, if the process has enough callers.
+    // A handoff to another process takes two round trips, so with enough local callers, handoffs take a ninth of the time.
     private const int RoundTrips = 16;
 
     private TimeSpan _budgetEnds;
@@ -16,33 +17,38 @@ internal struct Turn
     private TimeSpan _releasedAt;
     private int _callersLeft;
 
-    /// <summary>How long the last call took that granted or extended the hold.</summary>
+    /// <summary>The duration of the last call that acquired or extended the entry.</summary>
     private TimeSpan _roundTrip;
 
-    /// <summary>Whether the last lease was released within the budget. A reply that arrives after the release can make this true.</summary>
+    /// <summary>Gets whether the last lease was released within the budget. A reply that arrives after the release can make this true.</summary>
     public readonly bool IsReleaseConfirmed => HasBudgetAt(_releasedAt);
 
-    /// <summary>Whether the hold may pass on although another process waits. Without a budget, it needs an answer first.</summary>
+    /// <summary>
+    /// Returns whether the entry can pass to a local waiter even though another process is waiting. If the budget has expired, a
+    /// reply is needed first.
+    /// </summary>
     public readonly bool MayPassAt(TimeSpan now) => HasBudgetAt(now) || LastsAt(now);
 
-    /// <summary>Whether a call should be sent beside the work that begins now, because a later one would keep the next caller waiting.</summary>
+    /// <summary>
+    /// Returns whether a request should be sent concurrently with the lease that starts now, because a later request would delay the next caller.
+    /// </summary>
     public readonly bool NeedsAnswerAt(TimeSpan now) => LastsAt(now) && now + _roundTrip >= _budgetEnds && _budgetEnds < _ends;
 
-    /// <summary>Records that Redis granted the hold to a request that was sent at <paramref name="sent"/>.</summary>
+    /// <summary>Records that Redis granted the lock to a request that was sent at <paramref name="sent"/>.</summary>
     public void OnGranted(LockKind kind, TimeSpan sent, TimeSpan now)
     {
         _roundTrip = now - sent;
         _budgetEnds = sent + kind.LocalPassBudget;
     }
 
-    /// <summary>Starts a turn for the callers that are waiting: with the first lease of the hold, and whenever no other process waits.</summary>
+    /// <summary>Starts a turn for the waiting callers. Called for the entry's first lease, and whenever no other process is waiting.</summary>
     public void Begin(LockKind kind, int callers, TimeSpan now)
     {
         _ends = now + Min(RoundTrips * _roundTrip, kind.MaxTurn);
         _callersLeft = callers;
     }
 
-    /// <summary>Records that Redis still had the hold when it ran a request that was sent at <paramref name="sent"/>.</summary>
+    /// <summary>Records that Redis still had the entry when it ran a request that was sent at <paramref name="sent"/>.</summary>
     public void Confirm(LockKind kind, bool othersWait, int callers, TimeSpan sent, TimeSpan now)
     {
         _roundTrip = now - sent;
@@ -62,10 +68,14 @@ internal struct Turn
 
     public void OnReleased(TimeSpan now) => _releasedAt = now;
 
-    /// <summary>The next caller gets the hold only after another answer.</summary>
+    /// <summary>Expires the budget, so that the next caller receives the entry only after another reply.</summary>
     public void EndBudget() => _budgetEnds = TimeSpan.MinValue;
 
-    public void End() => (_budgetEnds, _callersLeft) = (TimeSpan.MinValue, 0);
+    public void End()
+    {
+        _budgetEnds = TimeSpan.MinValue;
+        _callersLeft = 0;
+    }
 
     private static TimeSpan Min(TimeSpan first, TimeSpan second) => first < second ? first : second;
 

@@ -6,8 +6,8 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Neighbors in a <see cref="PermitQueue"/> that ask for the same mode and lease settings, so that each can take the hold that was
-/// requested for another. Guarded by the gate of the queue.
+/// Represents adjacent waiters in a <see cref="PermitQueue"/> that have the same mode and lease settings, so that any of them can use a lock entry
+/// that was requested for another. Guarded by the queue's gate.
 /// </summary>
 internal sealed class WaiterGroup : ILocalQueue
 {
@@ -34,16 +34,21 @@ internal sealed class WaiterGroup : ILocalQueue
 
     public ref WaiterList Waiters => ref _waiters;
 
-    /// <summary>Those with an idle hold, and then those with a place in Redis, the oldest place first.</summary>
+    /// <summary>Gets the group's coordinators: first the idle ones, and then the ones that have a queue entry in Redis, oldest first.</summary>
     public LinkedList<PermitCoordinator> Coordinators { get; } = [];
 
-    /// <summary>Whether there is a coordinator for each waiter.</summary>
+    /// <summary>Gets whether each waiter has a coordinator.</summary>
     public bool IsCovered => Coordinators.Count == _waiters.Count;
 
-    /// <summary>Whether a waiter is known to lack a hold. Otherwise Redis may be granting one to each, and a pass would take one too many.</summary>
+    /// <summary>
+    /// Gets whether a waiter is known to need a lock entry. If not, Redis might be granting one to each waiter, and a pass would add one too many.
+    /// </summary>
     public bool NeedsHold => !IsCovered || Coordinators.Last!.Value.IsQueued;
 
-    /// <summary>The number of the first waiter, for <see cref="PermitTokens"/>. 0 for writers, because no other grant is made while one holds the lock.</summary>
+    /// <summary>
+    /// Gets the arrival number of the first waiter, for <see cref="PermitTokens"/>. It's 0 for writers, because no other caller
+    /// acquires the lock while a writer holds it.
+    /// </summary>
     public long NextArrival => Kind.HasSeveralHolders ? _waiters.First!.Arrival : 0;
 
     public LockName Name => _queue.Name;

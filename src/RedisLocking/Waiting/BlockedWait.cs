@@ -2,8 +2,8 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Waiting;
 
-/// <summary>The state of a waiter that is known to wait for other holders.</summary>
-/// <param name="Permits">The permits of the semaphore that it waits for. 1 for other locks.</param>
-/// <param name="ReaderId">The lease that it upgrades. Null if the wait is no upgrade.</param>
-/// <param name="Taken">If it waits for several locks: the leases that it has got so far, in their order.</param>
+/// <summary>Describes a waiter that is known to be blocked by other holders.</summary>
+/// <param name="Permits">The number of permits of the semaphore that it waits for, or 1 for other lock types.</param>
+/// <param name="ReaderId">The ID of the read lease that it upgrades, or null if the wait isn't an upgrade.</param>
+/// <param name="Taken">For a waiter that needs multiple locks, the leases that it has acquired so far, in order.</param>
 internal sealed record BlockedWait(int Permits, string? ReaderId, RedisLease[] Taken);

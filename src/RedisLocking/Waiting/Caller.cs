@@ -4,8 +4,12 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Waiting;
 
-/// <summary>A caller that waits for one lock. It continues on the thread pool or on its own blocked thread, and never on the thread that ended its wait.</summary>
-internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationToken cancellation) : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
+/// <summary>
+/// Represents a caller that waits for a single lock. It continues on the thread pool or on its own blocked thread, never on the
+/// thread that completed its wait.
+/// </summary>
+internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
+    : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
 {
     private ManualResetValueTaskSourceCore<LockAttempt> _end = new() { RunContinuationsAsynchronously = true };
 

@@ -3,11 +3,12 @@ using RedisLocking.Timing;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// Finds out whether messages reach this process, by having scripts publish one. Neither the client nor the server can tell: a
-/// connection may be silent without an error, a script may not be allowed to publish, and a node counts only its own subscribers.
+/// Checks whether pub/sub messages reach this process, by having a script publish a probe message (<c>echo</c>). Neither the client
+/// nor the server can determine this: a connection can be dead without an error, a script might not be allowed to publish, and a
+/// Cluster node counts only its own subscribers.
 /// </summary>
-/// <param name="wheel">The timer.</param>
-/// <param name="onSilent">Called when messages did arrive, and now may have been lost.</param>
+/// <param name="wheel">The timing wheel.</param>
+/// <param name="onSilent">Called when messages were known to arrive but might now have been lost.</param>
 internal sealed class Echo(TimingWheel wheel, Action onSilent) : IScheduled
 {
     private readonly Lock _gate = new();
@@ -16,12 +17,12 @@ internal sealed class Echo(TimingWheel wheel, Action onSilent) : IScheduled
     private volatile bool _isHeard;
     private WheelLinks _links;
 
-    /// <summary>Whether the last echo has arrived, and no connection has changed since.</summary>
+    /// <summary>Gets whether the last probe arrived and no connection has changed since then.</summary>
     public bool IsHeard => _isHeard;
 
     ref WheelLinks IScheduled.Links => ref _links;
 
-    /// <summary>Whether the call that is sent now must publish an echo.</summary>
+    /// <summary>Returns whether the call that is about to be sent must publish a probe, and if so, records that one was sent.</summary>
     public bool TryBegin(TimeSpan now)
     {
         lock (_gate)
@@ -39,21 +40,24 @@ internal sealed class Echo(TimingWheel wheel, Action onSilent) : IScheduled
     {
         lock (_gate)
         {
-            (_isHeard, _isAwaited) = (true, false);
+            _isHeard = true;
+            _isAwaited = false;
             wheel.Cancel(this);
         }
     }
 
     public void OnDue() => Forget();
 
-    /// <summary>Messages may have been lost. Only another echo shows that they arrive again.</summary>
+    /// <summary>Records that messages might have been lost. Delivery is then unconfirmed until another probe arrives.</summary>
     public void Forget()
     {
         lock (_gate)
         {
             if (!_isHeard)
                 return;
-            (_isHeard, _isAwaited, _nextAt) = (false, false, TimeSpan.Zero);
+            _isHeard = false;
+            _isAwaited = false;
+            _nextAt = TimeSpan.Zero;
             wheel.Cancel(this);
         }
 

@@ -5,8 +5,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// The channel for messages about locks that an administrator took away, in all logical databases. Nothing depends on
-/// these messages: a holder that misses one is refused at its next renewal.
+/// Subscribes to the messages about force-released locks, which are published for all logical databases. The messages are only an optimization: a
+/// holder that misses one detects the loss at its next renewal.
 /// </summary>
 internal sealed class ForcedChannel
 {
@@ -15,11 +15,11 @@ internal sealed class ForcedChannel
     private readonly MonotonicClock _clock;
     private readonly Action<ForcedMessage> _onForced;
 
-    /// <summary>Subscribes as soon as there is a connection.</summary>
+    /// <summary>Initializes the channel, which subscribes as soon as the connection is open.</summary>
     /// <param name="connection">The connection.</param>
     /// <param name="clock">The clock.</param>
     /// <param name="channel">The name of the channel.</param>
-    /// <param name="onForced">Called for locks of this logical database, and for messages that do not name a database.</param>
+    /// <param name="onForced">Called for locks in this logical database, and for messages that don't specify a database.</param>
     public ForcedChannel(RedisConnection connection, MonotonicClock clock, string channel, Action<ForcedMessage> onForced)
     {
         _connection = connection;
@@ -29,7 +29,7 @@ internal sealed class ForcedChannel
         connection.WhenOpened(multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, OnMessage));
     }
 
-    /// <summary>Unsubscribes. For a connection that outlives this object.</summary>
+    /// <summary>Unsubscribes from the channel. This is needed only if the connection outlives this object.</summary>
     public Task CloseAsync(TimeSpan timeout) =>
         _connection.Current?.UnsubscribeAsync(_channel, OnMessage, timeout, _clock) ?? Task.CompletedTask;
 

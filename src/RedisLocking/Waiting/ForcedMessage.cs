@@ -3,16 +3,18 @@ using System.Globalization;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// The message about a forced release, version 2: <c>v2 database token key</c>, separated by spaces. The key comes last
-/// because it may contain spaces. Version 1, <c>v1 token key</c>, does not name the logical database. If its token begins
-/// with a zero, it is a copy of a message in version 2.
+/// Represents a message about a forced release. The format of version 2 is <c>v2 database token key</c>, separated by spaces. The
+/// key is last because it can contain spaces. Version 1, <c>v1 token key</c>, doesn't specify the logical database. If its token
+/// starts with a zero, it's a copy of a version 2 message.
 /// </summary>
-/// <param name="Database">The logical database. Null if the message does not name it.</param>
-/// <param name="Token">All leases of the lock with a smaller token have ended.</param>
+/// <param name="Database">The logical database, or null if the message doesn't specify it.</param>
+/// <param name="Token">The fencing token of the forced release. All leases on the lock that have a smaller token are revoked.</param>
 /// <param name="LockKey">The key of the lock.</param>
 internal readonly record struct ForcedMessage(int? Database, FencingToken Token, string LockKey)
 {
-    /// <summary>Parses a message. Returns false for a copy and for an unknown version. Holders then find out at their next renewal.</summary>
+    /// <summary>
+    /// Parses a message. Returns false for a copy and for an unknown version, in which case holders detect the loss at their next renewal.
+    /// </summary>
     public static bool TryParse(string? message, out ForcedMessage forced)
     {
         forced = default;

@@ -3,15 +3,15 @@ using System.Globalization;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// The message about a hand-off, version 1: <c>v1 token claim id key</c>, separated by spaces. The key comes last because
-/// it may contain spaces.
+/// Represents a handoff message. The format of version 1 is <c>v1 token window id key</c>, separated by spaces. The key is last
+/// because it can contain spaces.
 /// </summary>
 internal readonly record struct Grant(FencingToken Token, TimeSpan Claim, string LeaseId, string LockKey)
 {
     private const int Parts = 5;
     private const long LongestClaim = 60_000;
 
-    /// <summary>Parses a message. Returns false for an unknown version. The waiter then finds the grant when it asks again.</summary>
+    /// <summary>Parses a message. Returns false for an unknown version, in which case the waiter finds the handoff when it next polls.</summary>
     public static bool TryParse(string? message, out Grant grant)
     {
         grant = default;

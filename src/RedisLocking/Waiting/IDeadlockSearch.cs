@@ -2,11 +2,11 @@ using RedisLocking.Core.Locks.Deadlocks;
 
 namespace RedisLocking.Waiting;
 
-/// <summary>A provider's search for deadlocks, as a <see cref="Waiter"/> sees it.</summary>
+/// <summary>Defines the members of a provider's deadlock detector that a <see cref="Waiter"/> uses.</summary>
 internal interface IDeadlockSearch
 {
     RecentDeadlocks Recent { get; }
 
-    /// <summary>Keeps <see cref="Recent"/> current until this time, also if the provider has no wait to report.</summary>
+    /// <summary>Keeps <see cref="Recent"/> up to date until the specified time, even if the provider has no waits to report.</summary>
     void WatchUntil(TimeSpan time);
 }

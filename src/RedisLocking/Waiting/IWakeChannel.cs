@@ -1,25 +1,25 @@
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// Tells waiting processes that a lock was granted or freed. A lost message costs only time, because the next call finds
-/// what it would have said.
+/// Notifies waiting processes that a lock was handed off or freed. A lost message only causes a delay, because the waiter's next
+/// call returns the same information.
 /// </summary>
 internal interface IWakeChannel
 {
-    /// <summary>How long a waiter may go without a call. It is short unless messages are known to arrive.</summary>
+    /// <summary>Gets the maximum interval between a waiter's calls. It's short unless messages are known to arrive.</summary>
     TimeSpan LongestPause { get; }
 
-    /// <summary>Whether the stay that is sent now must publish an <see cref="Echo"/>.</summary>
+    /// <summary>Returns whether the keep-alive that is about to be sent must publish a probe (<see cref="Echo"/>).</summary>
     bool WantsEcho(TimeSpan now);
 
-    /// <summary>Registers a waiter. Call it before the id is sent to Redis, because the message may arrive before the answer.</summary>
+    /// <summary>Registers a waiter. Call this method before the ID is sent to Redis, because a message can arrive before the reply.</summary>
     void Add(string leaseId, IWakeable waiting);
 
     void Remove(string leaseId);
 
-    /// <summary>Called when an ask has found that this process is subscribed.</summary>
+    /// <summary>Called when a reply indicates that this process is subscribed.</summary>
     void OnSubscribed();
 
-    /// <summary>Called when an ask has found that this process is not subscribed.</summary>
+    /// <summary>Called when a reply indicates that this process isn't subscribed.</summary>
     void OnNotSubscribed();
 }

@@ -2,15 +2,20 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Waiting;
 
-/// <summary>An object whose lease id is in the queue of a lock.</summary>
+/// <summary>Represents an object that waits in the queue of a lock with a lease ID.</summary>
 internal interface IWakeable
 {
-    /// <summary>The keys of the lock.</summary>
+    /// <summary>Gets the keys of the lock.</summary>
     LockKeys Keys { get; }
 
-    /// <summary>The lock was granted. Returns false if nothing waits for it any more. Runs on the client's reader thread and must be short.</summary>
+    /// <summary>
+    /// Handles a handoff message. Returns false if the object is no longer waiting. Runs on the client's reader thread, so it must return quickly.
+    /// </summary>
     bool OnGrantMessage(in Grant grant);
 
-    /// <summary>The lock may be free after the pause. If the object still waits, it asks again by then. Runs on the client's reader thread and must be short.</summary>
+    /// <summary>
+    /// Ensures that the object checks the lock within <paramref name="pause"/> if it's still waiting, because the lock might be free by then. Runs on
+    /// the client's reader thread, so it must return quickly.
+    /// </summary>
     void AskWithin(TimeSpan pause);
 }

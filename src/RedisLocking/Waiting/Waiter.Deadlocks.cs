@@ -3,45 +3,50 @@ using RedisLocking.Core.Locks.Flows;
 
 namespace RedisLocking.Waiting;
 
-/// <summary>The part of the waiter that takes part in the search for deadlocks. The wheel calls it for up to two steps before its timeout.</summary>
+/// <summary>Contains the members for deadlock detection. The timing wheel calls the waiter for up to two detection steps before its timeout.</summary>
 internal abstract partial class Waiter
 {
-    // A cycle that began with this wait gets its victim up to a second before the timeout. It must be seen before that.
+    // If this wait started a cycle, the victim is aborted up to a second before the timeout, and the cycle must be observed before that.
     private static readonly TimeSpan WatchTime = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan AtOnce = TimeSpan.FromTicks(1);
 
-    // Set until the first step, which reports the wait with the leases of its flow.
+    // Set until the first step, which reports the wait together with the leases of its async flow.
     private ExecutionContext? _flow;
 
-    // Set until the second step, which looks for a cycle in front of the wait.
+    // Set until the second step, which starts watching for a cycle that blocks this wait.
     private bool _mustWatch;
 
     /// <inheritdoc cref="Core.Locks.Deadlocks.RecentDeadlocks.MustGiveWay"/>
     public bool GivesWay { get; private set; }
 
-    /// <summary>Set while the waiter is the chosen victim of a cycle. Ends it as that victim if the search is too late to do so.</summary>
+    /// <summary>
+    /// Gets or sets the action that aborts the waiter as a deadlock victim if it times out before the detector does so. It's set only while the
+    /// waiter is the chosen victim of a cycle.
+    /// </summary>
     public Action? BeforeTimeout
     {
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
     }
 
-    /// <summary>Whether the waiter can hold locks during its wait. Otherwise no other caller can wait for it.</summary>
+    /// <summary>Gets whether the waiter can hold locks while it waits. If it can't, no other caller can be blocked by it.</summary>
     protected virtual bool MayHoldLocks => FlowLeases.Any;
 
-    /// <summary>The time from the beginning of the wait to its next step, or to its timeout.</summary>
+    /// <summary>Gets the time from the start of the wait to its next detection step, or to its timeout.</summary>
     private TimeSpan NextCall
     {
         get
         {
             if (_flow is not null)
                 return GivesWay ? AtOnce : Queue.Rules.SearchAfter!.Value;
-            return _mustWatch ? TimeSpan.FromTicks(Math.Max((Wait - WatchTime).Ticks, Queue.Rules.SearchAfter!.Value.Ticks)) : Wait;
+            if (!_mustWatch)
+                return Wait;
+            return TimeSpan.FromTicks(Math.Max((Wait - WatchTime).Ticks, Queue.Rules.SearchAfter!.Value.Ticks));
         }
     }
 
-    /// <summary>Ends the wait as the victim of a deadlock.</summary>
+    /// <summary>Completes the wait as a deadlock victim.</summary>
     public void EndAsVictim(LockDeadlockException deadlock)
     {
         if (OnConflict == OnConflict.Throw)
@@ -50,13 +55,17 @@ internal abstract partial class Waiter
             End(LockAttempt.Conflict(holderExpiresIn: null));
     }
 
-    /// <summary>The exception in place of a conflict. Null unless the caller has waited in or behind a deadlock.</summary>
-    /// <param name="name">The lock that was refused. Null for that of the current queue.</param>
+    /// <summary>Returns the exception to throw instead of a conflict if the caller waited in or behind a deadlock, and otherwise null.</summary>
+    /// <param name="name">The lock that couldn't be acquired, or null for the lock of the current queue.</param>
     /// <param name="conflict">The conflict.</param>
-    protected LockDeadlockException? FindDeadlock(LockName? name, LockAttempt conflict) =>
-        OnConflict == OnConflict.Throw && Wait != TimeSpan.Zero && _queue is { Deadlocks: { } search } queue && (name is null || name == queue.Name)
-            ? search.Recent.ExplainTimeout(queue.Name, queue.Permits, Wait, conflict.RetryAfter, queue.Wheel.Now)
-            : null;
+    protected LockDeadlockException? FindDeadlock(LockName? name, LockAttempt conflict)
+    {
+        if (OnConflict != OnConflict.Throw || Wait == TimeSpan.Zero || _queue is not { Deadlocks: { } search } queue)
+            return null;
+
+        var isCurrentQueue = name is null || name == queue.Name;
+        return isCurrentQueue ? search.Recent.ExplainTimeout(queue.Name, queue.Permits, Wait, conflict.RetryAfter, queue.Wheel.Now) : null;
+    }
 
     private void PrepareSearch()
     {
@@ -68,7 +77,7 @@ internal abstract partial class Waiter
         GivesWay = queue.Deadlocks?.Recent.MustGiveWay(queue.Rules, Began) == true;
     }
 
-    /// <summary>Returns false if no step was left.</summary>
+    /// <summary>Runs the next detection step. Returns false if there's none left.</summary>
     private bool TakeSearchStep()
     {
         if (_flow is { } flow)

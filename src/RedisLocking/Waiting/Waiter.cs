@@ -6,17 +6,17 @@ using RedisLocking.Timing;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// A caller that waits in the local queue of a lock, or in several queues one after the other. The code that removes it
-/// from a queue also ends its wait there, exactly once: with a lease, a conflict or a failure.
+/// Represents a caller that waits in the local queue of a lock, or in multiple queues one after another. The code that removes a waiter from a queue
+/// also completes its wait in that queue, exactly once, with a lease, a conflict or a failure.
 /// </summary>
 /// <remarks>
-/// A waiter that is moving between queues cannot be found. A timeout or a cancellation therefore sets a flag first and
-/// then looks for the queue. The waiter checks the flags after it has joined a queue, so neither misses the other. Each
-/// queue has its own gate, so the waiter may have moved on in the meantime: see <see cref="IsIn_NeedsGate"/>.
+/// A waiter that is moving between queues isn't in any of them. A timeout or cancellation therefore sets a flag before it reads the current queue,
+/// and the waiter checks the flags after it joins a queue, so that neither misses the other. Each queue has its own gate, so the waiter might have
+/// moved again in the meantime (see <see cref="IsIn_NeedsGate"/>).
 /// </remarks>
 internal abstract partial class Waiter : IScheduled
 {
-    // A TimeSpan cannot hold much more, and a wait of 100 years never ends in practice.
+    // Longer waits could overflow a TimeSpan, and 100 years is effectively infinite.
     private static readonly TimeSpan LongestWait = TimeSpan.FromDays(36_500);
 
     private readonly CancellationToken _cancellation;
@@ -34,27 +34,29 @@ internal abstract partial class Waiter : IScheduled
         _cancellation = cancellation;
     }
 
-    /// <summary>When the wait began.</summary>
+    /// <summary>Gets the time at which the wait started.</summary>
     public TimeSpan Began { get; private set; }
 
-    /// <summary>The entry of the caller's flow that gets the lease. Null if other code completes it.</summary>
+    /// <summary>Gets or sets the entry in the caller's async flow that receives the lease. Null if other code completes that entry.</summary>
     public FlowEntry? Entry { get; set; }
 
     public bool HasEnded => _ended;
 
-    /// <summary>The lease settings that this waiter requests in its current queue.</summary>
+    /// <summary>Gets the lease settings that this waiter requests in its current queue.</summary>
     public LeaseTerms Terms { get; private set; } = null!;
 
-    /// <summary>The waiter only accepts the result of the call that is in progress, and does not wait for another. Guarded by the queue's gate.</summary>
+    /// <summary>
+    /// Gets or sets whether the waiter accepts only the result of the call in progress, instead of waiting for another. Guarded by the queue's gate.
+    /// </summary>
     public bool AsksOnce { get; set; }
 
-    /// <summary>Its number in the order of arrival, if its queue counts. Guarded by the queue's gate.</summary>
+    /// <summary>Gets or sets the waiter's arrival number, if its queue assigns one. Guarded by the queue's gate.</summary>
     public long Arrival { get; set; }
 
-    /// <summary>An estimate of how many waiters will follow this one and are not in the queue yet.</summary>
+    /// <summary>Gets an estimate of how many waiters will follow this one but aren't in the queue yet.</summary>
     public virtual int Followers => 0;
 
-    /// <summary>The links of the queue. Guarded by its gate.</summary>
+    /// <summary>Gets or sets the previous waiter in the queue. Guarded by the queue's gate.</summary>
     public Waiter? Previous { get; set; }
 
     public Waiter? Next { get; set; }
@@ -67,13 +69,13 @@ internal abstract partial class Waiter : IScheduled
 
     ref WheelLinks IScheduled.Links => ref _links;
 
-    /// <summary>Whether the wait has reached its timeout.</summary>
+    /// <summary>Gets whether the wait has reached its timeout.</summary>
     protected bool IsDue => _due;
 
-    /// <summary>The current queue, or the last one.</summary>
+    /// <summary>Gets the current queue, or the most recent one.</summary>
     public ILocalQueue Queue => _queue!;
 
-    /// <summary>How long the caller is willing to wait.</summary>
+    /// <summary>Gets the maximum time that the caller waits.</summary>
     public TimeSpan Wait { get; }
 
     public OnConflict OnConflict { get; }
@@ -82,12 +84,12 @@ internal abstract partial class Waiter : IScheduled
     public virtual RedisLease[] Taken_NeedsGate() => [];
 
     /// <summary>
-    /// Whether the waiter is in this queue now. The order of the two checks matters: if
-    /// the waiter is queued but not in this queue, it has joined another one since.
+    /// Returns whether the waiter is currently in the specified queue. The order of the two checks matters: if the waiter is queued but not in this
+    /// queue, it has since joined another one.
     /// </summary>
     public bool IsIn_NeedsGate(ILocalQueue queue) => _isQueued && _queue == queue;
 
-    /// <summary>Sets the queue, before the waiter is added to its list.</summary>
+    /// <summary>Assigns the waiter to a queue. Call this method before the waiter is added to the queue's list.</summary>
     public void Enter_NeedsGate(ILocalQueue queue, LeaseTerms terms, bool asksOnce)
     {
         _queue = queue;
@@ -95,10 +97,13 @@ internal abstract partial class Waiter : IScheduled
         AsksOnce = asksOnce;
     }
 
-    /// <summary>Starts the timeout and the cancellation. Called in the caller's flow, once the waiter is in its first queue. Its wait may end at any time after this.</summary>
+    /// <summary>
+    /// Starts the timeout and registers for cancellation. Called in the caller's async flow after the waiter has joined its first queue, so the wait
+    /// can complete at any time.
+    /// </summary>
     public void Arm(TimeSpan began)
     {
-        if (_ended) // Possibly before it joined a queue.
+        if (_ended) // The wait might have completed before the waiter joined a queue.
             return;
         Began = began;
         if (Queue.Rules.Searches(Wait))
@@ -112,7 +117,7 @@ internal abstract partial class Waiter : IScheduled
             _registration.Unregister();
     }
 
-    /// <summary>Checks the flags for a timeout or a cancellation. Called after the waiter has joined its next queue.</summary>
+    /// <summary>Handles a timeout or cancellation that occurred between queues. Called after the waiter has joined its next queue.</summary>
     public void CheckFlags()
     {
         Interlocked.MemoryBarrier();
@@ -122,7 +127,9 @@ internal abstract partial class Waiter : IScheduled
             OnCancelled();
     }
 
-    /// <summary>Ends the wait in the current queue. Runs on the thread that ended it, so it must be short and must not run user code.</summary>
+    /// <summary>
+    /// Completes the wait in the current queue. Runs on the thread that decided the outcome, so it must return quickly and must not run user code.
+    /// </summary>
     public abstract void End(LockAttempt attempt);
 
     /// <inheritdoc cref="End"/>
@@ -130,7 +137,8 @@ internal abstract partial class Waiter : IScheduled
 
     public void OnDue()
     {
-        if (TakeSearchStep() && (Wait == Timeout.InfiniteTimeSpan || Queue.Wheel.Now - Began < Wait))
+        var ranDetectionStep = TakeSearchStep();
+        if (ranDetectionStep && (Wait == Timeout.InfiniteTimeSpan || Queue.Wheel.Now - Began < Wait))
         {
             Schedule(NextCall);
             return;
@@ -142,20 +150,20 @@ internal abstract partial class Waiter : IScheduled
         Queue.TimeOut(this);
     }
 
-    /// <summary>Stops the timeout. The wait has ended.</summary>
+    /// <summary>Marks the wait as completed and stops its timeout.</summary>
     protected void Disarm()
     {
         _ended = true;
         _queue?.Wheel.Cancel(this);
     }
 
-    /// <summary>Makes the waiter try each lock only once, because its time has ended before it starts.</summary>
+    /// <summary>Marks the wait as timed out before it starts, so that the waiter tries each lock only once.</summary>
     protected void MarkDue() => _due = true;
 
-    /// <summary>Called by the waiting caller when it continues.</summary>
+    /// <summary>Removes the cancellation registration. Called by the waiting caller when it resumes.</summary>
     protected void Unregister() => _registration.Unregister();
 
-    /// <summary>Completes <see cref="Entry"/>, and returns the lease.</summary>
+    /// <summary>Completes <see cref="Entry"/> with the lease, and returns the lease.</summary>
     public ILockLease? AddToFlow(ILockLease? lease)
     {
         Entry?.Complete(lease);

@@ -1,8 +1,7 @@
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// A list of waiters in the order of their arrival. Removing one from the middle costs no more than removing the first.
-/// Guarded by its owner.
+/// Represents a doubly linked list of waiters in arrival order, from which any waiter can be removed in constant time. Guarded by its owner's gate.
 /// </summary>
 internal struct WaiterList
 {
@@ -24,7 +23,7 @@ internal struct WaiterList
         Count++;
     }
 
-    /// <summary>Removes the waiter. Returns false if other code has already removed it. That code then ends the wait.</summary>
+    /// <summary>Removes a waiter. Returns false if other code has already removed it, in which case that code completes the wait.</summary>
     public bool Remove(Waiter waiter)
     {
         if (!waiter.IsQueued)
@@ -38,7 +37,9 @@ internal struct WaiterList
             _last = waiter.Previous;
         else
             waiter.Next.Previous = waiter.Previous;
-        (waiter.Previous, waiter.Next, waiter.IsQueued) = (null, null, false);
+        waiter.Previous = null;
+        waiter.Next = null;
+        waiter.IsQueued = false;
         Count--;
         return true;
     }
@@ -51,7 +52,7 @@ internal struct WaiterList
         return waiter is not null;
     }
 
-    /// <summary>Removes all waiters that match, in order.</summary>
+    /// <summary>Removes all matching waiters and returns them in order, or returns null if there are none.</summary>
     public List<Waiter>? RemoveAll(Func<Waiter, bool> which)
     {
         List<Waiter>? removed = null;

@@ -3,7 +3,26 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Waiting;
 
-/// <summary>The ids with which a process waits in queues. Passes messages on to them, and decides how long they may be quiet.</summary>
+/// <summary>
+/// Tracks the lease IDs with which this process waits in queues in Redis, routes messages to their waiters, and determines how
+/// often the waiters must poll.
+/// </summary>
+/// <remarks>
+/// <para>
+/// An ID is added before it's sent to Redis, because a message can arrive before the reply. It's removed when it leaves the queue, or when the lock
+/// entry that it acquired is released or lost. Messages are only hints: a waiter acquires a lock only through the reply to its own call, so a lost
+/// message causes a delay and nothing else.
+/// </para>
+/// <para>Message delivery is in one of two states, which <see cref="Echo"/> tracks:</para>
+/// <list type="bullet">
+/// <item>Unconfirmed. Waiters call Redis every <see cref="WaitTimes.AskEvery"/>. This is the initial state.</item>
+/// <item>Confirmed, after a probe message has arrived. Waiters can extend the interval up to <see cref="WaitTimes.LongestPause"/>.</item>
+/// </list>
+/// <para>
+/// Delivery becomes unconfirmed again if a probe is late, a connection changes, or the subscription is renewed. Every waiter then calls Redis within
+/// the base interval, because it might have missed a message.
+/// </para>
+/// </remarks>
 internal abstract class WaitingIds : IWakeChannel
 {
     private readonly ConcurrentDictionary<string, IWakeable> _waiting = new(StringComparer.Ordinal);
@@ -35,17 +54,17 @@ internal abstract class WaitingIds : IWakeChannel
 
     public abstract void OnNotSubscribed();
 
-    /// <summary>Returns false if nothing waits for this grant.</summary>
+    /// <summary>Delivers a handoff message. Returns false if no waiter accepts it.</summary>
     protected bool TryGrant(in Grant grant) => _waiting.TryGetValue(grant.LeaseId, out var waiting) && waiting.OnGrantMessage(grant);
 
-    /// <summary>The lock of this id was handed to another waiter, whose claim may run out.</summary>
+    /// <summary>Notifies a waiter that its lock was handed to another waiter, whose handoff window might expire unused.</summary>
     protected void Alert(string leaseId)
     {
         if (_waiting.TryGetValue(leaseId, out var waiting))
             waiting.AskWithin(WaitTimes.Claim);
     }
 
-    /// <summary>A holder of the lock of this id ends in this time, without a release.</summary>
+    /// <summary>Notifies a waiter that a lease on its lock expires after <paramref name="left"/> without a release.</summary>
     protected void ExpectEnd(string leaseId, TimeSpan left)
     {
         if (_waiting.TryGetValue(leaseId, out var waiting))

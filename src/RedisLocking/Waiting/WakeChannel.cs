@@ -6,9 +6,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// The channel that tells this process about hand-offs of the locks that it waits for. A subscription can be missing although the client
-/// believes that it exists, for example because it is on a server that is no longer the primary. If a call finds that this process
-/// is not subscribed, the subscription is therefore renewed.
+/// Receives the handoff messages for the locks that this process waits for. The subscription can be missing without the client detecting it, for
+/// example because it's on a server that is no longer the primary. The channel therefore subscribes again whenever a reply indicates that this
+/// process isn't subscribed.
 /// </summary>
 internal sealed class WakeChannel : WaitingIds
 {
@@ -27,12 +27,12 @@ internal sealed class WakeChannel : WaitingIds
     private TimeSpan _subscribeAgainAt;
     private TimeSpan _pause;
 
-    /// <summary>Subscribes as soon as there is a connection.</summary>
+    /// <summary>Initializes the channel, which subscribes as soon as the connection is open.</summary>
     /// <param name="connection">The connection.</param>
     /// <param name="clock">The clock.</param>
-    /// <param name="wheel">The timer.</param>
+    /// <param name="wheel">The timing wheel.</param>
     /// <param name="channel">The name of the channel.</param>
-    /// <param name="onUnknown">Called for a grant that nothing in this process waits for. It must give the lock back at once.</param>
+    /// <param name="onUnknown">Called for a handoff that no caller in this process is waiting for. It must release the lock immediately.</param>
     public WakeChannel(RedisConnection connection, MonotonicClock clock, TimingWheel wheel, string channel, Action<Grant> onUnknown)
         : base(wheel)
     {
@@ -48,12 +48,12 @@ internal sealed class WakeChannel : WaitingIds
 
     public override void OnNotSubscribed()
     {
-        // A node counts only its own subscribers. If messages arrive through another node, one attempt is enough.
+        // A Cluster node counts only its own subscribers. If messages arrive through another node, one attempt to resubscribe is enough.
         if (_pause == TimeSpan.Zero || !Echo.IsHeard)
             _ = ResubscribeAsync();
     }
 
-    /// <summary>Unsubscribes. For a connection that outlives this object.</summary>
+    /// <summary>Unsubscribes from the channel. This is needed only if the connection outlives this object.</summary>
     public Task CloseAsync(TimeSpan timeout) =>
         _connection.Current?.UnsubscribeAsync(_channel, onMessage: null, timeout, _clock) ?? Task.CompletedTask;
 
@@ -63,8 +63,9 @@ internal sealed class WakeChannel : WaitingIds
             return;
         try
         {
-            // The user may have no right to the channel, so the pauses get longer.
-            _pause = _pause == TimeSpan.Zero ? WaitTimes.AskEvery : _pause * 2 < LongestRetry ? _pause * 2 : LongestRetry;
+            // The Redis user might not have permission for the channel, so back off exponentially.
+            var backoff = _pause == TimeSpan.Zero ? WaitTimes.AskEvery : _pause * 2;
+            _pause = backoff < LongestRetry ? backoff : LongestRetry;
             _subscribeAgainAt = _clock.Now + _pause;
 
             var multiplexer = await _connection.OpenAsync().ConfigureAwait(false);
@@ -73,7 +74,7 @@ internal sealed class WakeChannel : WaitingIds
         }
         catch (Exception)
         {
-            // There is still no connection. The next call reports this again.
+            // There's still no connection. The next reply reports the missing subscription again.
         }
         finally
         {
@@ -89,9 +90,23 @@ internal sealed class WakeChannel : WaitingIds
             Echo.OnHeard();
         else if (text.StartsWith(AlertMessage, StringComparison.Ordinal))
             Alert(text[AlertMessage.Length..]);
-        else if (text.StartsWith(EndMessage, StringComparison.Ordinal) && text.Split(' ') is [_, var left, var id] && int.TryParse(left, CultureInfo.InvariantCulture, out var milliseconds))
-            ExpectEnd(id, TimeSpan.FromMilliseconds(milliseconds));
+        else if (TryParseExpiration(text, out var leaseId, out var remaining))
+            ExpectEnd(leaseId, remaining);
         else if (Grant.TryParse(text, out var grant) && !TryGrant(grant))
             _onUnknown(grant);
+    }
+
+    private static bool TryParseExpiration(string text, out string leaseId, out TimeSpan remaining)
+    {
+        leaseId = "";
+        remaining = default;
+        if (!text.StartsWith(EndMessage, StringComparison.Ordinal) || text.Split(' ') is not [_, var time, var id])
+            return false;
+        if (!int.TryParse(time, CultureInfo.InvariantCulture, out var milliseconds))
+            return false;
+
+        leaseId = id;
+        remaining = TimeSpan.FromMilliseconds(milliseconds);
+        return true;
     }
 }
