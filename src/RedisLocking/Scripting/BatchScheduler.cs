@@ -5,46 +5,48 @@ using RedisLocking.Timing;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Decides when waiting calls are sent. Calls of all scripts are sent together, because they then share what costs more than
-/// the scripts themselves: packets, and waking the threads and the server.
+/// Decides when queued calls are sent. Calls to different scripts are sent together in one dispatch, so that they share the costs that exceed the
+/// cost of the scripts themselves: network packets, and waking the threads and the server.
 /// </summary>
 /// <remarks>
-/// No timer delays a call. When a call or an answer arrives, the waiting calls are sent if
+/// <para>No call is delayed by a timer. Whenever a call is added or a reply arrives, the queued calls are sent if any of the following is true:</para>
 /// <list type="bullet">
-/// <item>very few calls are unanswered;</item>
-/// <item>or as many calls wait as are unanswered, so that Redis works on some while this process prepares the others;</item>
-/// <item>or the last dispatch was a while ago. The network then takes longer than all the work, and waiting saves nothing.</item>
+/// <item>Very few calls are in flight.</item>
+/// <item>At least as many calls are queued as are in flight, so that Redis runs one group while this process prepares the next.</item>
+/// <item>The last dispatch wasn't recent. Network latency then dominates, and waiting gains nothing.</item>
 /// </list>
-/// Otherwise they wait for an answer to an earlier dispatch, or for more calls. On a network that answer is far away, so they are
-/// flushed when the thread pool has run the callers that were woken with them. In a Cluster, each call is sent at once and
-/// alone, because a script must stay in one slot.
-/// <para>The call of a <see cref="BlockedThread"/> never waits, because the earlier answers and the flush may need a starved thread pool.</para>
-/// <para>The gate of the scheduler also guards the <see cref="PendingCalls"/> of all its queues.</para>
+/// <para>
+/// Otherwise, the calls wait for more calls or for the reply to a previous dispatch. Over a network, that reply takes a long time, so the calls are
+/// flushed after the thread pool has run the callers that resumed at the same time. In a Cluster, each call is sent immediately and separately,
+/// because a script can access only one hash slot.
+/// </para>
+/// <para>A call from a <see cref="BlockedThread"/> is never delayed, because previous replies and the flush might depend on a starved thread pool.</para>
+/// <para>The scheduler's gate also guards the <see cref="PendingCalls"/> of all of its queues.</para>
 /// </remarks>
-/// <param name="cluster">Whether the server is a Cluster.</param>
+/// <param name="cluster">Indicates whether the server is a Cluster.</param>
 /// <param name="clock">The clock.</param>
-/// <param name="maxInFlight">How many dispatches may be unanswered.</param>
+/// <param name="maxInFlight">The maximum number of dispatches in flight.</param>
 internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock clock, int maxInFlight)
 {
-    /// <summary>For calls whose answers are awaited. Enough to send one dispatch in each <see cref="MaxDelay"/> of a round trip of 2 ms.</summary>
+    /// <summary>The limit for calls that callers wait for. It allows one dispatch per <see cref="MaxDelay"/> during a round trip of 2 ms.</summary>
     public const int MaxInFlight = 8;
 
-    /// <summary>For background calls. One dispatch keeps Redis busy while the answer to the other is processed.</summary>
+    /// <summary>The limit for background calls. One dispatch keeps Redis busy while the reply to the other is processed.</summary>
     public const int MaxInFlightInBackground = 2;
 
-    // Until the kind of the server is known, for example while it is down, each dispatch probably fails.
+    // Until it's known whether the server is a Cluster, for example while it's down, each dispatch is likely to fail.
     private const int MaxInFlightUntilProbed = 2;
 
-    // So few calls keep neither side busy. Waiting for more would save nothing and cost time.
+    // Fewer calls than this keep neither side busy, so waiting for more would only add latency.
     private const int MinInFlight = 4;
 
-    // This many calls share the costs well enough.
+    // The number of calls that is enough to amortize the cost of a dispatch.
     private const int FullBatch = BatchedScript.MostLocksAwaited;
 
-    // So many slow answers in a row show a network, and not a busy moment.
+    // The number of consecutive slow replies that indicates network latency rather than a temporary load spike.
     private const int SlowAnswersOfNetwork = 32;
 
-    // Longer than a dispatch takes on the loopback, and as long as it takes at best between two machines.
+    // Longer than a dispatch takes over loopback, and about the best case between two machines.
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMicroseconds(250);
 
     private readonly Lock _gate = new();
@@ -55,13 +57,13 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     private bool _awaitsFlush;
     private int _slowAnswers;
 
-    /// <summary>Adds a call. Returns the batches to send now, each with a reference to the next, or null.</summary>
-    /// <param name="pending">The calls of the same script.</param>
+    /// <summary>Adds a call. Returns the batches to send now as a linked list, or null if there are none.</summary>
+    /// <param name="pending">The pending calls to the same script.</param>
     /// <param name="call">The call.</param>
-    /// <param name="timeout">The time until its deadline.</param>
-    /// <param name="alone">Whether it must not share a batch.</param>
-    /// <param name="late">Receives the calls for which it is too late to be sent.</param>
-    /// <param name="needsFlush">Whether the caller must queue a call of <see cref="Flush"/>.</param>
+    /// <param name="timeout">The time until the call's deadline.</param>
+    /// <param name="alone">Whether the call must be sent in a separate batch.</param>
+    /// <param name="late">Receives the calls that are too close to their deadline to be sent.</param>
+    /// <param name="needsFlush">Whether the caller must schedule a call to <see cref="Flush"/>.</param>
     public ScriptBatch? Add(PendingCalls pending, BatchedCall call, TimeSpan timeout, bool alone, ref List<BatchedCall>? late, out bool needsFlush)
     {
         lock (_gate)
@@ -79,7 +81,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         }
     }
 
-    /// <summary>Returns the batches of the waiting calls, unless too many dispatches are unanswered.</summary>
+    /// <summary>Returns the batches of all queued calls, unless too many dispatches are in flight.</summary>
     public ScriptBatch? Flush(ref List<BatchedCall>? late)
     {
         lock (_gate)
@@ -91,10 +93,10 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         }
     }
 
-    /// <summary>Removes an answered batch. Returns false if it was abandoned before.</summary>
+    /// <summary>Removes a batch whose reply has arrived. Returns false if the batch was already abandoned.</summary>
     /// <param name="answered">The batch.</param>
     /// <param name="next">The batches to send now, or null.</param>
-    /// <param name="late">Receives the calls for which it is too late to be sent.</param>
+    /// <param name="late">Receives the calls that are too close to their deadline to be sent.</param>
     public bool TryEnd(ScriptBatch answered, out ScriptBatch? next, ref List<BatchedCall>? late)
     {
         lock (_gate)
@@ -103,17 +105,18 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             if (answered.IsAbandoned)
                 return false;
             var now = clock.Now;
-            _slowAnswers = now - answered.Dispatch!.SentAt > 2 * MaxDelay ? Math.Min(_slowAnswers + 1, SlowAnswersOfNetwork) : 0;
+            var isSlow = now - answered.Dispatch!.SentAt > 2 * MaxDelay;
+            _slowAnswers = isSlow ? Math.Min(_slowAnswers + 1, SlowAnswersOfNetwork) : 0;
             End_NeedsGate(answered);
             next = TakeNext_NeedsGate(now, ref late);
             return true;
         }
     }
 
-    /// <summary>Removes the calls of a script whose deadline has passed. Returns the batches to send now, or null.</summary>
-    /// <param name="pending">The calls of the script.</param>
-    /// <param name="late">Receives the calls that were not sent.</param>
-    /// <param name="abandoned">Receives the batches that were sent. Their answers no longer count.</param>
+    /// <summary>Removes the calls to a script whose deadline has passed. Returns the batches to send now, or null if there are none.</summary>
+    /// <param name="pending">The pending calls to the script.</param>
+    /// <param name="late">Receives the calls that weren't sent.</param>
+    /// <param name="abandoned">Receives the batches that were dispatched. Their replies are ignored from now on.</param>
     public ScriptBatch? TakeOverdue(PendingCalls pending, ref List<BatchedCall>? late, ref List<ScriptBatch>? abandoned)
     {
         lock (_gate)
@@ -128,7 +131,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         }
     }
 
-    /// <summary>Keeps a batch for later calls.</summary>
+    /// <summary>Returns a batch to the pool.</summary>
     public void Recycle(ScriptBatch batch)
     {
         lock (_gate)
@@ -143,8 +146,10 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         var dispatch = new Dispatch { SentAt = now };
         foreach (var pending in _waiting)
         {
-            // The limit is on calls, because calls with different terms need a batch each.
-            var limit = takesAll || cluster.IsKnownToBeCluster ? int.MaxValue : dispatch.Calls + (cluster.IsKnown ? pending.CallsInDispatch : 1);
+            // The limit counts calls instead of batches, because calls with different terms need separate batches.
+            var limit = int.MaxValue;
+            if (!takesAll && !cluster.IsKnownToBeCluster)
+                limit = dispatch.Calls + (cluster.IsKnown ? pending.CallsInDispatch : 1);
             while (dispatch.Calls < limit && pending.TakeNext(now, ref late) is { } batch)
                 dispatch.Add(batch);
         }
@@ -184,18 +189,18 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         return count;
     }
 
-    /// <summary>The batches that were sent at the same time.</summary>
+    /// <summary>Represents the batches that are sent together.</summary>
     internal sealed class Dispatch
     {
         private int _unanswered;
         private ScriptBatch? _last;
 
-        /// <summary>The first batch. Each has a reference to the next, in the order in which they must be sent.</summary>
+        /// <summary>Gets the first batch. The batches are linked in the order in which they must be sent.</summary>
         public ScriptBatch? First { get; private set; }
 
         public TimeSpan SentAt { get; init; }
 
-        /// <summary>The number of calls in all batches.</summary>
+        /// <summary>Gets the total number of calls in all batches.</summary>
         public int Calls { get; private set; }
 
         public void Add(ScriptBatch batch)
@@ -208,7 +213,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             Calls += batch.Count;
         }
 
-        /// <summary>Removes an answered or abandoned batch. Returns true if it was the last one.</summary>
+        /// <summary>Removes a completed or abandoned batch. Returns true if it was the last one.</summary>
         public bool Remove(ScriptBatch batch)
         {
             batch.Dispatch = null;

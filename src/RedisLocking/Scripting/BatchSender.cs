@@ -4,12 +4,13 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>Sends batches of one script to Redis.</summary>
+/// <summary>Sends the batches for one script to Redis.</summary>
 internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
 {
     private static readonly RedisResult Deleted = RedisResult.Create((RedisValue)new byte[] { 0, 0, 0, 0, 0, 0, 0, 1 });
 
-    /// <exception cref="StoreFailure">The batch was not run before its deadline.</exception>
+    /// <summary>Sends a batch and returns the reply.</summary>
+    /// <exception cref="StoreFailure">The batch wasn't run before its deadline.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RedisResult> SendAsync(ScriptBatch batch)
     {
@@ -19,7 +20,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         if (!script.InBackground)
             multiplexer = runner.Connection.ForThisThread(multiplexer);
 
-        // For several locks, one script call costs less than a command for each.
+        // Use the native command only for a single lock. For multiple locks, one script call is cheaper than one command per lock.
         if (script.Script.IsDeleteIfEqual && runner.Delete is { IsAvailable: true } delete && batch.OnlyCall is { IsProbablyUnmarked: true } only)
         {
             batch.IsSent = true;
@@ -36,7 +37,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var cluster = runner.IsCluster();
         batch.Fill(runner, cluster, now);
 
-        // If this thread was paused since the check, the calls may have failed and now have the ids of their next attempts.
+        // If this thread was paused since the deadline check, the calls might have failed and now contain the IDs of their next attempts.
         if (batch.IsAbandoned)
             throw runner.NotInTime(mayHaveRun: false);
         batch.IsSent = true;
@@ -54,13 +55,14 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         }
         catch (Exception error) when (script.InBackground && ServerErrors.IsUnknownScript(error))
         {
-            // Same as below, but without the thread pool. If this fails, the lease tries again.
+            // Send the script text directly, because the runner needs the thread pool. If this fails, the lease retries its renewal.
             runner.ThrowIfLate(runner.Clock.Now, batch.Deadline);
-            return await new ReaderAwaitable(database.ExecuteAsync("EVAL", ScriptRunner.Eval(script.Script, batch.Keys, batch.Arguments), ScriptRunner.OnPrimary));
+            var eval = ScriptRunner.Eval(script.Script, batch.Keys, batch.Arguments);
+            return await new ReaderAwaitable(database.ExecuteAsync("EVAL", eval, ScriptRunner.OnPrimary));
         }
-        catch (Exception error) when (ServerErrors.IsUnknownScript(error) || ServerErrors.IsPassing(error) || ServerErrors.AsksForIdentity(error) || script.Script.NeedsFlag(error.Message))
+        catch (Exception error) when (CanRetry(error))
         {
-            // The script can be sent again. The runner loads it, waits until the server is ready, reads INFO for it, or adds the flag.
+            // The runner loads the script, waits until the server is ready, reads INFO for the script, or adds the flag for undeclared keys.
             return await ThroughRunnerAsync(batch, cluster).ConfigureAwait(false);
         }
         catch (Exception error) when (!cluster && ServerErrors.IsCrossSlot(error))
@@ -70,27 +72,38 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         }
     }
 
-    // If the runner gives up, the client may still have to send the call while the batch is filled with other calls. The call
-    // therefore gets its own keys and arguments.
+    /// <summary>Returns whether the error means that the script had no effect and that the runner can resolve the cause.</summary>
+    private bool CanRetry(Exception error) =>
+        ServerErrors.IsUnknownScript(error) || ServerErrors.IsPassing(error) || ServerErrors.AsksForIdentity(error) || script.Script.NeedsFlag(error.Message);
+
+    // Copy the keys and arguments. If the runner times out, the client might still send the call after the batch was reused for other calls.
     private Task<RedisResult> ThroughRunnerAsync(ScriptBatch batch, bool cluster)
     {
-        var (keys, arguments) = (batch.Keys.ToArray(), batch.Arguments.ToArray());
+        var keys = batch.Keys.ToArray();
+        var arguments = batch.Arguments.ToArray();
         return runner.RunAsync(script.Script, isCluster => isCluster == cluster ? keys : throw StoreFailure.OfChangedSlots(), arguments, batch.Deadline);
     }
 
     private Task<RedisResult> Evaluate(IDatabase database, RedisKey[] keys, RedisValue[] arguments) =>
         database.ScriptEvaluateAsync(script.Script.Hash, keys, arguments, ScriptRunner.OnPrimary);
 
-    /// <summary>Sends a renewal and awaits it, also if all threads of the thread pool are blocked. Then only the spare client answers.</summary>
+    /// <summary>
+    /// Sends a background call and awaits its reply, even if all thread pool threads are blocked. In that case, only the spare
+    /// client can receive a reply.
+    /// </summary>
     private ReaderAwaitable WithoutThreadPool(IDatabase database, ScriptBatch batch)
     {
         if (runner.Connection.Spare is not { } spare)
             return new ReaderAwaitable(Evaluate(database, batch.Keys, batch.Arguments));
 
-        // Copied, because the first answer frees the batch for other calls, and the other client may not have sent its call yet.
-        var (keys, arguments) = (batch.Keys.ToArray(), batch.Arguments.ToArray());
+        // Copy the keys and arguments, because the batch is reused after the first reply, and the other client might not have sent its call yet.
+        var keys = batch.Keys.ToArray();
+        var arguments = batch.Arguments.ToArray();
         var call = Evaluate(database, keys, arguments);
         return new ReaderAwaitable(RepeatedCall.AnswerAsync(
-            call, () => spare.Connected?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(script.Script, keys, arguments), ScriptRunner.OnPrimary), runner.Clock, batch.Deadline));
+            call,
+            () => spare.Connected?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.Eval(script.Script, keys, arguments), ScriptRunner.OnPrimary),
+            runner.Clock,
+            batch.Deadline));
     }
 }

@@ -1,48 +1,48 @@
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// The part of a script call that is for one lock. It can be sent again, but only after its answer. Both callbacks run on
-/// the client's reader thread or on a timer. They must be short and must not run user code.
+/// Represents the part of a batched script call that concerns one lock. An instance can be sent again, but only after it has completed. Both
+/// callbacks run on the client's reader thread or on a timer, so they must return quickly and must not run user code.
 /// </summary>
 internal abstract class BatchedCall
 {
-    /// <summary>The deadline. <see cref="BatchScheduler"/> sets it.</summary>
+    /// <summary>Gets or sets the deadline, which is assigned when the call is queued.</summary>
     internal TimeSpan Deadline { get; set; }
 
-    /// <summary>The lock.</summary>
+    /// <summary>Gets the keys of the lock.</summary>
     public abstract LockKeys Keys { get; }
 
-    /// <summary>The lease id.</summary>
+    /// <summary>Gets the lease ID.</summary>
     public abstract string Id { get; }
 
-    /// <summary>The argument of the script for this lock: the lease id, possibly with a mark.</summary>
+    /// <summary>Gets the script argument for this lock, which is the lease ID with an optional suffix.</summary>
     public virtual string Argument => Id;
 
-    /// <summary>The common arguments, such as the TTL. Only calls with the same terms can share a batch.</summary>
+    /// <summary>Gets the common arguments, such as the TTL. Except for renewals, only calls with the same terms can share a batch.</summary>
     public virtual BatchedTerms Terms => default;
 
-    /// <summary>Whether the call must still be sent. Otherwise it is dropped without a callback.</summary>
+    /// <summary>Gets whether the call still needs to be sent. If not, it's dropped without a callback.</summary>
     public virtual bool IsWanted => true;
 
-    /// <summary>Whether the lock's value is probably the bare id, without the mark of a waiter or a pin.</summary>
+    /// <summary>Gets whether the lock's value is probably just the ID, without the mark that a waiter or a pin appends.</summary>
     public virtual bool IsProbablyUnmarked => false;
 
-    /// <summary>Called directly before the call is sent. A TTL that it sets begins at <paramref name="now"/> or later.</summary>
+    /// <summary>Called immediately before the call is sent. Any TTL that the call sets starts at <paramref name="now"/> or later.</summary>
     public virtual void OnSending(TimeSpan now)
     {
     }
 
-    /// <summary>Gives up the id and takes a new one, before a quorum tries an acquire again.</summary>
-    public virtual void ChangeId() => throw new InvalidOperationException("Only an acquire can change its id.");
+    /// <summary>Replaces the lease ID with a new one before a quorum retries an acquire call.</summary>
+    public virtual void ChangeId() => throw new InvalidOperationException("Only an acquire call can change its lease ID.");
 
-    /// <summary>Called before <see cref="OnReply"/> if the store has reserved fewer tokens than <see cref="Terms"/> asks for.</summary>
+    /// <summary>Called before <see cref="OnReply"/> if the store reserved fewer fencing tokens than <see cref="Terms"/> specifies.</summary>
     public virtual void OnFewerTokens(int tokens)
     {
     }
 
-    /// <summary>Called with the answer of the script for this lock.</summary>
+    /// <summary>Called with the script's reply for this lock.</summary>
     public abstract void OnReply(long reply);
 
-    /// <summary>Called if there was no answer, or an error.</summary>
+    /// <summary>Called if the call timed out or failed.</summary>
     public abstract void OnFailure(StoreFailure failure);
 }

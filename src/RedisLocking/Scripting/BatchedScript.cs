@@ -3,47 +3,56 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// A script that serves many locks in one call, and the layout of its KEYS and ARGV. KEYS are the token counter, the locks,
-/// their queues, the values of their leaders, and the session. ARGV are the common arguments, and then the lease ids.
+/// Describes a script that processes many locks in one call, and the layout of its KEYS and ARGV. KEYS contains the fencing token counter, the locks,
+/// their queues, their leader values and the session. ARGV contains the common arguments, followed by the lease IDs.
 /// </summary>
-/// <param name="Script">The script. It returns signed big-endian numbers of 8 bytes: one for each lock, or a single one for all.
-/// Two more bytes say how many tokens each lock has got, if these are fewer than wanted.</param>
-/// <param name="TakesToken">Whether KEYS begins with the token counter.</param>
+/// <param name="Script">
+/// The script. It returns signed 8-byte big-endian integers, either one per lock or a single one for all locks. If fewer tokens were reserved than
+/// requested, two additional bytes contain the number of tokens per lock.
+/// </param>
+/// <param name="TakesToken">Whether KEYS starts with the fencing token counter.</param>
 /// <param name="TakesQueue">Whether the queues follow the locks.</param>
 /// <param name="Common">Fills in the common arguments.</param>
 /// <param name="CommonCount">The number of common arguments.</param>
-/// <param name="InBackground">Whether the calls run in the background, so that no caller waits for an answer.</param>
-/// <param name="TakesLeader">Whether the keys of the leaders' values follow the locks and the queues.</param>
-internal sealed record BatchedScript(RedisScript Script, bool TakesToken, bool TakesQueue, int CommonCount, Action<BatchedTerms, RedisValue[]> Common, bool InBackground = false, bool TakesLeader = false)
+/// <param name="InBackground">Whether the calls run in the background, with no caller waiting for the reply.</param>
+/// <param name="TakesLeader">Whether the keys of the leader values follow the locks and the queues.</param>
+internal sealed record BatchedScript(
+    RedisScript Script,
+    bool TakesToken,
+    bool TakesQueue,
+    int CommonCount,
+    Action<BatchedTerms, RedisValue[]> Common,
+    bool InBackground = false,
+    bool TakesLeader = false)
 {
     /// <summary>
-    /// The batch size if callers wait for the answer. Larger batches gain little, because the work of the script then costs
-    /// more than the call, and Redis serves no other client in the meantime.
+    /// The maximum batch size if callers wait for the reply. Larger batches gain little, because the script's work then outweighs the cost of the
+    /// call, and Redis serves no other client in the meantime.
     /// </summary>
     public const int MostLocksAwaited = 64;
 
-    /// <summary>The batch size in the background, where only the total cost matters. Redis is busy for a fifth of a millisecond.</summary>
+    /// <summary>The maximum batch size for background calls, where only the total cost matters. Such a batch keeps Redis busy for about 0.2 ms.</summary>
     private const int MostLocksInBackground = 256;
 
-    /// <summary>The answer for a lock that failed. Its error is returned only if it is called alone.</summary>
+    /// <summary>The reply for a lock that failed. The script returns the actual error only if it's called for that lock alone.</summary>
     public const long Error = -9007199254740992;
 
-    /// <summary>The largest number of locks in one call.</summary>
+    /// <summary>Gets the maximum number of locks in one script call.</summary>
     public int MostLocks => InBackground ? MostLocksInBackground : MostLocksAwaited;
 
     /// <summary>
-    /// How many waiting calls are sent at once. In the background, two dispatches must carry all renewals that fall due in a round
-    /// trip: those of 100,000 leases with a TTL of 30 s, for a round trip of up to 200 ms.
+    /// Gets the maximum number of queued calls in one dispatch. In the background, two dispatches must be able to carry all renewals that become due
+    /// during a round trip. The limit is enough for 100,000 leases with a TTL of 30 s and a round trip of 200 ms.
     /// </summary>
     public int CallsInDispatch => InBackground ? 4 * MostLocks : MostLocks;
 
-    /// <summary>Whether calls with different TTLs can share a batch. The TTL of each then follows the lease ids.</summary>
+    /// <summary>Gets whether calls with different TTLs can share a batch. The individual TTLs then follow the lease IDs.</summary>
     public bool TakesTtlOfEach { get; private init; }
 
-    /// <summary>The session of all calls, if KEYS ends with one.</summary>
+    /// <summary>Gets the key of the session that all calls belong to, which is the last element of KEYS, or null if there's no session.</summary>
     public RedisKey? Session { get; init; }
 
-    /// <summary>The layout of a script that renews leases.</summary>
+    /// <summary>Creates the description of a script that renews leases.</summary>
     public static BatchedScript ForRenewals(RedisScript renew, bool takesLeader = false) =>
         new(renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds)
         {
@@ -52,7 +61,12 @@ internal sealed record BatchedScript(RedisScript Script, bool TakesToken, bool T
             TakesTtlOfEach = true,
         };
 
-    public int KeyCount(int locks) => (TakesToken ? 1 : 0) + (locks * (1 + (TakesQueue ? 1 : 0) + (TakesLeader ? 1 : 0))) + (Session is null ? 0 : 1);
+    public int KeyCount(int locks)
+    {
+        var keysPerLock = 1 + (TakesQueue ? 1 : 0) + (TakesLeader ? 1 : 0);
+        var sharedKeys = (TakesToken ? 1 : 0) + (Session is null ? 0 : 1);
+        return sharedKeys + (locks * keysPerLock);
+    }
 
     public int ArgumentCount(int locks) => CommonCount + locks;
 }

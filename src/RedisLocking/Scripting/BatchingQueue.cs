@@ -6,14 +6,13 @@ using RedisLocking.Timing;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Sends the calls of one script, and returns their answers. Calls that arrive while others are unanswered share a script call,
-/// because a script call costs Redis and the client more than the work for one lock. <see cref="BatchScheduler"/> decides when
-/// they are sent.
+/// Sends the calls to one script and delivers their replies. Calls that arrive while others are in flight are batched, because the overhead of a
+/// script call, in Redis and in the client, exceeds the work for one lock. <see cref="BatchScheduler"/> decides when they're sent.
 /// </summary>
 /// <remarks>
-/// Each call fails at its deadline, whether it was sent or not. All calls have the same timeout, so they reach their deadlines
-/// in the order of their arrival, and one timer is enough. An abandoned batch makes room for the next one. If its answer still
-/// arrives, it is dropped, because the owner of a lease id sweeps it.
+/// Each call fails at its deadline, whether or not it was sent. All calls have the same timeout, so their deadlines are in arrival order and one
+/// timer is enough. A batch that times out is abandoned, which makes room for the next one. If its reply still arrives, it's ignored, because the
+/// owner of each lease ID sweeps that ID.
 /// </remarks>
 internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkItem
 {
@@ -31,7 +30,9 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     {
         _script = script;
         _runner = runner;
-        _scheduler = script.InBackground ? new BatchScheduler(runner.Connection.Cluster, runner.Clock, BatchScheduler.MaxInFlightInBackground) : runner.Scheduler;
+        _scheduler = script.InBackground
+            ? new BatchScheduler(runner.Connection.Cluster, runner.Clock, BatchScheduler.MaxInFlightInBackground)
+            : runner.Scheduler;
         _pending = new PendingCalls(this, script, runner.Connection.Cluster, wheel);
         _sender = new BatchSender(script, runner);
         _metrics = metrics;
@@ -62,7 +63,10 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         Run(next);
     }
 
-    /// <summary>Called when a batch was answered. An async method would need a frame, which would be most of what a call for a single lock allocates here.</summary>
+    /// <summary>
+    /// Called when the reply to a batch has arrived. This is a callback because an async method's state machine would account for most of the
+    /// allocations of a call for a single lock.
+    /// </summary>
     public void OnAnswered(ScriptBatch batch)
     {
         using var critical = TimeCritical.EnterIf(_script.InBackground);
@@ -80,7 +84,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
 
     private void Send(BatchedCall call, bool alone)
     {
-        // A caller that renews a detached lease may send the renewals of others with it.
+        // A caller that renews a detached lease might send the renewals of other leases too.
         using var critical = TimeCritical.EnterIf(_script.InBackground);
         List<BatchedCall>? late = null;
         var next = _scheduler.Add(_pending, call, _timeout, alone, ref late, out var needsFlush);
@@ -96,19 +100,22 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         Follow(first);
     }
 
-    /// <summary>Sends the batches of a dispatch directly after each other.</summary>
+    /// <summary>Sends all batches of a dispatch without waiting in between.</summary>
     private static void StartAll(ScriptBatch? first)
     {
         for (var batch = first; batch is not null; batch = batch.Next)
             batch.Queue.Start(batch);
     }
 
-    /// <summary>Completes the batches that are already answered, and those that are sent in their place. A loop, because each may be answered at once.</summary>
+    /// <summary>
+    /// Completes the batches whose replies have already arrived, and registers a callback for the others. Completing a batch can send more batches,
+    /// which might complete synchronously too, so this method loops instead of recursing.
+    /// </summary>
     private static void Follow(ScriptBatch? first)
     {
         for (var batch = first; batch is not null;)
         {
-            // Another thread may use the batch again as soon as it is answered.
+            // Read the link first, because another thread can reuse the batch as soon as it completes.
             var next = batch.Next;
             if (batch.Answer.IsCompleted)
                 next = ScriptBatch.Join(next, batch.Queue.Complete(batch));
@@ -118,7 +125,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         }
     }
 
-    [SuppressMessage("Reliability", "CA2012", Justification = "The awaiter is kept; its result is taken once, in Complete.")]
+    [SuppressMessage("Reliability", "CA2012", Justification = "The awaiter is stored, and its result is read once, in Complete.")]
     private void Start(ScriptBatch batch)
     {
         if (batch.OnlyCall?.Keys.IsMeasured != false)
@@ -126,7 +133,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         batch.Answer = _sender.SendAsync(batch).ConfigureAwait(false).GetAwaiter();
     }
 
-    /// <summary>Passes the answers to the calls. Returns the batches that were sent in place of this one.</summary>
+    /// <summary>Delivers the replies to the calls. Returns the batches that were sent because this one completed.</summary>
     private ScriptBatch? Complete(ScriptBatch batch)
     {
         byte[]? replies = null;
@@ -146,7 +153,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         if (!_scheduler.TryEnd(batch, out var next, ref late))
             return null;
 
-        // Sent before the answers are passed on, so that Redis works in the meantime.
+        // Send the next batches before delivering the replies, so that Redis can work in the meantime.
         FailLate(late);
         StartAll(next);
         Finish(batch, replies, failure);
@@ -156,7 +163,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     private void Finish(ScriptBatch batch, byte[]? replies, StoreFailure? failure)
     {
         if (failure is null && !batch.IsAnswer(replies))
-            failure = new StoreFailure($"Redis returned an unexpected answer to {_script.Script.Name}", mayHaveRun: true, innerException: null);
+            failure = new StoreFailure($"Redis returned an unexpected reply to {_script.Script.Name}", mayHaveRun: true, innerException: null);
         if (failure is null)
             batch.Reply(replies, _sendAlone);
         else

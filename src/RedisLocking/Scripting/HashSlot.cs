@@ -3,7 +3,9 @@ using System.Text;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>Calculates the hash slots of Redis Cluster: CRC-16/XMODEM of the hash tag, modulo 16,384 (Redis Cluster specification).</summary>
+/// <summary>
+/// Calculates Redis Cluster hash slots. As the Redis Cluster specification defines, a slot is the CRC-16/XMODEM of the hash tag, modulo 16,384.
+/// </summary>
 internal static class HashSlot
 {
     public const int Count = 16384;
@@ -19,10 +21,10 @@ internal static class HashSlot
         return crc % Count;
     }
 
-    /// <summary>The slot of a whole key, by its hash tag if it has one.</summary>
+    /// <summary>Returns the slot of a key, based on its hash tag if it has one.</summary>
     public static int OfKey(string key) => Of(Encoding.UTF8.GetBytes(TagIn(key)));
 
-    /// <summary>The part of a key that is hashed.</summary>
+    /// <summary>Returns the part of a key that is hashed.</summary>
     public static string TagIn(string key)
     {
         var open = key.IndexOf('{', StringComparison.Ordinal);
@@ -31,8 +33,8 @@ internal static class HashSlot
     }
 
     /// <summary>
-    /// The hash tag for a slot: the smallest whole number whose digits belong to the slot. It is part of the layout, because every process must find the
-    /// same one.
+    /// Returns the hash tag for a slot, which is the smallest non-negative integer whose digits hash to that slot. This rule is part of the key
+    /// layout, because every process must use the same tag.
     /// </summary>
     public static string TagOf(int slot) => Tags.Value[slot];
 

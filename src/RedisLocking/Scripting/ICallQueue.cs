@@ -3,9 +3,9 @@ namespace RedisLocking.Scripting;
 /// <summary>Sends calls of one kind, in batches if possible.</summary>
 internal interface ICallQueue
 {
-    /// <summary>Sends the call. One of its callbacks gets the result, on another thread or before this returns.</summary>
+    /// <summary>Sends a call. One of its callbacks receives the result, either on another thread or before this method returns.</summary>
     void Send(BatchedCall call);
 
-    /// <summary>When the call was last passed to <see cref="Send"/>. It was sent then or later.</summary>
+    /// <summary>Returns the time at which the call was last passed to <see cref="Send"/>. The call was sent at that time or later.</summary>
     TimeSpan SentAt(BatchedCall call);
 }

@@ -4,60 +4,76 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Creates and recognizes all keys, in layout version 1. A lock is <c>prefix:{name}</c>. The name is the hash tag, so all keys of a lock share
-/// its slot. Braces and <c>%</c> in a name are percent-escaped, so that two names never give the same key.
+/// Creates and parses the keys of layout version 1. The key of a lock is <c>prefix:{name}</c>. The name is the hash tag, so all keys of a lock are in
+/// the same slot. Braces and <c>%</c> in a name are percent-encoded, so that different names never have the same key.
 /// </summary>
 internal sealed class KeySpace(string prefix)
 {
     private readonly RedisKey _token = prefix + ":token";
     private readonly byte[] _beforeName = Encoding.UTF8.GetBytes(prefix + ":{");
 
-    /// <summary>Two keys whose hash slots lie far apart. The question whether the server has slots names them, and touches neither.</summary>
+    /// <summary>Gets two keys whose hash slots are far apart. They're used, without being accessed, to probe whether the server has hash slots.</summary>
     public RedisKey[] InTwoSlots => [prefix + ":token:{3}", prefix + ":token:{0}"];
 
-    /// <summary>Two keys with different hash tags in one slot, for the question whether the server has the slots of Redis Cluster.</summary>
+    /// <summary>
+    /// Gets two keys that have different hash tags but the same slot. They're used to probe whether the server hashes keys like Redis Cluster.
+    /// </summary>
     public RedisKey[] InOneSlot => [prefix + ":token:{a}", TokenOfSlot(SlotOf("a"), cluster: true)];
 
-    /// <summary>A key that never exists, for the question whether a command is allowed.</summary>
+    /// <summary>Gets a key that never exists, which is used to probe whether a command is allowed.</summary>
     public RedisKey Missing => prefix + ":{a}:none";
 
-    /// <summary>The reports about long waits, for the search for deadlocks.</summary>
+    /// <summary>Gets the key that stores the reports of long waits for deadlock detection.</summary>
     public RedisKey Waits { get; } = prefix + ":waits";
 
-    /// <summary>The beginning of the wake channel of a process. The random part of its lease ids follows.</summary>
+    /// <summary>Gets the prefix of the wake channels. A process appends the random part of its lease IDs.</summary>
     public string WakeChannels { get; } = prefix + ":wake:";
 
-    /// <summary>The channel for locks that were taken away, which all processes receive. The random part of a lease id is longer, so no wake channel has this name.</summary>
+    /// <summary>
+    /// Gets the channel on which all processes receive forced releases. It can't collide with a wake channel, because the random
+    /// part of a lease ID is longer.
+    /// </summary>
     public string ForcedChannel { get; } = prefix + ":wake:forced";
 
-    /// <summary>The channel for locks of a quorum that were freed while a process waited. All processes receive it.</summary>
+    /// <summary>Gets the channel on which all processes are notified that a quorum lock with waiters was released.</summary>
     public string FreedChannel { get; } = prefix + ":wake:freed";
 
-    /// <summary>The beginning of the channel of an election. The key of the lock follows.</summary>
+    /// <summary>Gets the prefix of the election channels, which is followed by the key of the lock.</summary>
     public string LeaderChannels { get; } = prefix + ":wake:leader:";
 
     public LockKeys Of(LockName name) => new(this, name);
 
-    /// <summary>The key of a session, which Scripting/session.lua finds in the values of locks. It has no hash tag, so no lock has the same key.</summary>
+    /// <summary>
+    /// Returns the keys of a session, which <c>Scripting/session.lua</c> derives from the values of locks. The key has no hash tag,
+    /// so it can't collide with a lock.
+    /// </summary>
     public LockKeys OfSession(string id) => new(this, new LockName("session:" + id)) { Lock = $"{prefix}:session:{id}" };
 
-    /// <summary>A key of a session on a server with hash slots. It has the slot of its name, like a lock, but no listing of locks finds it.</summary>
+    /// <summary>
+    /// Returns the keys of a session on a server with hash slots. Like a lock, the key is in the slot of its name, but it doesn't
+    /// appear in lock listings.
+    /// </summary>
     public LockKeys OfSessionInSlot(LockName name) => new(this, name) { Lock = $"{prefix}:session:{{{name.Value}}}" };
 
-    /// <summary>The keys of a lock, found by the key of its value.</summary>
+    /// <summary>Returns the keys of the lock that has the specified main key.</summary>
     public LockKeys OfKey(string lockKey) => new(this, Unescape(lockKey[(prefix.Length + 2)..^1]));
 
-    /// <summary>A pattern for the keys of all locks with this prefix. The prefix may contain any characters.</summary>
+    /// <summary>
+    /// Returns a pattern that matches the keys of all locks whose names start with <paramref name="namePrefix"/>, which can contain any characters.
+    /// </summary>
     public string PatternOf(string namePrefix) => $"{EscapeGlob(prefix)}:{{{EscapeGlob(Escape(namePrefix))}*}}";
 
-    /// <summary>Same, for the keys of their queues, which exist only while processes wait.</summary>
+    /// <summary>
+    /// Returns a pattern that matches the queues of all locks whose names start with <paramref name="namePrefix"/>. A queue exists
+    /// only while a process is waiting.
+    /// </summary>
     public string PatternOfQueues(string namePrefix) => PatternOf(namePrefix) + LockKeys.QueueSuffix;
 
-    /// <summary>The lock with this queue. Null if the key is not that of a queue.</summary>
+    /// <summary>Returns the keys of the lock that a queue belongs to, or null if <paramref name="key"/> isn't a queue key.</summary>
     public LockKeys? TryOfQueue(string key) =>
         key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal) ? TryOfKey(key[..^LockKeys.QueueSuffix.Length]) : null;
 
-    /// <summary>The lock with this key. Null if the key is not that of a lock.</summary>
+    /// <summary>Returns the keys of a lock, or null if <paramref name="key"/> isn't a lock key.</summary>
     public LockKeys? TryOfKey(string key)
     {
         if (key.Length <= prefix.Length + 3 || !key.EndsWith('}') || key.IndexOf('}', StringComparison.Ordinal) != key.Length - 1)
@@ -69,11 +85,11 @@ internal sealed class KeySpace(string prefix)
         }
         catch (ArgumentException)
         {
-            return null; // The text is not a valid name.
+            return null; // The key doesn't contain a valid lock name.
         }
     }
 
-    /// <summary>The key of a lock in UTF-8, which takes half of the memory of a string.</summary>
+    /// <summary>Returns the key of a lock in UTF-8, which takes half the memory of a string.</summary>
     public byte[] LockKey(LockName name)
     {
         var escaped = Escape(name.Value);
@@ -84,19 +100,25 @@ internal sealed class KeySpace(string prefix)
         return key;
     }
 
-    /// <summary>The key of the last token. A server has one. A Cluster has one per hash slot, so that it is on the same node as its locks.</summary>
+    /// <summary>
+    /// Returns the key of the fencing token counter for a lock. A single server has one counter. A Cluster has one per hash slot,
+    /// so that it's on the same node as its locks.
+    /// </summary>
     public RedisKey Token(LockName name, bool cluster) => cluster ? TokenOfSlot(SlotOf(name), cluster) : _token;
 
-    /// <summary>Same, for a hash slot.</summary>
+    /// <summary>Returns the key of the fencing token counter for a hash slot.</summary>
     public RedisKey TokenOfSlot(int slot, bool cluster) => cluster ? $"{prefix}:token:{{{HashSlot.TagOf(slot)}}}" : _token;
 
-    /// <summary>Same, for a server that needs equal hash tags. Scripting/token.lua lets a key with this end expire.</summary>
+    /// <summary>
+    /// Returns the key of a per-lock fencing token counter, for a server that requires equal hash tags. <c>Scripting/token.lua</c>
+    /// sets a TTL on keys with this suffix.
+    /// </summary>
     public RedisKey TokenOfLock(LockName name) => $"{prefix}:token:{{{Escape(name.Value)}}}:expiring";
 
-    /// <summary>The key that is written before a wait for replicas, with the hash tag that a Cluster needs.</summary>
+    /// <summary>Returns the key that is written before waiting for replicas. In a Cluster, it includes the specified hash tag.</summary>
     public RedisKey Acks(string? tag) => tag is null ? prefix + ":acks" : $"{prefix}:acks:{{{tag}}}";
 
-    /// <summary>The hash slot of all keys of a lock.</summary>
+    /// <summary>Returns the hash slot of all keys of a lock.</summary>
     public static int SlotOf(LockName name) => HashSlot.Of(Encoding.UTF8.GetBytes(Escape(name.Value)));
 
     public static string EscapeGlob(string text)

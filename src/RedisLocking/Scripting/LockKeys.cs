@@ -4,10 +4,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>The keys of one lock. They are created when they are needed, because a refusal inside the process needs none.</summary>
+/// <summary>Provides the Redis keys of one lock. They're created on demand, because a conflict inside the process needs none of them.</summary>
 internal sealed class LockKeys(KeySpace keySpace, LockName name)
 {
-    /// <summary>The end of the key of a queue.</summary>
+    /// <summary>The suffix of a queue key.</summary>
     public const string QueueSuffix = ":queue";
 
     private static readonly RedisKey QueueEnd = Encoding.UTF8.GetBytes(QueueSuffix);
@@ -17,7 +17,7 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
 
     public LockName Name => name;
 
-    /// <summary>Whether metrics and traces include this lock. They leave out that of the health check.</summary>
+    /// <summary>Gets whether metrics and traces include this lock. They exclude the lock that the health check uses.</summary>
     public bool IsMeasured => name != HealthCheckLock.Name;
 
     public string Lock
@@ -26,24 +26,24 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
         init => _lock = Encoding.UTF8.GetBytes(value);
     }
 
-    /// <summary>Same as <see cref="Lock"/>, without creating a string.</summary>
+    /// <summary>Gets <see cref="Lock"/> as UTF-8 bytes, without allocating a string.</summary>
     public byte[] LockBytes => _lock ??= keySpace.LockKey(name);
 
-    /// <summary>The waiters.</summary>
+    /// <summary>Gets the key of the waiter queue.</summary>
     public string Queue => Lock + QueueSuffix;
 
-    /// <summary>Same as <see cref="Queue"/>, without creating a string. The client joins the two parts when it sends them.</summary>
+    /// <summary>Gets <see cref="Queue"/> without allocating a string. The client concatenates the two parts when it sends the key.</summary>
     public RedisKey QueueBytes => QueueEnd.Prepend(LockBytes);
 
-    /// <summary>The value of an election's leader.</summary>
+    /// <summary>Gets the key of the value that an election's leader has proclaimed.</summary>
     public string Leader => Lock + ":leader";
 
-    /// <summary>The answer of a request with an idempotency key, whose lock this is.</summary>
+    /// <summary>Gets the key of the stored response, if this is the lock of an idempotent request.</summary>
     public RedisKey Answer => AnswerEnd.Prepend(LockBytes);
 
-    /// <summary>The channel that tells the observers of an election to read the leader again.</summary>
+    /// <summary>Gets the channel that notifies the observers of an election to read the leader again.</summary>
     public string LeaderChannel => keySpace.LeaderChannels + Lock;
 
-    /// <summary>The trace of the holder. Only if spans are recorded.</summary>
+    /// <summary>Gets the key of the holder's trace context, which exists only if spans are recorded.</summary>
     public string Trace => Lock + ":trace";
 }

@@ -5,18 +5,18 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// The server's own command that deletes a key if it has a certain value. It costs less than a script. This class asks whether there is one,
-/// at first and whenever the server may be another one, and keeps the answer.
+/// Releases a lock with the server's native compare-and-delete command, which is cheaper than a script. This class probes for the command initially
+/// and whenever the server might have changed, and caches the result.
 /// </summary>
 /// <remarks>
-/// The answer can be outdated, and the nodes of a Cluster can differ. That does no harm: a command that deletes nothing has changed
-/// nothing, and the caller then sends its script.
+/// The cached result can be stale, and the nodes of a Cluster can differ. Both are harmless: a command that deletes nothing has no effect, and the
+/// caller then sends its script.
 /// </remarks>
 internal sealed class NativeDelete(KeySpace keys)
 {
     /// <summary>
-    /// How many calls skip the command after it has deleted nothing. Mostly a waiter has marked the lock then, and has got it a round trip
-    /// later. Under contention, this happens to fewer than one release in twenty.
+    /// The number of calls that skip the command after it has deleted nothing. That usually means that a waiter had marked the lock and received it
+    /// one round trip late. Under contention, this limits such delays to fewer than one release in twenty.
     /// </summary>
     public const int PauseAfterMiss = 20;
 
@@ -29,28 +29,31 @@ internal sealed class NativeDelete(KeySpace keys)
     private bool _isAsking;
     private int _pause;
 
-    // The commands that are known to get an answer, and the one that a question has sent last.
+    // The commands that are known to receive a reply, and the command that the probe sent last.
     private readonly HashSet<string> _answered = ["EVAL"];
     private string _asked = "";
 
-    /// <summary>Whether the server has the command, and this user may send it.</summary>
+    /// <summary>Gets whether the server has the command and the Redis user is allowed to send it.</summary>
     public bool IsAvailable => _command is not null;
 
-    /// <summary>The server may be another one.</summary>
+    /// <summary>Requests another probe, because the server might have changed.</summary>
     public void AskAgain() => _hasQuestion = true;
 
-    /// <summary>Asks in the background, if that is due. Until the answer comes, the last one is used.</summary>
+    /// <summary>Starts a probe in the background if one is due. The previous result is used until it completes.</summary>
     public void Refresh(IConnectionMultiplexer client)
     {
         if (_hasQuestion && !Interlocked.Exchange(ref _isAsking, true))
             _ = RefreshAsync(client);
     }
 
-    /// <summary>Deletes the key if it has this value. Returns false if nothing was changed. Throws if that is unknown.</summary>
+    /// <summary>Deletes the key if it has the specified value. Returns false if nothing was changed, and throws if the outcome is unknown.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> TryAsync(IConnectionMultiplexer client, RedisKey key, string value)
     {
-        if (_command is not { } command || (_pause > 0 && Interlocked.Decrement(ref _pause) >= 0))
+        if (_command is not { } command)
+            return false;
+        var isSkipped = _pause > 0 && Interlocked.Decrement(ref _pause) >= 0;
+        if (isSkipped)
             return false;
 
         try
@@ -62,11 +65,11 @@ internal sealed class NativeDelete(KeySpace keys)
         }
         catch (Exception error) when (ServerErrors.IsPassing(error))
         {
-            // The script is sent until a server runs it.
+            // Fall back to the script, which is retried until a server runs it.
         }
         catch (Exception error) when (!ServerErrors.ToFailure(error).MayHaveRun)
         {
-            // Servers, proxies and clients word their refusals differently, so each lasting one counts.
+            // Servers, proxies and clients report unsupported commands differently, so any permanent error disables the command.
             _command = null;
         }
 
@@ -83,13 +86,13 @@ internal sealed class NativeDelete(KeySpace keys)
         }
         catch (Exception error) when (!ServerErrors.IsPassing(error))
         {
-            // Some proxies close the connection when they get an unknown command. Each new connection would lead to the next question.
+            // Some proxies close the connection when they receive an unknown command. Each reconnection would then trigger another probe.
             mayAskAgain = !ServerErrors.ToFailure(error).MayHaveRun || _answered.Contains(_asked);
             _command = null;
         }
         catch (Exception)
         {
-            // There is no primary now. The change of the connection that brings one also repeats the question.
+            // There's currently no primary. The connection change that provides one also triggers another probe.
         }
 
         Volatile.Write(ref _isAsking, !mayAskAgain);
@@ -97,7 +100,7 @@ internal sealed class NativeDelete(KeySpace keys)
 
     private async Task<Command?> FindAsync(IConnectionMultiplexer client)
     {
-        // An older server answers this without an error.
+        // A server that doesn't have these commands responds without an error.
         var described = await AskAsync(client, "COMMAND", (object[])["INFO", .. Known.Select(command => command.Name)]).ConfigureAwait(false);
         if (Known.Where((_, index) => index < described.Length && !described[index].IsNull).FirstOrDefault() is not { } found)
             return null;
@@ -106,7 +109,7 @@ internal sealed class NativeDelete(KeySpace keys)
         if ((long)await AskAsync(client, "EVAL", ScriptRunner.Eval(Denied, [keys.Missing], call)).ConfigureAwait(false) == 1)
             return null;
 
-        // Only a call shows whether the client and a proxy allow it.
+        // Only an actual call shows whether the client and any proxy allow the command.
         await AskAsync(client, found.Name, found.Arguments(keys.Missing, "")).ConfigureAwait(false);
         return found;
     }

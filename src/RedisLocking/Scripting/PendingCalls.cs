@@ -3,15 +3,15 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>The calls of one script that wait to be sent, and its unanswered batches. Guarded by the gate of <see cref="BatchScheduler"/>.</summary>
+/// <summary>Contains the queued calls to one script and its batches in flight. Guarded by the gate of the <see cref="BatchScheduler"/>.</summary>
 internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, ClusterDetection cluster, TimingWheel wheel)
 {
     private const int MostPooled = 8;
 
-    // A call that waits for a connection fails by itself at its deadline, and knows the reason. The timer ends calls that hang.
+    // A call that is waiting for a connection fails at its deadline with a specific reason. The timer is only for calls that hang, so it fires later.
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(20);
 
-    // The thread pool ends a call without a connection, and may be slower than the timer.
+    // A call without a connection is failed on the thread pool, which can be slower than the timer.
     private static readonly TimeSpan UnsentGrace = TimeSpan.FromSeconds(1);
 
     private readonly WaitingCalls _waiting = new();
@@ -26,12 +26,15 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
 
     public bool InBackground => script.InBackground;
 
-    /// <summary>Releases are sent before the other calls of their dispatch, because an acquire of the same lock may follow one at once.</summary>
+    /// <summary>
+    /// Gets whether these calls are sent first in a dispatch. That's true for releases, because an acquire call for the same lock
+    /// might follow immediately.
+    /// </summary>
     public bool GoesFirst { get; } = script.Script.IsRelease;
 
     public void Add(BatchedCall call, bool alone) => _waiting.Add(call, alone);
 
-    /// <summary>Creates the next batch. Returns null if no call waits that is still wanted.</summary>
+    /// <summary>Creates the next batch. Returns null if no queued call still needs to be sent.</summary>
     public ScriptBatch? TakeNext(TimeSpan now, ref List<BatchedCall>? late)
     {
         _waiting.TakeLate(now, ref late);
@@ -46,7 +49,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         return batch;
     }
 
-    /// <summary>Removes the waiting calls whose time is over, and marks the unanswered batches whose time is over as abandoned.</summary>
+    /// <summary>Removes the queued calls that have timed out, and marks the batches in flight that have timed out as abandoned.</summary>
     public void TakeOverdue(TimeSpan now, ref List<BatchedCall>? late, ref List<ScriptBatch>? abandoned)
     {
         foreach (var batch in _unanswered)
@@ -60,17 +63,17 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         _waiting.TakeLate(now, ref late);
     }
 
-    /// <summary>Removes an answered or abandoned batch.</summary>
+    /// <summary>Removes a completed or abandoned batch.</summary>
     public void Remove(ScriptBatch batch) => _unanswered.Remove(batch);
 
-    /// <summary>Keeps a batch for later calls.</summary>
+    /// <summary>Returns a batch to the pool.</summary>
     public void Recycle(ScriptBatch batch)
     {
         if (_pool.Count < MostPooled)
             _pool.Push(batch);
     }
 
-    /// <summary>Starts the timer for the oldest call, unless it is running.</summary>
+    /// <summary>Starts the timer for the oldest call, unless it's already running.</summary>
     public void StartTimer(TimeSpan now)
     {
         if (_hasTimer)
@@ -78,7 +81,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         var next = _waiting.OldestDeadline + Grace;
         foreach (var batch in _unanswered)
         {
-            // It may still be sent until its deadline.
+            // A batch that hasn't been sent yet can still be sent until its deadline.
             var end = batch.Deadline + Grace > now ? batch.Deadline + Grace : AbandonedAt(batch);
             next = next is null || end < next ? end : next;
         }
@@ -87,7 +90,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
             _hasTimer = wheel.Schedule(queue, due);
     }
 
-    /// <summary>Starts the timer again, after it has fired.</summary>
+    /// <summary>Restarts the timer after it has fired.</summary>
     public void RestartTimer(TimeSpan now)
     {
         _hasTimer = false;

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Awaits a call, and continues on the client's thread that reads the answer. An ordinary await needs a free thread of the thread pool. The
-/// continuation must be short and must not run user code.
+/// Awaits a call and continues on the client's reader thread, whereas a regular await needs a free thread pool thread. The continuation must return
+/// quickly and must not run user code.
 /// </summary>
 internal readonly struct ReaderAwaitable(Task<RedisResult> call) : ICriticalNotifyCompletion
 {
@@ -25,7 +25,10 @@ internal readonly struct ReaderAwaitable(Task<RedisResult> call) : ICriticalNoti
         SynchronizationContext.SetSynchronizationContext(callers);
     }
 
-    /// <summary>The client completes its calls so that continuations run on other threads. Continuations with a context are posted to it, and this one runs them at once.</summary>
+    /// <summary>
+    /// Runs posted continuations inline. The client completes its tasks so that continuations run on other threads, but a continuation that has
+    /// captured a context is posted to that context instead.
+    /// </summary>
     private sealed class Reader : SynchronizationContext
     {
         public static readonly Reader Context = new();

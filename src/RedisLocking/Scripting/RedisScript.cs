@@ -7,21 +7,21 @@ using System.Text;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>A Lua script, which is joined from an embedded <see cref="ScriptFile"/> and the files that it needs.</summary>
+/// <summary>Represents a Lua script that is assembled from an embedded <see cref="ScriptFile"/> and its dependencies.</summary>
 internal sealed class RedisScript
 {
     private static readonly ConcurrentDictionary<string, RedisScript> All = new(StringComparer.Ordinal);
 
-    // Each provider loads its scripts, and joining the files would be most of the time that it takes to create one.
+    // Each provider loads its scripts. Without this cache, assembling them would take most of the time needed to create a provider.
     private static readonly ConcurrentDictionary<(TimeSpan? HoldOff, string Files), RedisScript> Loaded = new();
 
-    // Dragonfly refuses undeclared keys unless a script begins with this line, and then runs nothing beside the script. Other servers
-    // read a comment.
+    // Dragonfly rejects undeclared keys unless a script starts with this line, and then runs nothing concurrently with that script. Other servers
+    // treat the line as a comment.
     private static readonly ScriptFile Flag = new("FLAG", "--!df flags=allow-undeclared-keys");
 
     private readonly List<ScriptFile> _files;
 
-    // Kept for the same reason as the loaded scripts.
+    // Cached for the same reason as the loaded scripts.
     private RedisScript? _unflagged;
     private RedisScript? _asDeleteIfEqual;
 
@@ -37,39 +37,44 @@ internal sealed class RedisScript
         All[Convert.ToHexString(Hash).ToLowerInvariant()] = this;
     }
 
-    /// <summary>The name of the file, such as <c>Mutexes/acquire.lua</c>.</summary>
+    /// <summary>Gets the name of the main file, such as <c>Mutexes/acquire.lua</c>.</summary>
     public string Name { get; }
 
-    /// <summary>The name without folder and extension, for metrics.</summary>
+    /// <summary>Gets the file name without its folder and extension, for metrics.</summary>
     public string Operation { get; }
 
-    /// <summary>Whether the script gives up a lock that is held.</summary>
+    /// <summary>Gets whether the script releases a held lock.</summary>
     public bool IsRelease => Operation == "release";
 
-    /// <summary>Whether the script takes a waiter out of a queue.</summary>
+    /// <summary>Gets whether the script removes a waiter from a queue.</summary>
     public bool IsLeave => Operation == "leave";
 
     public string Text { get; }
 
-    /// <summary>Whether the script must know on which server it runs, for a hold-off or a quorum.</summary>
+    /// <summary>Gets whether the script must identify the server that it runs on, for a restart hold-off or a quorum.</summary>
     public bool ChecksMembership { get; }
 
-    /// <summary>The SHA-1 under which Redis caches the script.</summary>
+    /// <summary>Gets the SHA-1 hash under which Redis caches the script.</summary>
     public byte[] Hash { get; }
 
-    /// <summary>The script to send if a server has refused an undeclared key of this one. Null unless this one is <see cref="Unflagged"/>.</summary>
+    /// <summary>
+    /// Gets the script to send if a server rejects an undeclared key in this one. Null unless this script was created by <see cref="Unflagged"/>.
+    /// </summary>
     public RedisScript? Flagged { get; }
 
-    /// <summary>Whether the script only deletes a lock whose value is the lease id, so that <see cref="NativeDelete"/> can replace it in that case.</summary>
+    /// <summary>
+    /// Gets whether the script only deletes the lock if its value is exactly the lease ID, so that <see cref="NativeDelete"/> can
+    /// replace it in that case.
+    /// </summary>
     public bool IsDeleteIfEqual { get; private init; }
 
-    /// <summary>The script with this hash, which the errors of Redis contain. Null if it is not one of ours.</summary>
+    /// <summary>Returns the script with the specified hash, as it appears in Redis errors, or null if it isn't a script of this library.</summary>
     public static RedisScript? Find(string hash) => All.GetValueOrDefault(hash);
 
-    /// <summary>A line of the text, starting at 1. Empty if it does not exist.</summary>
+    /// <summary>Returns the line with the specified one-based number, or an empty string if there's no such line.</summary>
     public string Line(int number) => Text.Split('\n').ElementAtOrDefault(number - 1) ?? "";
 
-    /// <summary>Where a line of the text comes from, such as <c>History/states.lua:47</c>. Null if it does not exist.</summary>
+    /// <summary>Returns the source location of a line, such as <c>History/states.lua:47</c>, or null if there's no such line.</summary>
     public string? SourceOf(int line)
     {
         foreach (var (name, text) in _files)
@@ -84,41 +89,49 @@ internal sealed class RedisScript
     }
 
     /// <summary>
-    /// This script without the flag for undeclared keys, for frequent calls that seldom touch one. A call that is refused such a key
-    /// must leave nothing half done, because it is sent again as <see cref="Flagged"/>.
+    /// Returns this script without the flag for undeclared keys, for frequent calls that rarely access one. If the server rejects such a key, the
+    /// script must not leave partial changes, because it's sent again as <see cref="Flagged"/>.
     /// </summary>
     public RedisScript Unflagged() => _unflagged ??= new([.. _files.Where(file => file != Flag)], flagged: this);
 
-    /// <summary>This script with <see cref="IsDeleteIfEqual"/>.</summary>
+    /// <summary>Returns a copy of this script for which <see cref="IsDeleteIfEqual"/> is true.</summary>
     public RedisScript AsDeleteIfEqual() => _asDeleteIfEqual ??= new([.. _files.Where(file => file != Flag)], Flagged) { IsDeleteIfEqual = true };
 
-    /// <summary>Whether a call of this script has failed only because it lacks the flag.</summary>
+    /// <summary>Returns whether a call to this script failed only because it lacks the flag for undeclared keys.</summary>
     [MemberNotNullWhen(true, nameof(Flagged))]
     public bool NeedsFlag(string error) => Flagged is not null && ServerErrors.IsUndeclaredKey(error);
 
-    /// <summary>Loads a script of the engine. Its variants are files that come first: they override a function, or take a step of their own.</summary>
+    /// <summary>
+    /// Loads a script from this assembly. The variants are files that are placed before it, to override a function or to run an additional step.
+    /// </summary>
     public static RedisScript Load(string file, params ReadOnlySpan<string> variants) => LoadGranting(holdOff: null, file, variants);
 
-    /// <summary>Loads a script of another assembly.</summary>
+    /// <summary>Loads a script from another assembly.</summary>
     public static RedisScript LoadFrom(Assembly assembly, string file) => new(Resolve(assembly, [file]));
 
-    /// <summary>Loads a script that grants locks. With a hold-off, a server that was started, emptied or promoted grants nothing for this time.</summary>
+    /// <summary>
+    /// Loads a script that grants locks. With a hold-off, a server that was started, flushed or promoted grants no locks for that duration.
+    /// </summary>
     public static RedisScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants) =>
         Loaded.GetOrAdd((holdOff, string.Join(' ', [.. variants, file])), static wanted => Join(wanted.HoldOff, wanted.Files.Split(' ')));
 
-    /// <summary>Loads a frequent script, with a short one for a single lock before it.</summary>
+    /// <summary>Loads a frequently used script, preceded by a fast path for a single lock.</summary>
     /// <remarks>
-    /// With a hold-off, each script first checks whether the server may grant locks, so the short script would save nothing. Without
-    /// one, only a lease of a session or a waiter leads to an undeclared key.
+    /// With a hold-off, every script first checks whether the server can grant locks, so the fast path would save nothing. Without a hold-off, the
+    /// script accesses an undeclared key only for a lease in a session or for a waiter.
     /// </remarks>
     public static RedisScript LoadWithSingle(TimeSpan? holdOff, string file, string single) =>
         holdOff is null ? Load(file, single).Unflagged() : LoadGranting(holdOff, file);
 
-    private static RedisScript Join(TimeSpan? holdOff, string[] files) => holdOff is not { } longest
-        ? new(Resolve(typeof(RedisScript).Assembly, files))
-        : new([
-            new ScriptFile("HOLD_OFF", string.Create(CultureInfo.InvariantCulture, $"local HOLD_OFF = {(long)longest.TotalMilliseconds}")),
-            .. Resolve(typeof(RedisScript).Assembly, ["Scripting/heldoff.lua", .. files])]);
+    private static RedisScript Join(TimeSpan? holdOff, string[] files)
+    {
+        var assembly = typeof(RedisScript).Assembly;
+        if (holdOff is not { } duration)
+            return new(Resolve(assembly, files));
+
+        var constant = new ScriptFile("HOLD_OFF", string.Create(CultureInfo.InvariantCulture, $"local HOLD_OFF = {(long)duration.TotalMilliseconds}"));
+        return new([constant, .. Resolve(assembly, ["Scripting/heldoff.lua", .. files])]);
+    }
 
     private static List<ScriptFile> Resolve(Assembly assembly, ReadOnlySpan<string> files) => ScriptFile.Resolve(files, file =>
     {
@@ -126,6 +139,6 @@ internal sealed class RedisScript
         return reader?.ReadToEnd();
     });
 
-    [SuppressMessage("Security", "CA5350", Justification = "Redis names cached scripts by their SHA-1.")]
+    [SuppressMessage("Security", "CA5350", Justification = "Redis identifies cached scripts by their SHA-1 hash.")]
     private static byte[] Digest(string text) => SHA1.HashData(Encoding.UTF8.GetBytes(text));
 }

@@ -4,12 +4,14 @@ using System.Text.RegularExpressions;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Finds the command that Redis refused. From Redis 7.2 on, the error names it. Before that, the error of a script contains only the hash of the
-/// script and the line.
+/// Determines which command Redis rejected. Starting with Redis 7.2, the error includes the command name. In previous versions, a script error
+/// includes only the script's hash and the line number.
 /// </summary>
 internal static partial class RefusedCommand
 {
-    /// <summary>The command in lower case. If the line has two, both with "or" between them. Null if the error does not contain it.</summary>
+    /// <summary>
+    /// Returns the command name in lowercase, or null if it can't be determined. If the line calls multiple commands, their names are joined by "or".
+    /// </summary>
     public static string? In(string error)
     {
         if (Named().Match(error) is { Success: true } named)
@@ -25,7 +27,7 @@ internal static partial class RefusedCommand
     [GeneratedRegex("'(?<name>[A-Za-z|]+)' command", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Named();
 
-    // Below 7 "(call to f_HASH): @user_script:12: …", and from 7 on "… script: HASH, on @user_script:12."
+    // Before Redis 7: "(call to f_HASH): @user_script:12: …". Redis 7 and later: "… script: HASH, on @user_script:12."
     [GeneratedRegex(@"(?<hash>[0-9a-f]{40})\b.*?@user_script: ?(?<line>[0-9]{1,6})\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Place();
 

@@ -5,12 +5,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// A call that a spare client repeats if it is not answered soon. The first answer counts. Running the script twice must have
-/// the same effect as running it once.
+/// Represents a hedged call. If the reply is delayed, the call is also sent through a spare client, and the first reply is used.
+/// The script must be idempotent.
 /// </summary>
 internal sealed class RepeatedCall : TaskCompletionSource<RedisResult>
 {
-    // Half of the shortest TTL. Longer than most round trips.
+    // Half of the minimum TTL, and longer than most round trips.
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50);
 
     private readonly Func<Task<RedisResult>?> _repeat;
@@ -20,14 +20,17 @@ internal sealed class RepeatedCall : TaskCompletionSource<RedisResult>
 
     private RepeatedCall(Func<Task<RedisResult>?> repeat, MonotonicClock clock, TimeSpan deadline)
     {
-        (_repeat, _clock, _deadline) = (repeat, clock, deadline);
+        _repeat = repeat;
+        _clock = clock;
+        _deadline = deadline;
         _timer = ThreadTimer.Create(clock.Provider, static call => _ = ((RepeatedCall)call!).RepeatAsync(), this);
     }
 
-    /// <param name="call">The call.</param>
-    /// <param name="repeat">Repeats the call. Returns null if there is no connection.</param>
+    /// <summary>Returns the first reply to the call or to its hedged copy.</summary>
+    /// <param name="call">The original call.</param>
+    /// <param name="repeat">Sends the copy, or returns null if there's no connection.</param>
     /// <param name="clock">The clock.</param>
-    /// <param name="deadline">The call is not repeated after this time.</param>
+    /// <param name="deadline">The time after which no copy is sent.</param>
     public static Task<RedisResult> AnswerAsync(Task<RedisResult> call, Func<Task<RedisResult>?> repeat, MonotonicClock clock, TimeSpan deadline)
     {
         if (call.IsCompleted)
@@ -62,7 +65,7 @@ internal sealed class RepeatedCall : TaskCompletionSource<RedisResult>
         }
         catch (Exception)
         {
-            // The first call reports the failure.
+            // Only a failure of the original call is reported.
         }
     }
 }

@@ -5,12 +5,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// A script call that is sent again while it has no answer, because an answer can be lost without an error. The network may also
-/// just be slow, so the answer to any copy counts. Attempts must not overlap.
+/// Represents a script call that is resent until it receives a reply, because a reply can be lost without an error. The network might also just be
+/// slow, so the reply to any copy is accepted. Attempts must not overlap.
 /// </summary>
-/// <param name="resender">Has the connection and the times.</param>
+/// <param name="resender">Provides the connection and the timeouts.</param>
 /// <param name="script">The script.</param>
-/// <param name="fill">Returns its keys. Gets whether the server is a Cluster.</param>
+/// <param name="fill">Returns the script's keys, given whether the server is a Cluster.</param>
 internal sealed class ResentCall(ScriptResender resender, RedisScript script, Func<bool, RedisKey[]> fill)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
@@ -22,25 +22,28 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     private bool _hasReachedClient;
     private ArgumentException? _invalidKeys;
 
-    /// <summary>Whether a client that still has a copy gets no other, because each copy would cost Redis much memory.</summary>
+    /// <summary>
+    /// Gets whether the call is so large that a client sends no further copy while one is in flight, because each copy would use a
+    /// lot of memory in Redis.
+    /// </summary>
     public bool IsLarge { get; init; }
 
-    /// <summary>Called with the answer of each copy that is sent.</summary>
+    /// <summary>Gets a callback that receives the task of each copy that is sent.</summary>
     public Action<Task>? OnSent { get; init; }
 
-    /// <summary>Whether an attempt has ended without an answer, so that a copy may have run, or may still run.</summary>
+    /// <summary>Gets whether an attempt completed without a reply, so that a copy might have run or might still run.</summary>
     public bool MayHaveRun { get; private set; }
 
-    /// <summary>Whether a copy waits for its answer.</summary>
+    /// <summary>Gets whether a copy is waiting for its reply.</summary>
     public bool IsInFlight => _copies.Exists(copy => !copy.IsCompleted);
 
-    /// <summary>Whether the last attempt was refused, so that another one is of no use.</summary>
+    /// <summary>Gets whether the last attempt was rejected, so that retrying wouldn't help.</summary>
     public bool IsRefused { get; private set; }
 
     private TimeSpan Now => _runner.Clock.Now;
 
-    /// <summary>Makes attempts until there is an answer, or the operation deadline has passed.</summary>
-    /// <exception cref="StoreFailure">No answer until the deadline, or an error as the answer.</exception>
+    /// <summary>Retries the call until it receives a reply or the operation deadline passes.</summary>
+    /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
     public async Task<RedisResult> RunAsync(RedisValue[] arguments, CancellationToken cancellationToken)
     {
         var deadline = Now + resender.OperationDeadline;
@@ -54,7 +57,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
             }
             catch (StoreFailure) when (!IsRefused && deadline - Now > ScriptRunner.TooShort)
             {
-                // There is time for another attempt.
+                // There's time for another attempt.
             }
             catch (OperationCanceledException)
             {
@@ -65,9 +68,9 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         }
     }
 
-    /// <summary>Sends a copy if one is due, and waits for the time of one attempt, but not beyond the deadline.</summary>
-    /// <exception cref="StoreFailure">No answer in this time, or an error as the answer.</exception>
-    /// <exception cref="ArgumentException">The keys cannot be used on this server.</exception>
+    /// <summary>Sends a copy if one is due, and waits for the duration of one attempt, but not beyond the deadline.</summary>
+    /// <exception cref="StoreFailure">Redis didn't respond during the attempt, or it returned an error.</exception>
+    /// <exception cref="ArgumentException">The keys can't be used on this server.</exception>
     public async Task<RedisResult> AttemptAsync(RedisValue[] arguments, TimeSpan deadline)
     {
         var until = Shorter(Now + resender.AttemptTime, deadline);
@@ -75,7 +78,10 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         try
         {
             return await _runner.RunAsync(
-                (Call: this, Arguments: arguments, Until: until), static (client, attempt) => attempt.Call.AskAsync(client, attempt.Arguments, attempt.Until), until, script).ConfigureAwait(false);
+                (Call: this, Arguments: arguments, Until: until),
+                static (client, attempt) => attempt.Call.AskAsync(client, attempt.Arguments, attempt.Until),
+                until,
+                script).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {
@@ -87,7 +93,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
             MayHaveRun |= isUnanswered;
             IsRefused = failure.IsLasting || (!isUnanswered && left > ScriptRunner.TooShort);
 
-            // A client that fails every call at once must not keep a core busy.
+            // Pause, so that a client that fails every call immediately doesn't cause a busy loop.
             if (failsAgain && left > ScriptRunner.TooShort)
                 await Task.Delay(Shorter(left, RetryPause), _runner.Clock.Provider).ConfigureAwait(false);
             throw;
@@ -100,10 +106,12 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
 
     private async Task<RedisResult> AskAsync(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until)
     {
-        // A new client may have a new primary. A refusal by the former one says nothing about the copy that the new one gets.
+        // A new client might be connected to a new primary. A rejection by the previous primary doesn't apply to the copy that the new one receives.
         _copies.RemoveAll(copy => client != _client || copy.IsFaulted || copy.IsCanceled);
-        (_client, _hasReachedClient) = (client, true);
-        if (_copies.Count == 0 || (!IsLarge && Now >= _nextCopyAt && !_copies.Exists(copy => copy.IsCompleted)))
+        _client = client;
+        _hasReachedClient = true;
+        var needsCopy = _copies.Count == 0 || (!IsLarge && Now >= _nextCopyAt && !_copies.Exists(copy => copy.IsCompleted));
+        if (needsCopy)
             Send(client, arguments, until, isUnknown: false);
         while (true)
         {
@@ -122,10 +130,11 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
 
     private void Send(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until, bool isUnknown)
     {
-        var (keys, database) = (FillKeys(), client.GetDatabase());
+        var keys = FillKeys();
+        var database = client.GetDatabase();
         _runner.ThrowIfLate(Now, until);
 
-        // Every second attempt sends a copy, even if a timer fires a little early.
+        // Send a copy on every second attempt, even if a timer fires slightly early.
         _nextCopyAt = Now + (1.5 * resender.AttemptTime);
         _copies.Add(isUnknown || resender.ClaimFirstUse(script)
             ? database.ExecuteAsync("EVAL", ScriptRunner.Eval(script, keys, arguments), ScriptRunner.OnPrimary)
@@ -133,7 +142,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         OnSent?.Invoke(_copies[^1]);
     }
 
-    // The runner would take the caller's mistake for a failure of the client.
+    // Store the ArgumentException, because the runner would treat the caller's error as a client failure.
     private RedisKey[] FillKeys()
     {
         var isCluster = _runner.IsCluster();

@@ -4,16 +4,16 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Lets requests to one server share a call. Each server has one round at a time, which serves the requests that were queued
-/// when it began. An answer is therefore always newer than its request.
+/// Combines concurrent requests to one server into a shared call. Each server runs one round at a time, which serves requests that were queued before
+/// it started. A reply is therefore always newer than its request.
 /// </summary>
-/// <param name="mostRequests">How many requests a round serves.</param>
-/// <param name="send">Sends a round, and returns an answer for each request, in their order. All answers must end by a deadline.</param>
+/// <param name="mostRequests">The maximum number of requests in a round.</param>
+/// <param name="send">Sends a round, and returns one task per request, in the same order. Every task must complete by a deadline.</param>
 internal sealed class Rounds<TRequest, TAnswer>(int mostRequests, Func<IServer, List<TRequest>, IEnumerable<Task<TAnswer>>> send)
 {
     private readonly Lock _gate = new();
 
-    // A server has an entry while its rounds run. A client that replaces a stuck one has its own rounds.
+    // A server has an entry while its rounds are running. A client that replaces a stuck client has separate rounds.
     private readonly Dictionary<(IConnectionMultiplexer, EndPoint), Queue<Pending>> _queues = [];
 
     public Task<TAnswer> JoinAsync(IServer server, TRequest request)
@@ -53,7 +53,7 @@ internal sealed class Rounds<TRequest, TAnswer>(int mostRequests, Func<IServer, 
         }
         catch (Exception error)
         {
-            // The client throws at once if it is closed, for example.
+            // The client can throw synchronously, for example if it's closed.
             return [.. Enumerable.Repeat(Task.FromException<TAnswer>(error), round.Count)];
         }
     }

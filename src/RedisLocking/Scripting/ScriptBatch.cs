@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>The calls that share one script call, with the arrays for their keys and arguments. Batches are reused.</summary>
+/// <summary>Represents the calls that are sent in one script call, and the arrays for their keys and arguments. Batches are pooled.</summary>
 internal sealed class ScriptBatch
 {
     private readonly BatchedScript _shared;
@@ -24,44 +24,44 @@ internal sealed class ScriptBatch
         _arguments = new RedisValue[]?[shared.MostLocks + 1];
     }
 
-    /// <summary>The queue that sends the batch.</summary>
+    /// <summary>Gets the queue that sends the batch.</summary>
     public BatchingQueue Queue { get; }
 
-    /// <summary>The calls of the same script.</summary>
+    /// <summary>Gets the pending calls to the same script.</summary>
     public PendingCalls Pending { get; }
 
     public int Count { get; private set; }
 
-    /// <summary>The only call. Null if there are several.</summary>
+    /// <summary>Gets the call if the batch has exactly one, and otherwise null.</summary>
     public BatchedCall? OnlyCall => Count == 1 ? _calls[0] : null;
 
-    /// <summary>The deadline of the first call.</summary>
+    /// <summary>Gets the deadline of the first call.</summary>
     public TimeSpan Deadline { get; private set; }
 
-    /// <summary>The answer. Its result is read once.</summary>
+    /// <summary>Gets or sets the awaiter for the reply. Its result can be read only once.</summary>
     public ConfiguredValueTaskAwaitable<RedisResult>.ConfiguredValueTaskAwaiter Answer { get; set; }
 
-    /// <summary>Called when the batch is answered. Created once, because batches are reused.</summary>
+    /// <summary>Gets the callback for the reply. The delegate is created once, because batches are pooled.</summary>
     public Action OnAnswered { get; }
 
-    /// <summary>The batches that were sent at the same time. Null after the answer.</summary>
+    /// <summary>Gets or sets the dispatch that the batch was sent in. Null after the batch has completed.</summary>
     public BatchScheduler.Dispatch? Dispatch { get; set; }
 
-    /// <summary>The next batch of the same dispatch.</summary>
+    /// <summary>Gets or sets the next batch in the same dispatch.</summary>
     public ScriptBatch? Next { get; set; }
 
-    /// <summary>Whether its calls have failed at their deadline. A later answer is dropped.</summary>
+    /// <summary>Gets or sets whether the calls have timed out, in which case a late reply is ignored.</summary>
     public bool IsAbandoned { get; set; }
 
-    /// <summary>Whether the batch was sent. It may wait for a connection before.</summary>
+    /// <summary>Gets or sets whether the batch was sent. A dispatched batch might still be waiting for a connection.</summary>
     public bool IsSent { get; set; }
 
     public RedisKey[] Keys => _keys[Count] ??= new RedisKey[_shared.KeyCount(Count)];
 
-    /// <summary>The arguments, after <see cref="Fill"/>.</summary>
+    /// <summary>Gets the arguments, which are valid after <see cref="Fill"/>.</summary>
     public RedisValue[] Arguments { get; private set; } = [];
 
-    /// <summary>Appends a list of batches to another one.</summary>
+    /// <summary>Concatenates two linked lists of batches.</summary>
     public static ScriptBatch? Join(ScriptBatch? list, ScriptBatch? after)
     {
         if (list is null)
@@ -73,7 +73,7 @@ internal sealed class ScriptBatch
         return list;
     }
 
-    /// <summary>Whether the call may share this batch.</summary>
+    /// <summary>Returns whether the call can be added to this batch.</summary>
     public bool Takes(BatchedCall call) =>
         Count == 0 || (Count < _shared.MostLocks && (_shared.TakesTtlOfEach || call.Terms == _calls[0].Terms));
 
@@ -89,7 +89,8 @@ internal sealed class ScriptBatch
     {
         var keys = Keys;
         var firstTtl = _shared.ArgumentCount(Count);
-        var arguments = Arguments = _hasMixedTerms ? new RedisValue[firstTtl + Count] : _arguments[Count] ??= new RedisValue[firstTtl];
+        var arguments = _hasMixedTerms ? new RedisValue[firstTtl + Count] : _arguments[Count] ??= new RedisValue[firstTtl];
+        Arguments = arguments;
         var firstLock = _shared.TakesToken ? 1 : 0;
         if (_shared.TakesToken)
             keys[0] = runner.CounterOf(_calls[0].Keys.Name, cluster);
@@ -112,14 +113,17 @@ internal sealed class ScriptBatch
         }
     }
 
-    /// <summary>Whether the answer has the length that this batch expects.</summary>
+    /// <summary>Returns whether the reply has a valid length for this batch.</summary>
     public bool IsAnswer(byte[]? replies)
     {
         var (numbers, rest) = Math.DivRem(replies?.Length ?? 0, sizeof(long));
         return (numbers == 1 || numbers == Count) && rest is 0 or sizeof(ushort);
     }
 
-    /// <summary>Passes the answers to the calls. If a call failed, its error is unknown, and <paramref name="sendAlone"/> sends it again.</summary>
+    /// <summary>
+    /// Delivers the replies to the calls. The reply doesn't include the error of a failed call, so <paramref name="sendAlone"/>
+    /// resends that call separately.
+    /// </summary>
     public void Reply(ReadOnlySpan<byte> replies, Action<BatchedCall> sendAlone)
     {
         var forAll = replies.Length < 2 * sizeof(long);
@@ -130,8 +134,11 @@ internal sealed class ScriptBatch
             if (hasFewerTokens)
                 _calls[index].OnFewerTokens(tokens);
 
-            // A single number is the answer to all calls. For tokens, it is the first, and the others follow it.
-            var reply = BinaryPrimitives.ReadInt64BigEndian(forAll ? replies : replies[(index * sizeof(long))..]) + (forAll ? index * tokens : 0);
+            // A single number applies to all calls. If it's a fencing token, it belongs to the first call, and the tokens of the
+            // other calls follow it.
+            var reply = forAll
+                ? BinaryPrimitives.ReadInt64BigEndian(replies) + (index * tokens)
+                : BinaryPrimitives.ReadInt64BigEndian(replies[(index * sizeof(long))..]);
             if (reply == BatchedScript.Error)
                 sendAlone(_calls[index]);
             else
@@ -149,7 +156,8 @@ internal sealed class ScriptBatch
     {
         Answer = default;
         Next = null;
-        IsSent = _hasMixedTerms = false;
+        IsSent = false;
+        _hasMixedTerms = false;
         Array.Clear(_calls, 0, Count);
         Count = 0;
     }

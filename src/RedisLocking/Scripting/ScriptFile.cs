@@ -3,17 +3,17 @@ using System.Text.RegularExpressions;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// A <c>.lua</c> file. After <c>Needs</c>, its header names the files whose functions it calls. After <c>Overrides</c>, it names the
-/// files of which it redefines a function. After <c>Undeclared</c>, it names the keys that it touches although they are not in KEYS.
+/// Represents a <c>.lua</c> file. In its header, <c>Needs</c> lists the files whose functions it calls, <c>Overrides</c> lists the files whose
+/// functions it redefines, and <c>Undeclared</c> lists the keys that it accesses although they aren't in KEYS.
 /// </summary>
 internal sealed partial record ScriptFile(string Name, string Text)
 {
     public bool TouchesUndeclaredKeys => Text.Contains("\n-- Undeclared ", StringComparison.Ordinal);
 
-    /// <summary>The named files and all that they need. Each comes once, after the files that it needs.</summary>
+    /// <summary>Returns the specified files and their dependencies. Each file is included once, after the files that it needs.</summary>
     /// <param name="names">The files, in the order in which they run.</param>
-    /// <param name="read">Returns the text of a file, or null if it does not exist.</param>
-    /// <exception cref="InvalidOperationException">A file is missing, needs itself, or overrides a function too late.</exception>
+    /// <param name="read">Returns the content of a file, or null if it doesn't exist.</param>
+    /// <exception cref="InvalidOperationException">A file is missing, has a circular dependency, or overrides a function too late.</exception>
     public static List<ScriptFile> Resolve(ReadOnlySpan<string> names, Func<string, string?> read)
     {
         List<ScriptFile> files = [];
@@ -41,12 +41,19 @@ internal sealed partial record ScriptFile(string Name, string Text)
         }
     }
 
-    private string[] Listed(string keyword) =>
-        [.. Declaration().Matches(Text).Where(line => line.Groups["keyword"].Value == keyword).SelectMany(line => line.Groups["file"].Captures).Select(file => file.Value)];
+    private string[] Listed(string keyword)
+    {
+        var declarations = Declaration().Matches(Text).Where(line => line.Groups["keyword"].Value == keyword);
+        return [.. declarations.SelectMany(line => line.Groups["file"].Captures).Select(file => file.Value)];
+    }
 
-    private static InvalidOperationException Invalid(string[] path, string problem) => new($"The Lua file {path[^1]} {problem} ({string.Join(" -> ", path)}).");
+    private static InvalidOperationException Invalid(string[] path, string problem) =>
+        new($"The Lua file {path[^1]} {problem} ({string.Join(" -> ", path)}).");
 
-    // After a comma, the list may continue in the next line. No timeout, because a paused process would fail a static constructor.
-    [GeneratedRegex(@"^-- (?<keyword>Needs|Overrides) +(?<file>[^\s,]+)(,\s+(-- +)?(?<file>[^\s,]+))*", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    // After a comma, the list can continue on the next line. There's no timeout, because a paused process would then fail in a static constructor.
+    [GeneratedRegex(
+        @"^-- (?<keyword>Needs|Overrides) +(?<file>[^\s,]+)(,\s+(-- +)?(?<file>[^\s,]+))*",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        Timeout.Infinite)]
     private static partial Regex Declaration();
 }

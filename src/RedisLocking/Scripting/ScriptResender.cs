@@ -3,22 +3,22 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>Runs scripts that may be sent again after a lost answer, because a second or late copy of a call does no harm.</summary>
+/// <summary>Runs scripts that can be resent after a lost reply, because a duplicate or delayed call is harmless.</summary>
 internal sealed class ScriptResender(ScriptRunner runner, TimeSpan operationDeadline)
 {
-    // For each script, the next change of the connection after its text was sent.
+    // For each script, a task that completes at the first connection change after the script's text was sent.
     private readonly ConcurrentDictionary<RedisScript, Task> _knownUntil = new();
 
     public ScriptRunner Runner => runner;
 
     public TimeSpan OperationDeadline => operationDeadline;
 
-    /// <summary>How long one attempt waits. A call that is queued behind an attempt still has most of its time afterwards.</summary>
+    /// <summary>Gets how long one attempt waits. It's short enough that a call that is queued behind an attempt still has most of its time left.</summary>
     public TimeSpan AttemptTime => operationDeadline / 8;
 
     /// <summary>
-    /// Whether the next call must carry the text of the script. This is true once after each change of the connection, because the
-    /// server may be a new one. On a slow network, there is no time for NOSCRIPT and a second round trip.
+    /// Returns whether the next call must include the script's text. This is true once after each connection change, because the server might be a
+    /// new one. On a slow network, there's no time for NOSCRIPT and a second round trip.
     /// </summary>
     public bool ClaimFirstUse(RedisScript script)
     {
@@ -28,6 +28,6 @@ internal sealed class ScriptResender(ScriptRunner runner, TimeSpan operationDead
         return true;
     }
 
-    /// <summary>Creates a call, which is not sent yet.</summary>
+    /// <summary>Creates a call without sending it.</summary>
     public ResentCall CreateCall(RedisScript script, params RedisKey[] keys) => new(this, script, _ => keys);
 }

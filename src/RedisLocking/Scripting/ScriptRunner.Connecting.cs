@@ -3,14 +3,15 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>The part of the runner that waits for a connection, and for the server's answer about its hash slots.</summary>
+/// <summary>Contains the members that wait for a connection and determine whether the server has hash slots.</summary>
 internal sealed partial class ScriptRunner
 {
     private readonly SlotProbe _slots = new(connection.Cluster, keys);
 
-    /// <summary>Waits until there is a connection, and it is known whether the server is a Cluster.</summary>
-    /// <exception cref="StoreFailure">That was not so until the deadline.</exception>
-    public ValueTask<IConnectionMultiplexer> OpenAsync(TimeSpan deadline) => connection.Cluster.IsKnown ? ConnectAsync(deadline) : new(AskForSlotsAsync(deadline));
+    /// <summary>Waits until the connection is open and it's known whether the server is a Cluster.</summary>
+    /// <exception cref="StoreFailure">The deadline passed first.</exception>
+    public ValueTask<IConnectionMultiplexer> OpenAsync(TimeSpan deadline) =>
+        connection.Cluster.IsKnown ? ConnectAsync(deadline) : new(AskForSlotsAsync(deadline));
 
     private async Task<IConnectionMultiplexer> AskForSlotsAsync(TimeSpan deadline)
     {
@@ -19,13 +20,18 @@ internal sealed partial class ScriptRunner
             var change = connection.NextChangeAsync();
             try
             {
-                var asked = await RunAsync(deadline, (client, until) => AnswerAsync(_slots.AskAsync(client), until), deadline, script: null, needsLayout: false).ConfigureAwait(false);
+                var asked = await RunAsync(
+                    deadline,
+                    (client, until) => AnswerAsync(_slots.AskAsync(client), until),
+                    deadline,
+                    script: null,
+                    needsLayout: false).ConfigureAwait(false);
                 Delete?.Refresh(asked);
                 return asked;
             }
             catch (StoreFailure failure) when (failure.MayHaveRun)
             {
-                // The question can be repeated, and the caller's script has not been sent.
+                // The probe is safe to retry, and the caller's script hasn't been sent.
                 await PauseAsync(change, deadline).ConfigureAwait(false);
                 if (Left(deadline) <= TooShort)
                     throw new StoreFailure(failure.Message, mayHaveRun: false, failure.InnerException);
@@ -56,15 +62,20 @@ internal sealed partial class ScriptRunner
             }
             catch (TimeoutException error)
             {
-                throw new StoreFailure(connection.Diagnosis ?? WhyNoAnswer ?? PoolProbe.Starvation ?? "there is no connection to Redis yet", mayHaveRun: false, error);
+                var diagnosis = connection.Diagnosis ?? WhyNoAnswer ?? PoolProbe.Starvation ?? "there is no connection to Redis yet";
+                throw new StoreFailure(diagnosis, mayHaveRun: false, error);
             }
             catch (Exception error) when (ServerErrors.IsPassing(error))
             {
-                WhyNoAnswer = why = Passing(error);
+                why = Passing(error);
+                WhyNoAnswer = why;
             }
             catch (Exception error)
             {
-                throw new StoreFailure($"there is no connection to Redis ({error.Message})", mayHaveRun: false, error) { IsLasting = error is ObjectDisposedException };
+                throw new StoreFailure($"there is no connection to Redis ({error.Message})", mayHaveRun: false, error)
+                {
+                    IsLasting = error is ObjectDisposedException,
+                };
             }
 
             await PauseAsync(change, deadline, deadline - began, why).ConfigureAwait(false);

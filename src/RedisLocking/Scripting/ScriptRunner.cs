@@ -6,17 +6,20 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Runs a script on Redis, once and within a deadline. A call that has certainly not run is sent again while there is time. A
-/// call that may have run is never sent again. Whatever the client throws, the caller gets a <see cref="StoreFailure"/>.
+/// Runs a script on Redis at most once, within a deadline. A call that definitely didn't run is retried while there's time left, but a call that
+/// might have run is never retried. Every client exception is converted to a <see cref="StoreFailure"/>.
 /// </summary>
 internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace keys, MonotonicClock clock)
 {
-    /// <summary>Without this flag, the client sends scripts to a replica while it knows no primary, and a replica may return outdated data.</summary>
+    /// <summary>
+    /// The flag for all script calls. Without it, the client sends scripts to a replica while it knows no primary, and a replica
+    /// can return stale data.
+    /// </summary>
     public const CommandFlags OnPrimary = CommandFlags.DemandMaster;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>An attempt would probably get no answer within this time, and it would be unknown whether it has run.</summary>
+    /// <summary>The minimum time that an attempt needs. With less time left, it would probably time out, and it would be unknown whether it ran.</summary>
     public static readonly TimeSpan TooShort = TimeSpan.FromMilliseconds(5);
 
     public RedisConnection Connection => connection;
@@ -25,47 +28,54 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
 
     public MonotonicClock Clock => clock;
 
-    /// <summary>Decides when calls are sent whose answers are awaited.</summary>
+    /// <summary>Gets the scheduler for the calls that callers wait for.</summary>
     public BatchScheduler Scheduler { get; } = new(connection.Cluster, clock, BatchScheduler.MaxInFlight);
 
-    /// <summary>Runs the scripts that must know on which server they run.</summary>
+    /// <summary>Gets the component that runs the scripts that must identify their server.</summary>
     public ServerIdentity Identity => LazyInitializer.EnsureInitialized(ref field, () => new ServerIdentity(this));
 
-    /// <summary>The server's own compare-and-delete. Null if no script of this runner can use it.</summary>
+    /// <summary>Gets the server's native compare-and-delete command, or null if no script of this runner can use it.</summary>
     public NativeDelete? Delete { get; init; }
 
-    /// <summary>Called with the remaining time when a slot of a Cluster is held off.</summary>
+    /// <summary>Gets or sets a callback that receives the remaining time when a Cluster slot is in its restart hold-off.</summary>
     public Action<TimeSpan>? OnSlotHeldOff { get; set; }
 
-    /// <summary>Why a Cluster is refused. Null if it is supported.</summary>
+    /// <summary>Gets the reason why a Cluster isn't supported, or null if it's supported.</summary>
     public string? WhyNoCluster { get; init; }
 
-    /// <summary>Why the last attempt to connect or to run a script failed temporarily. Null after an answer.</summary>
+    /// <summary>Gets the transient error of the last attempt to connect or to run a script. It's reset to null when a reply arrives.</summary>
     public string? WhyNoAnswer { get; private set; }
 
-    /// <summary>Runs the script until <paramref name="deadline"/>.</summary>
+    /// <summary>Runs a script, and retries transient errors until <paramref name="deadline"/>.</summary>
     /// <param name="script">The script.</param>
-    /// <param name="fill">Returns its keys. Gets whether the server is a Cluster.</param>
-    /// <param name="arguments">Its arguments.</param>
-    /// <param name="deadline">When to give up, on <see cref="Clock"/>.</param>
-    /// <exception cref="StoreFailure">No answer until the deadline, or an error as the answer.</exception>
+    /// <param name="fill">Returns the script's keys, given whether the server is a Cluster.</param>
+    /// <param name="arguments">The script's arguments.</param>
+    /// <param name="deadline">The deadline, on <see cref="Clock"/>.</param>
+    /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
     public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> fill, RedisValue[] arguments, TimeSpan deadline) => RunAsync(
         (Runner: this, Script: script, Fill: fill, Arguments: arguments, Deadline: deadline),
-        static (multiplexer, call) => call.Runner.SendFromThisThreadAsync(multiplexer, call.Script, call.Fill(call.Runner.IsCluster()), call.Arguments, call.Deadline),
-        deadline, script);
+        static (multiplexer, call) =>
+            call.Runner.SendFromThisThreadAsync(multiplexer, call.Script, call.Fill(call.Runner.IsCluster()), call.Arguments, call.Deadline),
+        deadline,
+        script);
 
-    /// <summary>Same, but <paramref name="send"/> sends <paramref name="call"/> once per attempt. Errors name the files of <paramref name="script"/>.</summary>
-    /// <exception cref="StoreFailure">No answer until the deadline, or an error as the answer.</exception>
-    public Task<TAnswer> RunAsync<TCall, TAnswer>(TCall call, Func<IConnectionMultiplexer, TCall, Task<TAnswer>> send, TimeSpan deadline, RedisScript? script = null) =>
+    /// <summary>
+    /// Runs an arbitrary call with the same retry rules. <paramref name="send"/> sends <paramref name="call"/> once per attempt, and error messages
+    /// refer to the files of <paramref name="script"/>.
+    /// </summary>
+    /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
+    public Task<TAnswer> RunAsync<TCall, TAnswer>(
+        TCall call, Func<IConnectionMultiplexer, TCall, Task<TAnswer>> send, TimeSpan deadline, RedisScript? script = null) =>
         RunAsync(call, send, deadline, script, needsLayout: true);
 
-    private async Task<TAnswer> RunAsync<TCall, TAnswer>(TCall call, Func<IConnectionMultiplexer, TCall, Task<TAnswer>> send, TimeSpan deadline, RedisScript? script, bool needsLayout)
+    private async Task<TAnswer> RunAsync<TCall, TAnswer>(
+        TCall call, Func<IConnectionMultiplexer, TCall, Task<TAnswer>> send, TimeSpan deadline, RedisScript? script, bool needsLayout)
     {
         var began = clock.Now;
         string? passing = null;
         while (true)
         {
-            // Read before the attempt, so that a connection that is restored in the meantime is noticed.
+            // Get the task before the attempt, so that a connection that is restored in the meantime is detected.
             var change = connection.NextChangeAsync();
             var wasCluster = connection.Cluster.IsKnownToBeCluster;
             try
@@ -78,7 +88,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             }
             catch (Exception error) when (ServerErrors.IsPassing(error))
             {
-                WhyNoAnswer = passing = Passing(error, script);
+                passing = Passing(error, script);
+                WhyNoAnswer = passing;
             }
             catch (Exception error) when (!wasCluster && ServerErrors.IsCrossSlot(error))
             {
@@ -91,11 +102,11 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
                 if (failure.MayHaveRun)
                     connection.OnUnanswered();
 
-                // A broken client fails each call at once, and callers that repeat theirs would spin.
+                // A broken client fails every call immediately, so callers that retry would spin without this pause.
                 if (failure.MayHaveRun && error is not (RedisException or TimeoutException))
                     await PauseAsync(change, deadline).ConfigureAwait(false);
 
-                // The last repetition has only moments left, and its timeout must not hide why the call was repeated.
+                // The last retry has very little time left, and its timeout must not hide the error that caused the retry.
                 var why = error is TimeoutException && passing is not null ? $"{failure.Message}; before that, {passing}" : failure.Message;
                 throw new StoreFailure(why, failure.MayHaveRun, error)
                 {
@@ -110,18 +121,24 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         }
     }
 
-    /// <summary>Whether the server is a Cluster. This is known after <see cref="OpenAsync"/>.</summary>
-    /// <exception cref="StoreFailure">It is one, but a Cluster is not supported here.</exception>
+    /// <summary>Returns whether the server is a Cluster. The result is valid after <see cref="OpenAsync"/>.</summary>
+    /// <exception cref="StoreFailure">The server is a Cluster, but this runner doesn't support one.</exception>
     public bool IsCluster()
     {
         var cluster = connection.Cluster.IsKnownToBeCluster;
-        return cluster && WhyNoCluster is { } why ? throw new StoreFailure(why, mayHaveRun: false, innerException: null) { IsLasting = true } : cluster;
+        if (cluster && WhyNoCluster is { } why)
+            throw new StoreFailure(why, mayHaveRun: false, innerException: null) { IsLasting = true };
+        return cluster;
     }
 
-    /// <summary>The key of the last token that a script can use together with this lock.</summary>
-    public RedisKey CounterOf(LockName name, bool cluster) => cluster && connection.Cluster.NeedsEqualTags ? keys.TokenOfLock(name) : keys.Token(name, cluster);
+    /// <summary>Returns the key of the fencing token counter that a script can use together with the specified lock.</summary>
+    public RedisKey CounterOf(LockName name, bool cluster) =>
+        cluster && connection.Cluster.NeedsEqualTags ? keys.TokenOfLock(name) : keys.Token(name, cluster);
 
-    /// <summary>Call it before anything is sent. After the deadline, the caller may already have cleaned up or asked again.</summary>
+    /// <summary>
+    /// Throws if the deadline has passed. Call this method before sending anything, because after the deadline, the caller might
+    /// already have cleaned up or retried.
+    /// </summary>
     /// <exception cref="StoreFailure">The deadline has passed.</exception>
     public void ThrowIfLate(TimeSpan now, TimeSpan deadline)
     {
@@ -129,23 +146,28 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             throw NotInTime(mayHaveRun: false);
     }
 
-    public StoreFailure NotInTime(bool mayHaveRun) => new(WhyNoAnswer ?? connection.Diagnosis ?? ServerErrors.NoAnswer, mayHaveRun, innerException: null);
+    public StoreFailure NotInTime(bool mayHaveRun) =>
+        new(WhyNoAnswer ?? connection.Diagnosis ?? ServerErrors.NoAnswer, mayHaveRun, innerException: null);
 
-    /// <summary>Called when a script has returned an answer.</summary>
+    /// <summary>Called when a script has returned a reply.</summary>
     public void OnAnswered() => WhyNoAnswer = null;
 
-    private Task<RedisResult> SendFromThisThreadAsync(IConnectionMultiplexer first, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+    private Task<RedisResult> SendFromThisThreadAsync(
+        IConnectionMultiplexer first, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
         var client = connection.ForThisThread(first);
         var answer = SendAsync(client, script, keys, arguments, deadline);
 
-        // A waiter's next call must not overtake its leave and find its own place, whichever client sends it. A leave can be repeated.
-        return connection.Spare is { HasReplaced: true } spare && script.IsLeave && (client == first ? spare.Replacing(first) : first) is { } other
-            ? EitherLeaveAsync(answer, SendAsync(other, script, keys, arguments, deadline))
-            : answer;
+        // Send a leave through both clients, so that the waiter's next call can't overtake it and find the old queue entry, regardless of which
+        // client sends that call. A leave is idempotent.
+        if (connection.Spare is not { HasReplaced: true } spare || !script.IsLeave)
+            return answer;
+
+        var other = client == first ? spare.Replacing(first) : first;
+        return other is null ? answer : EitherLeaveAsync(answer, SendAsync(other, script, keys, arguments, deadline));
     }
 
-    // Only the call that runs first finds the id.
+    // Only the call that runs first finds the ID.
     private static async Task<RedisResult> EitherLeaveAsync(Task<RedisResult> call, Task<RedisResult> copy)
     {
         copy.IgnoreFailure();
@@ -154,9 +176,12 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     }
 
     private Task<RedisResult> SendAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline) =>
-        script.ChecksMembership ? SendAsMemberAsync(multiplexer, script, keys, arguments, deadline) : SendWithFlagIfNeededAsync(multiplexer, script, keys, arguments, deadline);
+        script.ChecksMembership
+            ? SendAsMemberAsync(multiplexer, script, keys, arguments, deadline)
+            : SendWithFlagIfNeededAsync(multiplexer, script, keys, arguments, deadline);
 
-    private async Task<RedisResult> SendWithFlagIfNeededAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+    private async Task<RedisResult> SendWithFlagIfNeededAsync(
+        IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
         try
         {
@@ -169,15 +194,21 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         }
     }
 
-    private async Task<RedisResult> SendAsMemberAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+    private async Task<RedisResult> SendAsMemberAsync(
+        IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
-        // The marks lie beside the counter, so each new name would wait.
+        // The hold-off markers are stored with the counter. Such a server has one counter per lock, so every new lock name would start a hold-off.
         if (connection.Cluster.NeedsEqualTags)
-            throw new StoreFailure("RestartHoldOff needs a server that has one shard, or the hash slots of Redis Cluster; this one has a hash of its own", mayHaveRun: false, innerException: null) { IsLasting = true };
+        {
+            const string reason =
+                "RestartHoldOff needs a server that has one shard, or the hash slots of Redis Cluster; this server uses a different hash function";
+            throw new StoreFailure(reason, mayHaveRun: false, innerException: null) { IsLasting = true };
+        }
 
         try
         {
-            return await Identity.RunAsync(multiplexer, keys[0], arguments, all => EvaluateAsync(multiplexer, script, keys, all, deadline), deadline).ConfigureAwait(false);
+            return await Identity.RunAsync(
+                multiplexer, keys[0], arguments, all => EvaluateAsync(multiplexer, script, keys, all, deadline), deadline).ConfigureAwait(false);
         }
         catch (RedisServerException error) when (connection.Cluster.IsKnownToBeCluster && ServerErrors.HeldOffFor(error.Message) is { } left)
         {
@@ -186,7 +217,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         }
     }
 
-    private async Task<RedisResult> EvaluateAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
+    private async Task<RedisResult> EvaluateAsync(
+        IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
         var database = multiplexer.GetDatabase();
         try
@@ -201,8 +233,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         }
     }
 
-    /// <summary>Waits for the answer until the deadline.</summary>
-    /// <exception cref="TimeoutException">There was no answer.</exception>
+    /// <summary>Waits for a reply until the deadline.</summary>
+    /// <exception cref="TimeoutException">The deadline passed without a reply.</exception>
     public async Task<TAnswer> AnswerAsync<TAnswer>(Task<TAnswer> answer, TimeSpan deadline)
     {
         PoolProbe.Send();
@@ -227,7 +259,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
 
     private async Task PauseAsync(Task change, TimeSpan deadline)
     {
-        if (Left(deadline) is var left && left > TimeSpan.Zero)
+        var left = Left(deadline);
+        if (left > TimeSpan.Zero)
             await Task.WhenAny(Task.Delay(left < RetryPause ? left : RetryPause, clock.Provider), change).ConfigureAwait(false);
     }
 
@@ -238,9 +271,13 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             throw new StoreFailure($"{why}, for {timeout.TotalSeconds:0.###} s", mayHaveRun: false, innerException: null);
     }
 
-    private TimeSpan Left(TimeSpan deadline) => deadline - clock.Now is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    private TimeSpan Left(TimeSpan deadline)
+    {
+        var left = deadline - clock.Now;
+        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    }
 
-    /// <summary>The arguments of EVAL.</summary>
+    /// <summary>Returns the arguments of an EVAL command.</summary>
     public static ICollection<object> Eval(RedisScript script, RedisKey[] keys, RedisValue[] arguments) =>
         (object[])[script.Text, keys.Length, .. keys.Cast<object>(), .. arguments.Cast<object>()];
 }

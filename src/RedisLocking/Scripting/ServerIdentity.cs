@@ -3,9 +3,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Tells <c>Scripting/member.lua</c> on which server it runs, if scripts may not call <c>INFO</c> there. The server may restart or be
-/// promoted between the <c>INFO</c> and the script, and the script would then take it for a member. So <c>INFO</c> is read
-/// again after the script, and its answer counts only if both are the same.
+/// Passes the server's identity to <c>Scripting/member.lua</c> if scripts aren't allowed to call <c>INFO</c>. The server can restart or be promoted
+/// between the <c>INFO</c> command and the script, and the script would then wrongly treat it as a member. <c>INFO</c> is therefore read again after
+/// the script, and the script's reply is accepted only if the identity is unchanged.
 /// </summary>
 internal sealed class ServerIdentity
 {
@@ -21,16 +21,20 @@ internal sealed class ServerIdentity
         _reads = new(int.MaxValue, (server, deadlines) => Enumerable.Repeat(ReadAsync(server, deadlines.Max()), deadlines.Count));
     }
 
-    /// <summary>Whether a script was refused <c>INFO</c>. A grant whose answer was lost is then not checked, and must not be used.</summary>
+    /// <summary>
+    /// Gets whether a script was denied <c>INFO</c>, so that the client reads it instead. An acquisition whose reply was lost then
+    /// can't be verified and must not be used.
+    /// </summary>
     public bool IsReadOutside => _isReadOutside;
 
     /// <summary>Runs a script that checks whether its server is a member.</summary>
     /// <param name="client">The client.</param>
     /// <param name="key">One of the script's keys.</param>
-    /// <param name="arguments">Its arguments.</param>
+    /// <param name="arguments">The script's arguments.</param>
     /// <param name="send">Sends the script with the given arguments.</param>
-    /// <param name="deadline">When to give up.</param>
-    public async Task<RedisResult> RunAsync(IConnectionMultiplexer client, RedisKey key, RedisValue[] arguments, Func<RedisValue[], Task<RedisResult>> send, TimeSpan deadline)
+    /// <param name="deadline">The deadline.</param>
+    public async Task<RedisResult> RunAsync(
+        IConnectionMultiplexer client, RedisKey key, RedisValue[] arguments, Func<RedisValue[], Task<RedisResult>> send, TimeSpan deadline)
     {
         try
         {
@@ -45,12 +49,13 @@ internal sealed class ServerIdentity
         var identity = await ReadAsync(client, key, deadline).ConfigureAwait(false);
         _runner.ThrowIfLate(_runner.Clock.Now, deadline);
         var answer = await send([.. arguments, identity]).ConfigureAwait(false);
-        return await ReadAfterAsync(client, key, deadline).ConfigureAwait(false) == identity
-            ? answer
-            : throw new StoreFailure("the server was restarted or promoted during the call", mayHaveRun: true, innerException: null);
+        var identityAfter = await ReadAfterAsync(client, key, deadline).ConfigureAwait(false);
+        if (identityAfter != identity)
+            throw new StoreFailure("the server was restarted or promoted during the call", mayHaveRun: true, innerException: null);
+        return answer;
     }
 
-    // The script has run, so no error may look like a refusal, after which the runner would send it again.
+    // The script has already run, so no error here can look like a rejection, which would make the runner retry it.
     private async Task<string> ReadAfterAsync(IConnectionMultiplexer client, RedisKey key, TimeSpan deadline)
     {
         try
@@ -71,13 +76,17 @@ internal sealed class ServerIdentity
 
     private async Task<string> ReadAsync(IServer server, TimeSpan deadline)
     {
-        var sections = await _runner.AnswerAsync(Task.WhenAll(server.ExecuteAsync("INFO", "server"), server.ExecuteAsync("INFO", "replication")), deadline).ConfigureAwait(false);
+        var reading = Task.WhenAll(server.ExecuteAsync("INFO", "server"), server.ExecuteAsync("INFO", "replication"));
+        var sections = await _runner.AnswerAsync(reading, deadline).ConfigureAwait(false);
         var lines = sections.SelectMany(section => section.ToString().Split('\n', StringSplitOptions.TrimEntries)).ToList();
         var identity = string.Join(' ', Fields.Select(field => lines.Find(line => line.StartsWith(field, StringComparison.Ordinal))));
 
-        // A proxy may answer with zeros, which would never change.
-        return identity.Split(' ')[0] is { Length: > 0 } run && run.AsSpan(Fields[0].Length).ContainsAnyExcept('0')
-            ? identity
-            : throw new StoreFailure("INFO has no run_id on this server, so RestartHoldOff and a quorum cannot notice its restarts", mayHaveRun: false, innerException: null) { IsLasting = true };
+        // A proxy might return a run ID of all zeros, which would never change.
+        var runIdField = identity.Split(' ')[0];
+        if (runIdField.Length > 0 && runIdField.AsSpan(Fields[0].Length).ContainsAnyExcept('0'))
+            return identity;
+
+        const string reason = "INFO has no run_id on this server, so RestartHoldOff and a quorum cannot detect its restarts";
+        throw new StoreFailure(reason, mayHaveRun: false, innerException: null) { IsLasting = true };
     }
 }

@@ -5,30 +5,45 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Asks whether a script may have keys of two hash slots, or of two hash tags. The client's opinion is not enough: it takes a sharded
-/// endpoint for one server, and before version 2.12.27 also a Valkey Cluster. All processes must come to the same layout, whatever their client.
+/// Probes whether a script can use keys from two hash slots, or with two hash tags. The client's own detection isn't sufficient: it
+/// treats a sharded endpoint as a single server, and before version 2.12.27, a Valkey Cluster too. All processes must use the same
+/// key layout, regardless of their client version.
 /// </summary>
 internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
 {
     private bool _isRefreshing;
 
-    /// <summary>Asks, and keeps the answer, also if the caller has stopped waiting. The call reads and changes nothing.</summary>
+    /// <summary>Probes the server and stores the result, even if the caller has stopped waiting. The probe reads and writes no data.</summary>
     public async Task<IConnectionMultiplexer> AskAsync(IConnectionMultiplexer client)
     {
-        // A user who may not name these keys may still make the real calls. If the server has slots, it refuses the first of them.
+        // A Redis user without permission for the probe keys might still be allowed to make the real calls. If the server has hash slots, it rejects
+        // the first of those calls.
         if (ClientView.KnowsCluster(client))
+        {
             cluster.Learn(isCluster: true);
-        else if (await RefusesAsync(client, keys.InTwoSlots).ConfigureAwait(false) ?? cluster.IsKnownToBeCluster)
-            cluster.Learn(isCluster: true, await RefusesAsync(client, keys.InOneSlot).ConfigureAwait(false) ?? false);
+            return client;
+        }
+
+        var hasSlots = await RefusesAsync(client, keys.InTwoSlots).ConfigureAwait(false) ?? cluster.IsKnownToBeCluster;
+        if (hasSlots)
+        {
+            var needsEqualTags = await RefusesAsync(client, keys.InOneSlot).ConfigureAwait(false) ?? false;
+            cluster.Learn(isCluster: true, needsEqualTags);
+        }
         else
+        {
             cluster.Learn(isCluster: false);
+        }
+
         return client;
     }
 
-    /// <summary>Asks again in the background, if the server may be another one. One that has gained slots says so by refusing a call.</summary>
+    /// <summary>
+    /// Probes again in the background if the server might have changed. A server that has gained hash slots reveals that by rejecting a call.
+    /// </summary>
     public void Refresh(IConnectionMultiplexer client)
     {
-        // One question at a time, so that the answer of an earlier server cannot replace that of a later one.
+        // Run one probe at a time, so that the result from a previous server can't overwrite the result from a later one.
         if (cluster.HasQuestion && !Interlocked.Exchange(ref _isRefreshing, true))
             _ = RefreshAsync(client);
     }
@@ -42,7 +57,7 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         }
         catch (Exception error)
         {
-            // The last answer stays. After a lasting error, only the next change of the connection asks again.
+            // Keep the previous result. After a permanent error, only the next connection change triggers another probe.
             if (!ServerErrors.ToFailure(error).IsLasting)
                 cluster.AskAgain();
         }
@@ -52,12 +67,13 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         }
     }
 
-    /// <summary>Whether the server refuses a script with these keys. Null if the user may not ask.</summary>
+    /// <summary>Returns whether the server rejects a script that uses the keys together, or null if the Redis user lacks permission.</summary>
     private static async Task<bool?> RefusesAsync(IConnectionMultiplexer client, RedisKey[] together)
     {
         try
         {
-            var call = client.GetDatabase().ExecuteAsync("EVAL", (object[])["return 1", together.Length, .. together.Cast<object>()], ScriptRunner.OnPrimary);
+            object[] arguments = ["return 1", together.Length, .. together.Cast<object>()];
+            var call = client.GetDatabase().ExecuteAsync("EVAL", arguments, ScriptRunner.OnPrimary);
             await BlockedThread.Relay(call).ConfigureAwait(false);
             return false;
         }
@@ -67,7 +83,7 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         }
         catch (RedisCommandException error) when (client.GetServers().Any(static server => server.ServerType == ServerType.Twemproxy))
         {
-            const string Why = "the connection has proxy=Twemproxy, and twemproxy is not supported, because a script needs several keys in a single slot. "
+            const string Why = "the connection has proxy=Twemproxy, and twemproxy is not supported, because a script needs multiple keys in a single slot. "
                 + "Connect to one Redis, its Sentinels, or a Cluster";
             throw new StoreFailure(Why, mayHaveRun: false, error) { IsLasting = true };
         }

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// The calls that wait to be sent, in the order of their arrival. Calls that failed in a batch come first. Each of them is sent
-/// alone, because only then it gets its own error. Guarded by its owner.
+/// Contains the calls that are waiting to be sent, in arrival order. Calls that failed in a batch come first, and each of them is sent separately,
+/// because only then does it receive its own error. Guarded by its owner's gate.
 /// </summary>
 internal sealed class WaitingCalls
 {
@@ -24,22 +24,25 @@ internal sealed class WaitingCalls
 
     public void Add(BatchedCall call, bool alone) => (alone ? _alone : _batched).Enqueue(call);
 
-    /// <summary>Removes the calls for which it is too late to be sent, and adds them to <paramref name="late"/>.</summary>
+    /// <summary>Removes the calls that are too close to their deadline to be sent, and adds them to <paramref name="late"/>.</summary>
     public void TakeLate(TimeSpan now, ref List<BatchedCall>? late)
     {
         TakeLate(_batched, now, ref late);
         TakeLate(_alone, now, ref late);
     }
 
-    /// <summary>Removes and returns the next call that is still wanted.</summary>
+    /// <summary>Removes and returns the next call that still needs to be sent.</summary>
     public bool TryTake([NotNullWhen(true)] out BatchedCall? next, out bool goesAlone)
     {
         goesAlone = HasWanted(_alone);
-        next = goesAlone ? _alone.Dequeue() : HasWanted(_batched) ? _batched.Dequeue() : null;
+        if (goesAlone)
+            next = _alone.Dequeue();
+        else
+            next = HasWanted(_batched) ? _batched.Dequeue() : null;
         return next is not null;
     }
 
-    /// <summary>Adds as many of the next calls to the batch as it can take.</summary>
+    /// <summary>Moves calls to the batch until the batch can't accept the next one.</summary>
     public void FillUp(ScriptBatch batch)
     {
         while (HasWanted(_batched) && batch.Takes(_batched.Peek()))
