@@ -6,10 +6,11 @@ using StackExchange.Redis;
 namespace RedisLocking.DetachedLeases;
 
 /// <summary>
-/// The kind of a detached lease while this process is attached to it. It is the kind of its lock, except that several
-/// callers may attach to one lease, so each has its own coordinator.
+/// Represents the lock type of a detached lease that this process is holding. It behaves like the underlying lock type, except that multiple callers
+/// can attach to the same lease, so each has a separate coordinator.
 /// </summary>
-internal sealed class AttachedKind(ScriptedKind inner, RedisDetachedLease detached, ContentionServices services) : ScriptedKind(inner.Name, inner.DetachedSuffix, inner.Scripts, services)
+internal sealed class AttachedKind(ScriptedKind inner, RedisDetachedLease detached, ContentionServices services)
+    : ScriptedKind(inner.Name, inner.DetachedSuffix, inner.Scripts, services)
 {
     public override bool IsSharedInProcess => false;
 

@@ -3,10 +3,12 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.DetachedLeases;
 
-/// <summary>A detached lease that this process renews. It keeps the id and the token of its handle, and detaching gives it back to the handle.</summary>
+/// <summary>
+/// Represents a detached lease that this process renews. It keeps the ID and fencing token of its handle, and detaching it returns the same handle.
+/// </summary>
 internal sealed class AttachedLease(RedisDetachedLease detached, Hold hold) : RedisLease(hold, detached.FencingToken, pass: 0)
 {
-    // The handle could renew or hold the lease again while its release is on the way.
+    // Otherwise, the handle could renew or hold the lease again while its release is in flight.
     public override bool ReleasesInBackground => false;
 
     protected override async ValueTask<Detachment> DetachCoreAsync(TimeSpan? ttl)
@@ -16,6 +18,6 @@ internal sealed class AttachedLease(RedisDetachedLease detached, Hold hold) : Re
         // Renew first, so that the handle gets the full TTL.
         if (await detached.RenewAsync().ConfigureAwait(false))
             return new Detachment(detached.Grant, detached);
-        throw new LockLostException(Name, $"The lease of lock '{Name}' is lost: {LossCause.Refused.Why}. Somebody else may hold it now.");
+        throw LossCause.Refused.ToException(Name);
     }
 }

@@ -3,7 +3,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.DetachedLeases;
 
-/// <summary>Renews or releases a detached lease. Shares its script call with other leases.</summary>
+/// <summary>Represents a batched call that renews or releases a detached lease.</summary>
 internal sealed class DetachedCall(LockKeys keys, string id, BatchedTerms terms, MonotonicClock clock) : BatchedCall
 {
     private readonly TaskCompletionSource<bool> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -14,10 +14,10 @@ internal sealed class DetachedCall(LockKeys keys, string id, BatchedTerms terms,
 
     public override BatchedTerms Terms => terms;
 
-    /// <summary>Whether the lease existed.</summary>
+    /// <summary>Gets whether Redis still had the lease.</summary>
     public Task<bool> Answer => _answer.Task;
 
-    /// <summary>When the call was sent. Redis started the TTL at this time or later.</summary>
+    /// <summary>Gets the time at which the call was sent. Redis started the TTL at that time or later.</summary>
     public TimeSpan Sent { get; private set; } = clock.Now;
 
     public override void OnSending(TimeSpan now) => Sent = now;

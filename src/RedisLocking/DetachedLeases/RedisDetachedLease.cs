@@ -6,7 +6,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.DetachedLeases;
 
-/// <summary>A detached lease in Redis, as its handle describes it.</summary>
+/// <summary>Represents a detached lease in Redis, as described by its handle.</summary>
 internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKeys keys, LockTable table, ContentionServices services) : IDetachedLease
 {
     private string? _leaseId;
@@ -25,10 +25,10 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
 
     public LockKeys Keys => keys;
 
-    /// <summary>The logical database of the lock.</summary>
+    /// <summary>Gets the logical database of the lock.</summary>
     public int? Database => services.Host.Connection?.Database;
 
-    /// <summary>Null if a release frees the lock at once.</summary>
+    /// <summary>Gets when the MinHold elapses, or null if a release frees the lock immediately.</summary>
     public MinHoldEnd? MinHoldEnd => grant.MinHold is { } time ? new MinHoldEnd(time, grant.Token.Value) : null;
 
     private LockMetrics Metrics => services.Host.Metrics;
@@ -43,7 +43,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         }
         catch (StoreFailure failure)
         {
-            throw Unavailable("looked at", failure);
+            throw Unavailable("checked", failure);
         }
     }
 
@@ -78,7 +78,10 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         cancellationToken.ThrowIfCancellationRequested();
         if (await SendRenewalAsync().ConfigureAwait(false) is { } sent)
             return table.Adopt(new AttachedKind(kind, this, services), keys, grant.Terms, LeaseId, LeaseClock.Deadline(sent, grant.Ttl), grant.Token);
-        throw new LockLostException(Name, $"The detached lease of lock '{Name}' has ended: its TTL ended, it was released, or the lock was taken away. Somebody else may hold it now.");
+        throw new LockLostException(
+            Name,
+            $"The detached lease on lock '{Name}' is no longer valid. It expired, was released, or was revoked by an administrator. "
+            + "Another caller might hold the lock.");
     }
 
     private Task<bool> SendReleaseAsync()
@@ -90,7 +93,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         return call.Answer;
     }
 
-    /// <summary>Renews the lease and returns when the call was sent. Returns null if the lease has ended.</summary>
+    /// <summary>Renews the lease. Returns the time at which the call was sent, or null if Redis no longer has the lease.</summary>
     private async Task<TimeSpan?> SendRenewalAsync()
     {
         var call = new DetachedCall(keys, LeaseId, new BatchedTerms(LeaseClock.Milliseconds(grant.Ttl), Tokens: 0), services.Host.Clock);

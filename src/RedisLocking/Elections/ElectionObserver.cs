@@ -4,17 +4,20 @@ using RedisLocking.Core.Locks.Elections;
 namespace RedisLocking.Elections;
 
 /// <summary>
-/// Passes the states of an election to one caller of <see cref="IElection.ObserveAsync"/>. It keeps only the latest state
-/// that the caller has not taken, so a slow caller needs no more memory and delays no other.
+/// Delivers the states of an election to one caller of <see cref="IElection.ObserveAsync"/>. Only the latest unread state is buffered, so a slow
+/// caller uses no additional memory and doesn't delay other callers.
 /// </summary>
-/// <remarks><see cref="Offer"/> and <see cref="Withdraw"/> are called by one <see cref="LeaderReader"/>, one call at a time.</remarks>
+/// <remarks><see cref="Offer"/> and <see cref="Withdraw"/> are called by a single <see cref="LeaderReader"/>, never concurrently.</remarks>
 internal sealed class ElectionObserver
 {
-    private readonly Channel<Proclamation?> _latest = Channel.CreateBounded<Proclamation?>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+    private readonly Channel<Proclamation?> _latest =
+        Channel.CreateBounded<Proclamation?>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
     private Proclamation? _offered;
     private bool _hasOffered;
 
-    /// <summary>Waits for the next state, which is null if there is no leader. After <see cref="End"/>, it throws that exception.</summary>
+    /// <summary>
+    /// Waits for the next state, which is null if there's no leader. After <see cref="End"/>, throws the exception that was passed to it.
+    /// </summary>
     public async ValueTask<Proclamation?> TakeAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -25,23 +28,24 @@ internal sealed class ElectionObserver
         }
     }
 
-    /// <summary>Replaces the state that waits for the caller. The same state again does not wake it.</summary>
+    /// <summary>Replaces the buffered state. A state that equals the previous one is ignored.</summary>
     public void Offer(Proclamation? state)
     {
         if (_hasOffered && state == _offered)
             return;
-        (_hasOffered, _offered) = (true, state);
+        _hasOffered = true;
+        _offered = state;
         _latest.Writer.TryWrite(state);
     }
 
-    /// <summary>Takes back the state that waits for the caller, because its leader's lease may end unseen during an outage.</summary>
+    /// <summary>Discards the buffered state, because the leader's lease can expire undetected during an outage.</summary>
     public void Withdraw()
     {
         if (_latest.Reader.TryRead(out _))
             _hasOffered = false;
     }
 
-    /// <summary>Gives the caller an exception in place of any further state.</summary>
+    /// <summary>Makes the caller receive an exception instead of any further states.</summary>
     public void End(Exception failure)
     {
         _latest.Writer.TryComplete(failure);

@@ -3,7 +3,10 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Elections;
 
-/// <summary>The observers of a provider. Those of one election share a <see cref="LeaderReader"/>, which runs while there are any.</summary>
+/// <summary>
+/// Tracks the election observers of a provider. All observers of one election share a <see cref="LeaderReader"/>, which runs as
+/// long as it has observers.
+/// </summary>
 internal sealed class ElectionObservers
 {
     private readonly Lock _gate = new();
@@ -12,8 +15,8 @@ internal sealed class ElectionObservers
 
     public bool IsClosed => _isClosed;
 
-    /// <summary>Adds an observer to the reader of its election, and returns that reader. The caller removes the observer from it.</summary>
-    /// <exception cref="ObjectDisposedException">The provider is closed.</exception>
+    /// <summary>Adds an observer to the reader for its election, and returns that reader. The caller must remove the observer from the reader.</summary>
+    /// <exception cref="ObjectDisposedException">The provider is disposed.</exception>
     public LeaderReader Add(ElectionObserver observer, ElectionKind kind, LockKeys keys, RedisConnection connection)
     {
         var lockKey = keys.Lock;
@@ -24,21 +27,21 @@ internal sealed class ElectionObservers
             reader ??= _readers[lockKey] = new LeaderReader(kind, keys, connection);
             reader.Add(observer);
 
-            // The reader may outlive the first observer, so it must not keep that caller's span, log scope and leases.
+            // The reader can outlive the first observer, so it must not capture that caller's span, log scope and leases.
             if (isFirst)
                 ThreadPool.UnsafeQueueUserWorkItem(first => _ = RunAsync(lockKey, first), reader, preferLocal: false);
             return reader;
         }
     }
 
-    /// <summary>A lock was taken away. If a leader held it, its observers must read the leader again.</summary>
+    /// <summary>Makes the observers of a force-released lock read the leader again, if the lock is an election.</summary>
     public void OnForced(string lockKey)
     {
         lock (_gate)
             _readers.GetValueOrDefault(lockKey)?.Wake();
     }
 
-    /// <summary>The provider is closed, and all observers end.</summary>
+    /// <summary>Fails all observers, because the provider is being disposed.</summary>
     public void Close()
     {
         lock (_gate)
@@ -49,7 +52,7 @@ internal sealed class ElectionObservers
         }
     }
 
-    // A reader stays listed until it has unsubscribed. The client could lose a new subscription that overlaps the end of the old one.
+    // A reader stays registered until it has unsubscribed, because the client could lose a new subscription that overlaps the removal of the old one.
     private async Task RunAsync(string lockKey, LeaderReader reader)
     {
         do

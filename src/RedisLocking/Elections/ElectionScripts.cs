@@ -4,7 +4,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Elections;
 
-/// <summary>The scripts of elections. Most of them extend a script of the mutex, so that it also keeps or removes the leader's value.</summary>
+/// <summary>Provides the scripts for elections. Most of them extend a mutex script so that it also renews or removes the leader's value.</summary>
 internal static class ElectionScripts
 {
     public static readonly RedisScript Pin = RedisScript.Load("Mutexes/pin.lua", "Elections/keep.lua");
@@ -15,7 +15,8 @@ internal static class ElectionScripts
 
     public static readonly RedisScript Look = RedisScript.Load("Elections/look.lua");
 
-    /// <param name="holdOff">How long a server grants no locks after it was started, emptied or promoted. Null grants at once.</param>
+    /// <summary>Returns the scripts for the specified restart hold-off.</summary>
+    /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
     public static LockScripts For(TimeSpan? holdOff) => MutexScripts.For(holdOff) with
     {
         Acquire = RedisScript.LoadGranting(holdOff, "Mutexes/acquire.lua", "Elections/kind.lua"),

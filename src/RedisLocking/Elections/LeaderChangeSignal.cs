@@ -5,13 +5,13 @@ using StackExchange.Redis;
 namespace RedisLocking.Elections;
 
 /// <summary>
-/// Tells a reader when to read the leader again: after a message on the election's channel, after a connection was
-/// lost or restored, or at the end of an interval. Nothing depends on the messages. If a subscription is missing without
-/// the client's knowledge, this delays the report by one interval.
+/// Signals a <see cref="LeaderReader"/> to read the leader again: after a message on the election's channel, after a connection
+/// change, or after an interval. The messages are only an optimization. If the subscription is missing without the client detecting
+/// it, a change is reported at most one interval late.
 /// </summary>
 internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel wheel, MonotonicClock clock, string channel) : IScheduled, IAsyncDisposable
 {
-    /// <summary>The longest delay after a lost message.</summary>
+    /// <summary>The maximum delay after a lost message.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
@@ -25,14 +25,16 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
     ref WheelLinks IScheduled.Links => ref _links;
 
     /// <summary>
-    /// Returns a task that completes at the next reason to read the leader. Reasons before this call do not count.
-    /// Subscribes to the channel if it can.
+    /// Subscribes to the channel if possible, and returns a task that completes at the next signal. Signals before this call are ignored.
     /// </summary>
     public async Task<Task> NextAsync()
     {
         var woken = Volatile.Read(ref _woken);
         if (woken.Task.IsCompleted)
-            Volatile.Write(ref _woken, woken = New());
+        {
+            woken = New();
+            Volatile.Write(ref _woken, woken);
+        }
 
         WatchConnection();
         await SubscribeAsync().ConfigureAwait(false);
@@ -41,7 +43,7 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
         return woken.Task;
     }
 
-    /// <summary>Completes the task of <see cref="NextAsync"/> sooner than after the interval.</summary>
+    /// <summary>Completes the task from <see cref="NextAsync"/> after <paramref name="span"/>, if that's shorter than the interval.</summary>
     public void WakeIn(TimeSpan span)
     {
         if (span < Interval)
@@ -55,7 +57,8 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
     public async ValueTask DisposeAsync()
     {
         wheel.Cancel(this);
-        // Otherwise the connection, and what waits for the signal, would keep it until the next change of the connection.
+
+        // Remove the continuation on the connection's change task. Otherwise, it would keep this object alive until the next change.
         await _ended.CancelAsync().ConfigureAwait(false);
         _ended.Dispose();
         Wake();
@@ -63,11 +66,15 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
             await multiplexer.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
     }
 
-    // Each change of the connection has its own task, which completes at the next change. Follow each task only once.
+    // The connection has one task per change, which completes at the next change. Add only one continuation to each task.
     private void WatchConnection()
     {
-        if (connection.NextChangeAsync() is var change && change != _watched)
-            _ = (_watched = change).ContinueWith(_ => Wake(), _ended.Token, TaskContinuationOptions.None, TaskScheduler.Default);
+        var change = connection.NextChangeAsync();
+        if (change == _watched)
+            return;
+
+        _watched = change;
+        _ = change.ContinueWith(_ => Wake(), _ended.Token, TaskContinuationOptions.None, TaskScheduler.Default);
     }
 
     private async Task SubscribeAsync()
@@ -78,18 +85,18 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
             if (multiplexer == _subscribedOn)
                 return;
 
-            // The client keeps the handler of a failed subscription, so remove it before the next attempt. Otherwise each
-            // attempt would add one.
+            // The client retains the handler of a failed subscription. Remove it first, so that handlers don't accumulate with each attempt.
             if (_triedOn is { } tried)
                 await tried.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
             _triedOn = multiplexer;
             if (!await multiplexer.TrySubscribeAsync(_channel, OnMessage).WaitAsync(Interval, clock.Provider).ConfigureAwait(false))
                 return;
-            (_subscribedOn, _triedOn) = (multiplexer, null);
+            _subscribedOn = multiplexer;
+            _triedOn = null;
         }
         catch (Exception)
         {
-            // Without an answer, or without permission to subscribe, the interval is enough. The next one tries again.
+            // Redis is unavailable or denies the subscription. Rely on the interval, and try again on the next call.
         }
     }
 

@@ -5,10 +5,10 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Elections;
 
-/// <summary>Reads the leader of one election for all its observers in a provider, with one subscription and one look at a time.</summary>
+/// <summary>Reads the leader of one election for all of its observers in a provider, using one subscription and one read at a time.</summary>
 /// <remarks>
-/// The result of a look, also an error, goes only to the observers that were there before it was sent. A new observer
-/// causes a look, so it gets nothing that is older than its start. Observers that come during one look share the next.
+/// The result of a read, including an error, is delivered only to the observers that were added before the read was sent. A new observer triggers a
+/// read, so it never receives a state from before it was added. Observers that are added during a read share the next one.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Each run disposes its signal.")]
 internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnection connection)
@@ -43,20 +43,22 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
         }
     }
 
-    /// <summary>Causes a look that is sent after this call.</summary>
+    /// <summary>Triggers a read that is sent after this call.</summary>
     public void Wake() => _signal?.Wake();
 
-    /// <summary>Ends all observers, because the provider is closed.</summary>
-    public void Close() => End(Observers(), () => new LockUnavailableException(keys.Name, $"The provider was closed while election '{keys.Name}' was observed."));
+    /// <summary>Fails all observers, because the provider is being disposed.</summary>
+    public void Close() =>
+        End(Observers(), () => new LockUnavailableException(keys.Name, $"The provider was closed while election '{keys.Name}' was observed."));
 
-    /// <summary>Subscribes, looks until no observer is left, and unsubscribes.</summary>
+    /// <summary>Subscribes, reads the leader until no observers remain, and then unsubscribes.</summary>
     public async Task RunAsync()
     {
-        var signal = _signal = new LeaderChangeSignal(connection, kind.Host.Wheel, kind.Host.Clock, keys.LeaderChannel);
+        var signal = new LeaderChangeSignal(connection, kind.Host.Wheel, kind.Host.Clock, keys.LeaderChannel);
+        _signal = signal;
         await using var subscription = signal.ConfigureAwait(false);
         while (HasObservers)
         {
-            // In this order, a change or an observer that this look misses completes the task.
+            // Get the task before reading, so that any change or observer that this read misses completes the task.
             var next = await signal.NextAsync().ConfigureAwait(false);
             if (Observers() is not [_, ..] observers)
                 return;
@@ -91,7 +93,7 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
         }
     }
 
-    // Callers should not share an exception, because throwing changes its stack trace.
+    // Create a separate exception for each observer, because throwing an exception modifies its stack trace.
     private void End(ElectionObserver[] observers, Func<Exception> newFailure)
     {
         foreach (var observer in observers)

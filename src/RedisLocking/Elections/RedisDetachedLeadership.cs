@@ -6,7 +6,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Elections;
 
-/// <summary>A detached leadership in Redis.</summary>
+/// <summary>Represents a detached leadership in Redis.</summary>
 internal sealed class RedisDetachedLeadership(DetachedGrant grant, ElectionKind kind, LockKeys keys, LockTable table, ContentionServices services)
     : RedisDetachedLease(grant, kind, keys, table, services), IDetachedLeadership
 {
@@ -18,12 +18,13 @@ internal sealed class RedisDetachedLeadership(DetachedGrant grant, ElectionKind 
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            return await _election.NumberAsync(Keys, LeaseId, Ttl).ConfigureAwait(false) is var number and > 0
-                && await _election.ProclaimAsync(Keys, LeaseId, FencingToken, Ttl, number, value).ConfigureAwait(false);
+            var revision = await _election.NumberAsync(Keys, LeaseId, Ttl).ConfigureAwait(false);
+            return revision > 0 && await _election.ProclaimAsync(Keys, LeaseId, FencingToken, Ttl, revision, value).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {
-            throw new LockUnavailableException(Name, $"The leader of election '{Name}' could not proclaim its value, and it is unknown which value Redis has: {failure.Message}.", failure);
+            var message = $"The leader of election '{Name}' could not proclaim its value, and it is unknown which value Redis has: {failure.Message}.";
+            throw new LockUnavailableException(Name, message, failure);
         }
     }
 }

@@ -7,12 +7,13 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Elections;
 
-/// <summary>A candidate of an election in Redis.</summary>
+/// <summary>Represents a candidate in an election in Redis.</summary>
 /// <param name="candidate">The lock of the election.</param>
-/// <param name="kind">The kind of that lock.</param>
+/// <param name="kind">The lock type of the election.</param>
 /// <param name="connection">The connection that observers subscribe on.</param>
 /// <param name="observers">All observers of the provider.</param>
-internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, RedisConnection connection, ElectionObservers observers) : Election(candidate.Name)
+internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, RedisConnection connection, ElectionObservers observers)
+    : Election(candidate.Name)
 {
     public override async ValueTask<LeaderInfo?> GetLeaderAsync(CancellationToken cancellationToken = default)
     {
@@ -39,7 +40,8 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
             var sequence = new LeadershipSequence();
             while (true)
             {
-                if (sequence.Look(await observer.TakeAsync(cancellationToken).ConfigureAwait(false)) is { } change)
+                var state = await observer.TakeAsync(cancellationToken).ConfigureAwait(false);
+                if (sequence.Look(state) is { } change)
                     yield return change;
             }
         }
@@ -63,7 +65,7 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
             }
             catch (LockUnavailableException failure) when (asked.Left != TimeSpan.Zero && candidate.WaitsOut(failure))
             {
-                // The next attempt waits for Redis.
+                // The next attempt waits until Redis is available.
             }
             catch
             {
@@ -71,7 +73,7 @@ internal sealed class RedisElection(RedisLock candidate, ElectionKind kind, Redi
                 throw;
             }
 
-            // The leadership ended before the value was proclaimed, because it was taken away or this process was paused.
+            // The value wasn't proclaimed, for example because the lock was force-released or this process was paused. Release it and campaign again.
             await leadership.DisposeAsync().ConfigureAwait(false);
         }
     }

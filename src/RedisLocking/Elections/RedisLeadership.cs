@@ -5,10 +5,10 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Elections;
 
-/// <summary>The lease of a leader in Redis, with its proclaimed value.</summary>
+/// <summary>Represents a leader's lease in Redis, together with its proclaimed value.</summary>
 internal class RedisLeadership : RedisLease, ILeadership, IScheduled
 {
-    // A leader acts for all others, so it should not learn only after a third of its TTL that somebody has deleted its key.
+    // A leader acts on behalf of all candidates, so it checks its key this often instead of detecting a deleted key only at its next renewal.
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
 
     private readonly ElectionKind _kind;
@@ -43,11 +43,11 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
         return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled(cancellationToken) : ProclaimOrThrowAsync(value);
     }
 
-    /// <summary>Same, but returns false if this lease no longer leads.</summary>
-    /// <exception cref="LockUnavailableException">Redis did not answer.</exception>
+    /// <summary>Proclaims a value. Returns false if this lease is no longer the leader.</summary>
+    /// <exception cref="LockUnavailableException">Redis didn't respond.</exception>
     public async ValueTask<bool> TryProclaimAsync(string value)
     {
-        // Calls are numbered in their order. Whichever arrives last in Redis, the value of the last call stays.
+        // Each call gets a higher revision, so the value of the last call wins regardless of the order in which the calls reach Redis.
         var revision = Interlocked.Increment(ref _revisions);
         try
         {
@@ -56,7 +56,8 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
         }
         catch (StoreFailure failure)
         {
-            throw new LockUnavailableException(Name, $"The leader of election '{Name}' could not proclaim its value, and it is unknown which value Redis has: {failure.Message}.", failure);
+            var message = $"The leader of election '{Name}' could not proclaim its value, and it is unknown which value Redis has: {failure.Message}.";
+            throw new LockUnavailableException(Name, message, failure);
         }
 
         lock (_gate)
@@ -74,20 +75,20 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
         base.OnEnded(lost);
     }
 
-    // The check does not write. A renewal touches the key, and a guarded transaction that watches it would not be executed.
+    // The check is read-only. A renewal would modify the key, which would abort a guarded transaction that watches it.
     private async Task LookAsync()
     {
         if (!IsHeld || Hold.HasEnded)
             return;
         try
         {
-            // A renewal that is refused ends the lease.
+            // If the lease is missing, the renewal is rejected, which marks the lease as lost.
             if (await _kind.Scripts.CheckAsync(Hold.Keys, Hold.Id).ConfigureAwait(false) < 0)
                 Hold.RenewSoon();
         }
         catch (StoreFailure)
         {
-            // The state is unknown. The next look or renewal will find out.
+            // The state is unknown until the next check or renewal.
         }
 
         LookLater();
@@ -105,11 +106,11 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
         if (await TryProclaimAsync(value).ConfigureAwait(false))
             return;
 
-        // Redis has another lease there, or none. Check the hold now, so that it does not learn this only at its next
-        // renewal.
+        // Redis has a different lease or none. Check the lock entry now, so that the loss is detected before the next renewal.
         await ConfirmAsync().ConfigureAwait(false);
         ThrowIfLost();
-        throw new LockLostException(Name, $"The leadership of election '{Name}' is lost: {LossCause.Refused.Why}. Somebody else may lead now.");
+        throw new LockLostException(
+            Name, $"The leadership of election '{Name}' is lost: {LossCause.Refused.Why}. Another candidate might be the leader.");
     }
 
     private async Task ConfirmAsync()
@@ -120,7 +121,7 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
         }
         catch (StoreFailure)
         {
-            // The state is unknown. The next renewal will find out.
+            // The state is unknown until the next renewal.
         }
     }
 }

@@ -7,8 +7,8 @@ using RedisLocking.Sessions;
 namespace RedisLocking.Elections;
 
 /// <summary>
-/// An election whose leaderships end with a session. In Redis they are ordinary leaderships, with keys and renewals of their
-/// own, so processes of the first release understand them.
+/// Represents an election whose leaderships are tied to a session. In Redis, they're regular leaderships with separate keys and renewals, so they're
+/// compatible with library versions that don't support elections in sessions.
 /// </summary>
 internal sealed class SessionElectionKind(RedisSession session, LockStore store, ContentionServices services) : ElectionKind(store, services)
 {
@@ -22,7 +22,8 @@ internal sealed class SessionElectionKind(RedisSession session, LockStore store,
 
     public override Task<Detachment> DetachAsync(Hold hold, TimeSpan ttl) => throw SessionText.NotDetachable(hold.Keys.Name);
 
-    private sealed class SessionLeadership(ElectionKind kind, Hold hold, FencingToken token, Action<RedisLease> onLost) : RedisLeadership(kind, hold, token)
+    private sealed class SessionLeadership(ElectionKind kind, Hold hold, FencingToken token, Action<RedisLease> onLost)
+        : RedisLeadership(kind, hold, token)
     {
         protected override void OnEnded(bool lost)
         {

@@ -8,14 +8,15 @@ using StackExchange.Redis;
 
 namespace RedisLocking.MultiLocks;
 
-/// <summary>Takes several locks in one script call: all of them, or none.</summary>
+/// <summary>Acquires multiple locks atomically in one script call.</summary>
 /// <param name="acquire">The script.</param>
-/// <param name="runner">Sends it.</param>
-/// <param name="table">The table that has the locks.</param>
+/// <param name="runner">Sends the script.</param>
+/// <param name="table">The table that tracks the locks.</param>
 /// <param name="host">The host of their leases.</param>
 /// <param name="operationDeadline">The timeout of a call.</param>
-/// <param name="session">The key of the session, if the locks belong to one. The script checks it.</param>
-internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockTable table, LeaseHost host, TimeSpan operationDeadline, RedisKey? session = null)
+/// <param name="session">The key of the session, which the script checks, or null if the locks don't belong to a session.</param>
+internal sealed class JointCalls(
+    RedisScript acquire, ScriptRunner runner, LockTable table, LeaseHost host, TimeSpan operationDeadline, RedisKey? session = null)
 {
     private readonly RedisKey[] _session = session is { } key ? [key] : [];
 
@@ -26,8 +27,8 @@ internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockT
     public LockTable Table => table;
 
     /// <summary>
-    /// Takes all of the locks, or none. Returns null if one call cannot decide: in a cluster the locks may be on several
-    /// nodes, or this process may already be asking for one of them.
+    /// Acquires all of the locks or none of them. Returns null if a single call can't decide, because the locks are in different hash slots or
+    /// because this process is already requesting one of them.
     /// </summary>
     public async ValueTask<JointAttempt?> TakeAllAsync(IReadOnlyList<RedisLock> locks)
     {
@@ -57,7 +58,7 @@ internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockT
         try
         {
             await runner.OpenAsync(deadline).ConfigureAwait(false);
-            if (runner.IsCluster() && (runner.Connection.Cluster.NeedsEqualTags || locks.Select(one => KeySpace.SlotOf(one.Name)).Distinct().Skip(1).Any()))
+            if (runner.IsCluster() && (runner.Connection.Cluster.NeedsEqualTags || SpansMultipleSlots(locks)))
             {
                 Withdraw(entered);
                 return null;
@@ -75,17 +76,34 @@ internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockT
         return refused ?? JointAttempt.Granted(await LeasesAsync(entered).ConfigureAwait(false));
     }
 
-    /// <summary>Passes the result to each coordinator. Returns the conflict if the locks were refused.</summary>
+    private static bool SpansMultipleSlots(IReadOnlyList<RedisLock> locks) =>
+        locks.Select(one => KeySpace.SlotOf(one.Name)).Distinct().Skip(1).Any();
+
+    /// <summary>Sends the call and delivers the result to each coordinator. Returns the conflict if one of the locks is held.</summary>
     private async Task<JointAttempt?> SendAsync(List<Entry> entered, TimeSpan deadline)
     {
         var sent = host.Clock.Now;
         var reply = (RedisResult[])(await runner.RunAsync(
             acquire,
-            cluster => [runner.CounterOf(entered[0].Lock.Name, cluster), .. entered.Select(entry => (RedisKey)entry.Lock.Keys.LockBytes), .. entered.Select(entry => entry.Lock.Keys.QueueBytes), .. _session],
-            [LeaseClock.Milliseconds(WaitTimes.Claim), runner.Keys.WakeChannels, host.StartedAt.ToUnixTimeMilliseconds(), .. entered.SelectMany(entry => Arguments(entry))],
+            cluster =>
+            [
+                runner.CounterOf(entered[0].Lock.Name, cluster),
+                .. entered.Select(entry => (RedisKey)entry.Lock.Keys.LockBytes),
+                .. entered.Select(entry => entry.Lock.Keys.QueueBytes),
+                .. _session,
+            ],
+            [
+                LeaseClock.Milliseconds(WaitTimes.Claim),
+                runner.Keys.WakeChannels,
+                host.StartedAt.ToUnixTimeMilliseconds(),
+                .. entered.SelectMany(entry => Arguments(entry)),
+            ],
             deadline).ConfigureAwait(false))!;
 
-        var (which, number) = ((int)reply[0], (long)reply[1]);
+        // The reply starts with 0 and the first fencing token, or with the one-based position of the lock that failed and its remaining TTL.
+        // A negative second value indicates an error.
+        var which = (int)reply[0];
+        var number = (long)reply[1];
         if (which == 0)
         {
             for (var index = 0; index < entered.Count; index++)
@@ -107,7 +125,10 @@ internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockT
 
     private static RedisValue[] Arguments(Entry entry) => [entry.LockCoordinator.Id, LeaseClock.Milliseconds(entry.Lock.Terms.Ttl)];
 
-    /// <summary>The locks are not taken together. If other callers have joined one of the coordinators in the meantime, it asks for its own lock.</summary>
+    /// <summary>
+    /// Withdraws from the coordinators because the locks aren't acquired together. A coordinator that other callers have joined in the meantime then
+    /// requests its lock separately.
+    /// </summary>
     private static void Withdraw(IEnumerable<Entry> entered)
     {
         foreach (var entry in entered)
@@ -115,8 +136,8 @@ internal sealed class JointCalls(RedisScript acquire, ScriptRunner runner, LockT
     }
 
     /// <summary>
-    /// The leases of the coordinators. If the answer was lost, each coordinator has asked for the outcome. They all hold
-    /// their locks, or none does.
+    /// Returns the coordinators' leases. If the reply was lost, each coordinator has queried the outcome, and either all of them
+    /// hold their locks or none does.
     /// </summary>
     private static async Task<ILockLease[]> LeasesAsync(List<Entry> entered)
     {

@@ -8,9 +8,9 @@ using RedisLocking.Waiting;
 namespace RedisLocking.MultiLocks;
 
 /// <summary>
-/// Waits for several locks, one after the other. It asks for the next lock on the thread that granted the previous one.
-/// When a holder releases the locks in the order in which it took them, the waiter that gets the first is therefore
-/// already waiting for the second. All of them pass to the same next waiter in the process, without a round trip.
+/// Waits for multiple locks, one at a time. It requests the next lock on the thread that delivered the previous one. When a holder releases the locks
+/// in acquisition order, the waiter that receives the first lock is therefore already waiting for the second, and all locks pass to the same local
+/// waiter without a round trip.
 /// </summary>
 internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table, TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
     : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
@@ -19,14 +19,14 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
     private ManualResetValueTaskSourceCore<JointAttempt> _end = new() { RunContinuationsAsynchronously = true };
     private int _taken;
 
-    // Each token that the previous lock has left is for a waiter that will come here next.
+    // Each fencing token that remains for the previous lock represents a waiter that will request this lock next.
     public override int Followers => _taken > 0 && _leases[order[_taken - 1]] is RedisLease before ? before.PassesLeft : 0;
 
     protected override bool MayHoldLocks => true;
 
     private RedisLock NextLock => locks[order[_taken]];
 
-    /// <summary>Starts to wait, for the rest of the time.</summary>
+    /// <summary>Starts waiting for the remaining time.</summary>
     public ValueTask<ILockLease?> Begin(TimeSpan left, TimeSpan now)
     {
         if (left == TimeSpan.Zero)
@@ -35,7 +35,7 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
         return Joined(now - (Wait - left));
     }
 
-    /// <summary>Starts the timeout. The waiter is already in the queue of the first lock.</summary>
+    /// <summary>Starts the timeout for a waiter that is already in the queue of the first lock.</summary>
     public ValueTask<ILockLease?> Joined(TimeSpan began)
     {
         Arm(began);
@@ -88,7 +88,7 @@ internal sealed class JointWait(RedisLock[] locks, int[] order, LockTable table,
         }
         catch (Exception failure) when (failure is ObjectDisposedException or LockUnavailableException)
         {
-            // This may run on the thread that passed on the previous lock, so the exception must go to the waiter only.
+            // This can run on the thread that passed the previous lock, so the exception must be delivered only to the waiter.
             Fail(failure);
         }
     }

@@ -5,10 +5,10 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.MultiLocks;
 
-/// <summary>Takes several locks in Redis as one: in one script call if possible, otherwise one after the other.</summary>
+/// <summary>Acquires multiple locks in Redis as a single lock: in one script call if possible, and otherwise one at a time.</summary>
 internal class RedisJointLock(RedisLock[] locks, JointCalls calls) : JointLock(locks, calls.Time)
 {
-    // If locks are measured or traced, each is acquired separately.
+    // If metrics or traces are collected, each lock is acquired separately.
     private bool IsObserved => locks[0].IsObserved;
 
     private bool HasOpenReleases => Array.Exists(locks, static one => !one.OpenReleases.IsCompleted);
@@ -25,9 +25,11 @@ internal class RedisJointLock(RedisLock[] locks, JointCalls calls) : JointLock(l
         await calls.TakeAllAsync(locks).ConfigureAwait(false) ?? await TakeInOrderAsync(cancellationToken).ConfigureAwait(false);
 
     private ValueTask<ILockLease?> AskAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        wait == TimeSpan.Zero || IsObserved ? base.AcquireCoreAsync(wait, onConflict, cancellationToken) : WaitAsync(wait, onConflict, entry: null, cancellationToken);
+        wait == TimeSpan.Zero || IsObserved
+            ? base.AcquireCoreAsync(wait, onConflict, cancellationToken)
+            : WaitAsync(wait, onConflict, entry: null, cancellationToken);
 
-    // The call for all locks is not batched, and would overtake the releases.
+    // Wait for the pending releases first. The call for all locks isn't batched, so it would overtake them.
     private async ValueTask<ILockLease?> AskAfterReleasesAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         await Task.WhenAll(locks.Select(static one => one.OpenReleases)).WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -36,8 +38,7 @@ internal class RedisJointLock(RedisLock[] locks, JointCalls calls) : JointLock(l
 
     private ValueTask<ILockLease?> WaitAsync(TimeSpan wait, OnConflict onConflict, FlowEntry? entry, CancellationToken cancellationToken)
     {
-        // If this process already holds or waits for the first lock, one call cannot take all of them. The waiter then
-        // joins the local queue.
+        // If this process already holds or waits for the first lock, a single call can't acquire all of them, so join the local queue instead.
         var waiter = new JointWait(locks, Order, calls.Table, wait, onConflict, cancellationToken) { Entry = entry };
         return calls.Table.TryJoin(locks[Order[0]], waiter)
             ? waiter.Joined(calls.Now)

@@ -6,15 +6,16 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Mutexes;
 
-/// <summary>A mutex in Redis: <c>SET NX PX</c> with a fencing token.</summary>
-internal class MutexKind(LockStore store, ContentionServices services, string idSuffix = "", string name = LockKinds.Mutex) : ScriptedKind(name, idSuffix, store, services)
+/// <summary>Represents the mutex lock type, which is <c>SET NX PX</c> with a fencing token.</summary>
+internal class MutexKind(LockStore store, ContentionServices services, string idSuffix = "", string name = LockKinds.Mutex)
+    : ScriptedKind(name, idSuffix, store, services)
 {
-    /// <summary>Follows the id in the lock's value if another process waits or the lock is pinned.</summary>
+    /// <summary>The suffix that is appended to the ID in the lock's value if another process is waiting or the lock is pinned.</summary>
     private const string Mark = "+";
 
     /// <summary>
-    /// Only for a plain mutex, whose detached ids end with their token. Not with <see cref="RedisLockOptions.ReplicaAcks"/>, because
-    /// waiting for replicas is a second step after the grant.
+    /// Gets whether this is a plain mutex, whose detached IDs end with the fencing token. The value is false with
+    /// <see cref="RedisLockOptions.ReplicaAcks"/>, because waiting for replicas is a second step after the acquisition.
     /// </summary>
     public override bool GrantsToHandles => Acks is null && DetachedSuffix.Length == 0;
 

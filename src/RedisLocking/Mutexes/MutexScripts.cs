@@ -3,14 +3,15 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Mutexes;
 
-/// <summary>The scripts of a mutex.</summary>
+/// <summary>Provides the scripts for mutexes.</summary>
 internal static class MutexScripts
 {
     public static readonly LockScripts All = Load(holdOff: null);
 
     public static readonly RedisScript Pin = RedisScript.Load("Mutexes/pin.lua");
 
-    /// <param name="holdOff">How long a server grants no locks after it was started, emptied or promoted. Null grants at once.</param>
+    /// <summary>Returns the scripts for the specified restart hold-off.</summary>
+    /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
     public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? All : Load(holdOff);
 
     private static LockScripts Load(TimeSpan? holdOff) => new(

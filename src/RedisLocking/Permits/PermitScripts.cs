@@ -3,14 +3,15 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Permits;
 
-/// <summary>The scripts of reader-writer locks and semaphores.</summary>
+/// <summary>Provides the scripts for reader-writer locks and semaphores.</summary>
 internal static class PermitScripts
 {
     public static readonly LockScripts All = Load(holdOff: null);
 
     public static readonly RedisScript Downgrade = LoadDowngrade(holdOff: null);
 
-    /// <param name="holdOff">How long a server grants no locks after it was started, emptied or promoted. Null grants at once.</param>
+    /// <summary>Returns the scripts for the specified restart hold-off.</summary>
+    /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
     public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? All : Load(holdOff);
 
     /// <inheritdoc cref="For"/>

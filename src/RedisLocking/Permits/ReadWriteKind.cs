@@ -6,18 +6,25 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Permits;
 
-/// <summary>The reader's or writer's side of a reader-writer lock.</summary>
+/// <summary>Represents the read side or the write side of a reader-writer lock.</summary>
 internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks locks, LockStore store, ContentionServices services)
     : PermitKind(mode == LockMode.Read ? LockKinds.Read : LockKinds.Write, idSuffix, store, services)
 {
-    /// <summary>Pinning turns a single holder into a set, which stays one while the lock is held. The set of a writer has no other holder.</summary>
-    public override Condition? PinnedBy(LockKeys keys, string leaseId) => mode == LockMode.Write ? Condition.SortedSetContains(keys.LockBytes, leaseId) : null;
+    /// <summary>
+    /// Returns the condition for a writer, or null for a reader. Pinning converts the lock to a sorted set, which it remains while it's held, and a
+    /// writer's set has no other holders.
+    /// </summary>
+    public override Condition? PinnedBy(LockKeys keys, string leaseId) =>
+        mode == LockMode.Write ? Condition.SortedSetContains(keys.LockBytes, leaseId) : null;
 
     public override LockMode Mode => mode;
 
     public override bool HasSeveralHolders => mode == LockMode.Read;
 
-    /// <summary>Readers share one turn. They get a whole batch, so that those of a free lock seldom wait for the answer to another.</summary>
+    /// <summary>
+    /// Gets the maximum number of queue entries. Readers share one turn, so they get a full batch, and readers of a free lock
+    /// rarely wait for another reader's reply.
+    /// </summary>
     public override int MostPlaces => mode == LockMode.Read ? 64 : 1;
 
     public override RedisLease NewLease(Hold hold, FencingToken token, int pass) => new ReadWriteLease(mode, locks, hold, token, pass);

@@ -7,12 +7,11 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Permits;
 
-/// <summary>The two sides of reader-writer locks, and the changes between them.</summary>
+/// <summary>Provides the two sides of reader-writer locks, and upgrades and downgrades between them.</summary>
 /// <remarks>
-/// An upgrade has its own coordinator, and its id names the reader: <c>…/13u12</c> replaces <c>…/12r</c>. Redis replaces
-/// the id in one step, so the lock is held at all times. Until this process learns of the grant, it renews and releases
-/// the reader's id, and the scripts apply this to the upgrade. If the process gives up the upgrade, it becomes the reader
-/// again.
+/// An upgrade has a separate coordinator, and its ID refers to the reader: <c>…/13u12</c> replaces <c>…/12r</c>. Redis replaces the ID atomically, so
+/// the lock is held at all times. Until this process receives the result, it renews and releases the reader's ID, and the scripts apply those calls
+/// to the upgrade. If the process abandons the upgrade, the upgrade reverts to the reader.
 /// </remarks>
 internal sealed class ReadWriteLocks
 {
@@ -35,17 +34,16 @@ internal sealed class ReadWriteLocks
 
     public ScriptedKind Writer { get; }
 
-    /// <summary>Replaces the reader's lease by a writer's. Returns null if the upgrade was refused or the reader's lease has ended.</summary>
+    /// <summary>Replaces a read lease with a write lease. Returns null if the upgrade fails with a conflict or the read lease is lost.</summary>
     public ValueTask<ILockLease?> UpgradeAsync(Hold reader, TimeSpan wait, CancellationToken cancellationToken)
     {
         var upgrade = new UpgradeKind(reader.Id, this, _store, _services);
         return _table.AcquireAsync(upgrade, reader.Keys, reader.For, wait, OnConflict.ReturnNull, cancellationToken);
     }
 
-    /// <summary>Replaces the writer's lease by a reader's. Returns null if the writer's lease has ended.</summary>
+    /// <summary>Replaces a write lease with a read lease. Returns null if the write lease is lost.</summary>
     /// <exception cref="LockUnavailableException">
-    /// Redis did not answer. If the script may have run, the writer's lease is lost, because other readers may hold the
-    /// lock.
+    /// Redis didn't respond. If the script might have run, the write lease is lost, because other readers might now hold the lock.
     /// </exception>
     public async Task<ILockLease?> DowngradeAsync(Hold writer)
     {
@@ -66,11 +64,13 @@ internal sealed class ReadWriteLocks
 
     private async Task<long> DowngradeAsync(Hold writer, string readerId, TimeSpan deadline) =>
         (long)await _store.RunOnLockAsync(
-            _downgrade, writer.Keys,
-            [writer.Id, readerId, LeaseClock.Milliseconds(writer.Ttl), LeaseClock.Milliseconds(WaitTimes.Claim), _store.Channels], deadline).ConfigureAwait(false);
+            _downgrade,
+            writer.Keys,
+            [writer.Id, readerId, LeaseClock.Milliseconds(writer.Ttl), LeaseClock.Milliseconds(WaitTimes.Claim), _store.Channels],
+            deadline).ConfigureAwait(false);
 
-    /// <summary>Asks Redis now whether it still has the hold. If not, the hold is lost.</summary>
-    /// <returns>The failure if Redis did not answer. The next renewal then finds out.</returns>
+    /// <summary>Checks whether Redis still has the lock entry, and marks it as lost if not.</summary>
+    /// <returns>The failure if Redis didn't respond, in which case the next renewal performs the check. Otherwise, null.</returns>
     public static async Task<StoreFailure?> ConfirmAsync(Hold hold)
     {
         try

@@ -5,8 +5,8 @@ using RedisLocking.Diagnostics;
 namespace RedisLocking.Permits;
 
 /// <summary>
-/// A semaphore. If providers use different numbers of permits, the number of the newest provider applies to all, and the
-/// others log a warning once.
+/// Represents the semaphore lock type. If providers specify different numbers of permits, the number of the newest provider applies to all of them,
+/// and the others log a warning once.
 /// </summary>
 internal sealed class SemaphoreKind(int permits, SemaphoreSizes sizes, LockStore store, ContentionServices services)
     : PermitKind(LockKinds.Semaphore, KindSuffix.Semaphore(permits), store, services)

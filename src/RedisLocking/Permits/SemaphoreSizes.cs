@@ -3,10 +3,10 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Permits;
 
-/// <summary>Logs once for each semaphore that another provider uses a different number of permits.</summary>
+/// <summary>Logs a warning, once per semaphore, when another provider uses a different number of permits.</summary>
 internal sealed class SemaphoreSizes(ILogger logger)
 {
-    // Names may come from users, so the list is bounded. After it is cleared, a warning may be repeated.
+    // Names can come from user input, so the set is bounded. After it's cleared, a warning can be logged again.
     private const int MostRemembered = 1024;
 
     private readonly Lock _gate = new();

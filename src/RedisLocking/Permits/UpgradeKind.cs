@@ -4,11 +4,14 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Permits;
 
-/// <summary>The writer's lock that a reader upgrades to. The reader's lease continues until the upgrade is taken over, or if it never is.</summary>
+/// <summary>
+/// Represents the write lock that a reader upgrades to. The read lease remains valid until the caller receives the write lease, or
+/// if the upgrade fails.
+/// </summary>
 internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockStore store, ContentionServices services)
     : ReadWriteKind(LockMode.Write, SuffixOf(readerId), locks, store, services)
 {
-    /// <summary>An upgrade goes before all waiters, because they wait for its reader.</summary>
+    /// <summary>Gets false, because an upgrade goes ahead of all waiters, which are blocked by its reader.</summary>
     public override bool HasPermitQueue => false;
 
     public override bool IsLeftUnlessTaken => true;
@@ -17,7 +20,7 @@ internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockSto
 
     public override string DetachedSuffix => KindSuffix.Writer;
 
-    // Leaving with the upgrade's id restores the reader, which no longer has a holder either.
+    // Removing the upgrade's ID restores the reader's ID, which no longer has a holder either.
     public override void SweepReleased(LockKeys keys, string leaseId)
     {
         Sweep(keys, leaseId);

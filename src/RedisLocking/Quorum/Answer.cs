@@ -2,7 +2,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Quorum;
 
-/// <summary>A call to a quorum whose answer can be awaited.</summary>
+/// <summary>Represents a quorum call whose reply can be awaited.</summary>
 internal sealed class Answer(LockKeys keys, string leaseId, BatchedTerms terms = default, string mark = "") : BatchedCall
 {
     private readonly TaskCompletionSource<long> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -15,7 +15,8 @@ internal sealed class Answer(LockKeys keys, string leaseId, BatchedTerms terms =
 
     public override BatchedTerms Terms => terms;
 
-    /// <exception cref="StoreFailure">The servers did not answer.</exception>
+    /// <summary>Gets the reply.</summary>
+    /// <exception cref="StoreFailure">The servers didn't respond.</exception>
     public Task<long> Reply => _reply.Task;
 
     public override void OnReply(long reply) => _reply.TrySetResult(reply);

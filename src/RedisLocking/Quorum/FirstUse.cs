@@ -8,18 +8,19 @@ using RedisLocking.Timing;
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// Lets servers vote at once that only another lock library has used so far. Otherwise an application that changes the library would
-/// get no lock for the time of the hold-off.
+/// Lets servers that have only been used by another lock library vote immediately. Otherwise, an application that migrates to this library couldn't
+/// acquire any lock during the restart hold-off.
 /// </summary>
 /// <remarks>
 /// <para>
-/// A server without a counter is unused, or has lost its data. So all servers must lack it, and each must show by <c>INFO</c> that it
-/// was not started within the hold-off, and was never flushed, promoted or short of memory. Keys that were deleted on all servers, and
-/// addresses that all lead to other servers now, look the same. That is why only the adapters ask for this, and a warning is logged.
+/// A server without a fencing token counter is either unused or has lost its data. All servers must therefore lack the counter, and <c>INFO</c> must
+/// show for each one that it wasn't started within the hold-off, and that it was never flushed or promoted and never evicted a key. This check can't
+/// distinguish unused servers from servers whose keys were all deleted, or from addresses that now all point to different servers. For that reason,
+/// only the adapters request it, and a warning is logged.
 /// </para>
 /// <para>
-/// Each server is admitted for the mark that it had before its <c>INFO</c>. A later restart or flush changes the mark, so a late call
-/// admits nothing. If another process admits the same servers meanwhile, one that still has the mark has never voted.
+/// Each server is admitted for the hold-off marker that it had before its <c>INFO</c> was read. A later restart or flush changes the marker, so a
+/// delayed call admits nothing. If another process admits the same servers concurrently, a server that still has the marker has never voted.
 /// </para>
 /// </remarks>
 internal sealed class FirstUse(IReadOnlyList<QuorumServer> servers, MonotonicClock clock, TimeSpan holdOff, ILogger logger)
@@ -31,22 +32,30 @@ internal sealed class FirstUse(IReadOnlyList<QuorumServer> servers, MonotonicClo
     private volatile bool _areUsed;
     private Task _admitting = Task.CompletedTask;
 
-    /// <summary>Whether the servers may be unused, and an adapter has asked for their admission.</summary>
+    /// <summary>Gets whether an adapter has requested the admission and the servers might still be unused.</summary>
     public bool IsExpected => _isWanted && !_areUsed;
 
     public void Expect() => _isWanted = true;
 
-    /// <summary>Called when the servers have voted. From now on, a missing counter is a loss.</summary>
+    /// <summary>Records that the servers have voted. From now on, a missing counter indicates data loss.</summary>
     public void End() => _areUsed = true;
 
-    /// <summary>Admits the servers if all of them are unused. Returns false if this has not ended by the deadline.</summary>
+    /// <summary>
+    /// Admits the servers if all of them are unused. Returns false if the check doesn't complete in time for another attempt before the deadline.
+    /// </summary>
     public async Task<bool> TryAsync(TimeSpan deadline)
     {
         Task admitting;
         lock (_gate)
-            admitting = _admitting = _admitting.IsCompleted && IsExpected ? Task.Run(AdmitAsync) : _admitting;
-        if (deadline - clock.Now is { Ticks: > 0 } left)
-            await admitting.WaitAsync(left, clock.Provider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        {
+            if (_admitting.IsCompleted && IsExpected)
+                _admitting = Task.Run(AdmitAsync);
+            admitting = _admitting;
+        }
+
+        var remaining = deadline - clock.Now;
+        if (remaining > TimeSpan.Zero)
+            await admitting.WaitAsync(remaining, clock.Provider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return admitting.IsCompleted && deadline - clock.Now > ScriptRunner.TooShort;
     }
 
@@ -64,7 +73,7 @@ internal sealed class FirstUse(IReadOnlyList<QuorumServer> servers, MonotonicClo
         }
         catch (StoreFailure)
         {
-            // The hold-off goes on, and the next refused acquire tries again.
+            // The hold-off continues, and the next rejected acquire call tries again.
         }
     }
 
@@ -76,13 +85,16 @@ internal sealed class FirstUse(IReadOnlyList<QuorumServer> servers, MonotonicClo
         return state.Mark;
     }
 
-    // The server has just run a script, so statistics without one are hidden by a proxy. The uptime is a difference of whole seconds.
     private bool HasLostNothing(string info)
     {
-        return long.TryParse(Field("uptime_in_seconds"), CultureInfo.InvariantCulture, out var uptime) && uptime - 1 >= holdOff.TotalSeconds
-            && (Field("cmdstat_eval") ?? Field("cmdstat_evalsha")) is not null && Losses.All(loss => Field(loss) is null)
-            && Field("evicted_keys") == "0"
-            && Field("master_replid2")?.Trim('0') == "";
+        // The uptime is a difference of whole seconds, so it can be up to a second too high.
+        var isOldEnough = long.TryParse(Field("uptime_in_seconds"), CultureInfo.InvariantCulture, out var uptime) && uptime - 1 >= holdOff.TotalSeconds;
+
+        // The server has just run a script, so if the statistics show none, a proxy is hiding them.
+        var hasStatistics = (Field("cmdstat_eval") ?? Field("cmdstat_evalsha")) is not null;
+        var wasNeverFlushed = hasStatistics && Losses.All(loss => Field(loss) is null);
+        var wasNeverPromoted = Field("master_replid2")?.Trim('0') == "";
+        return isOldEnough && wasNeverFlushed && Field("evicted_keys") == "0" && wasNeverPromoted;
 
         string? Field(string name) => ServerQuestion.Field(info, name);
     }

@@ -7,25 +7,25 @@ using StackExchange.Redis;
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// The channel on which this process learns that a lock was freed, one on each server of a quorum. Each waiting process
-/// asks again after a random pause, so that they rarely ask at the same time. The message grants nothing.
+/// Receives the messages that announce a released lock, from every server of a quorum. Each waiting process retries after a random delay, so that
+/// processes rarely retry simultaneously. A message doesn't grant the lock.
 /// </summary>
 internal sealed class FreedChannel(string channel, MonotonicClock clock, Random random) : IWakeChannel
 {
-    /// <summary>One or two round trips between servers. Processes that ask within a round trip of each other take votes from each other.</summary>
+    /// <summary>About one or two round trips between servers. Processes that try within one round trip of each other split the votes.</summary>
     private static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(3);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
     private readonly ConcurrentDictionary<string, IWakeable> _waiting = new(StringComparer.Ordinal);
 
-    // The latest id with which this process waits, by the key of the lock.
+    // The latest lease ID with which this process waits, by lock key.
     private readonly ConcurrentDictionary<string, string> _idOf = new(StringComparer.Ordinal);
 
-    /// <summary>Subscribes as soon as there is a connection.</summary>
+    /// <summary>Subscribes as soon as the connection is open.</summary>
     public void ListenOn(RedisConnection connection) => connection.WhenOpened(
         multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, (_, message) => Tell(message!)));
 
-    // A server remembers for one claim that a process waits, and each ask of another process sets that time again.
+    // A server remembers a waiting process only for one handoff window, and each poll by another process resets that time.
     public TimeSpan LongestPause => WaitTimes.AskEvery;
 
     public bool WantsEcho(TimeSpan now) => false;
@@ -50,14 +50,17 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock, Random 
     {
     }
 
-    /// <summary>The lock may be free. The pause grows with the number of attempts that have failed.</summary>
+    /// <summary>
+    /// Makes the waiter for a lock retry after a random delay, because the lock might be free. <paramref name="times"/> scales the delay, and is
+    /// higher after a split vote.
+    /// </summary>
     public void Tell(string lockKey, int times = 1)
     {
         if (_idOf.TryGetValue(lockKey, out var leaseId) && _waiting.TryGetValue(leaseId, out var waiting))
             waiting.AskWithin(Pause(times));
     }
 
-    /// <summary>A random delay of up to <paramref name="times"/> × <see cref="Spread"/>.</summary>
+    /// <summary>Returns a random delay of up to <paramref name="times"/> × <see cref="Spread"/>.</summary>
     public TimeSpan Pause(int times) => Spread * (times * random.NextDouble());
 
     public Task CloseAsync(RedisConnection connection, TimeSpan timeout) =>

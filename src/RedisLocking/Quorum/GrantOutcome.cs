@@ -2,24 +2,24 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Quorum;
 
-/// <summary>The result of requesting a lock from several servers.</summary>
+/// <summary>Represents the result of requesting a lock from the servers of a quorum.</summary>
 internal readonly record struct GrantOutcome
 {
     public enum Kind
     {
-        /// <summary>A majority has the lease and its token.</summary>
+        /// <summary>A majority has stored the lease and its fencing token.</summary>
         Granted,
 
-        /// <summary>Another caller may have a majority, or the requested lease has ended.</summary>
+        /// <summary>Another caller might have a majority, or the lease to extend no longer exists.</summary>
         Held,
 
         /// <summary>
-        /// No caller has a majority, because several asked at once, or because a server failed between the vote and the
-        /// write-back. It is worth trying again.
+        /// No caller has a majority, because multiple callers tried concurrently or because a server failed between its vote and the write-back. The
+        /// request should be retried.
         /// </summary>
         Split,
 
-        /// <summary>Too few servers answered.</summary>
+        /// <summary>Too few servers responded.</summary>
         Unavailable,
     }
 
@@ -27,16 +27,19 @@ internal readonly record struct GrantOutcome
 
     public FencingToken Token { get; private init; }
 
-    /// <summary>How many tokens were reserved, from <see cref="Token"/> on.</summary>
+    /// <summary>Gets the number of reserved fencing tokens, starting at <see cref="Token"/>.</summary>
     public int Tokens { get; private init; }
 
-    /// <summary>Whether another process waits.</summary>
+    /// <summary>Gets whether another process is waiting.</summary>
     public bool OthersWait { get; private init; }
 
-    /// <summary>The longest time until a majority may be free, unless the holder renews its lease. 0 for a split.</summary>
+    /// <summary>Gets the maximum time until a majority of the servers is free, unless the holder renews its lease. It's 0 for a split vote.</summary>
     public long Milliseconds { get; private init; }
 
-    /// <summary>The reason if the lock is unavailable. For a split, the failure to report if further attempts fail too. Null reports a conflict.</summary>
+    /// <summary>
+    /// Gets the reason why the lock is unavailable. For a split vote, gets the failure to report if the retries fail too, or null
+    /// to report a conflict.
+    /// </summary>
     public StoreFailure? Failure { get; private init; }
 
     public static GrantOutcome Granted(long token, int tokens, bool othersWait) =>

@@ -1,8 +1,8 @@
 namespace RedisLocking.Quorum;
 
-/// <summary>The membership of a server, as the server reports it.</summary>
+/// <summary>Represents a server's membership in the quorum, as that server reports it.</summary>
 /// <param name="IsMember">Whether the server votes.</param>
-/// <param name="Last">The last token that the server knows.</param>
-/// <param name="HeldOffFor">The shortest time until it may vote.</param>
-/// <param name="Mark">Identifies the waiting time that this report belongs to.</param>
+/// <param name="Last">The last fencing token that the server has stored.</param>
+/// <param name="HeldOffFor">The minimum time until the server can vote.</param>
+/// <param name="Mark">The marker that identifies the hold-off that this report refers to.</param>
 internal sealed record Membership(bool IsMember, long Last, TimeSpan HeldOffFor, string Mark);

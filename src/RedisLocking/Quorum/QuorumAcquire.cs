@@ -4,19 +4,21 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Quorum;
 
-/// <summary>Requests a lock from all servers, and writes its token to a majority of them.</summary>
+/// <summary>Requests a lock from all servers of a quorum, and writes its fencing token back to a majority of them.</summary>
 /// <remarks>
+/// <list type="number">
+/// <item>Each server that grants the lock returns its last fencing token.</item>
+/// <item>
+/// When a majority has granted the lock, the new token is one more than the greatest of their tokens, and at least the current time in
+/// microseconds. It's written back to those servers, and each one verifies that it still has the lease. A server that replies later is
+/// included if its last token is smaller.
+/// </item>
+/// <item>When a majority has stored the token, the lock is acquired.</item>
+/// </list>
+/// <para>If an acquisition fails, the lock is released on all servers that granted it, including servers that grant it later.</para>
 /// <para>
-/// 1. Each server that takes the lock returns its last token.
-/// 2. When a majority has taken it, the new token is one more than the greatest of theirs, and at least the clock in
-/// microseconds. It is written back to these servers, and each of them checks again that it has the lease. A later answer
-/// joins them if its last token is smaller.
-/// 3. When a majority has written the token, the lock is granted.
-/// In every other case, all servers that took the lock release it, including those that take it later.
-/// </para>
-/// <para>
-/// Tokens rise because a write-back counts only on a server that has the lease and whose last token is smaller: see
-/// <c>writeback.lua</c>. Each id requests only one vote from a server, so a late packet cannot take the lock again.
+/// Tokens always increase, because a write-back succeeds only on a server that has the lease and whose last token is smaller (see
+/// <c>writeback.lua</c>). Each lease ID requests only one vote from each server, so a delayed packet can't acquire the lock again.
 /// </para>
 /// </remarks>
 internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer> servers, MonotonicClock clock, bool extends, ServerRejoin rejoin)
@@ -24,8 +26,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
 {
     private const int MillisecondBits = 28;
 
-    // How long to wait for the remaining servers after a majority has answered, as a multiple of the time that the
-    // majority took.
+    // How long to wait for the remaining servers after a majority has responded, as a multiple of the time that the majority took.
     private const int SettleTimeout = 3;
     private static readonly TimeSpan MinSettleTime = TimeSpan.FromMilliseconds(10);
 
@@ -50,9 +51,13 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
 
     public bool IsDecided => _end.Task.IsCompleted;
 
-    /// <summary>A majority has answered without a decision, and no other call is in progress, so only the remaining servers can decide.</summary>
+    /// <summary>
+    /// Gets whether only the servers that haven't responded can decide the outcome, because a majority has responded inconclusively
+    /// and no write-back is in flight.
+    /// </summary>
     private bool OnlyOthersCanTell =>
-        Unanswered > 0 && _taken.Count + _refusals.Count >= _majority && (_token != 0 ? _written + _notWritten == _taken.Count : !IsHeld());
+        Unanswered > 0 && _taken.Count + _refusals.Count >= _majority
+        && (_token != 0 ? _written + _notWritten == _taken.Count : !IsHeld());
 
     private int Unanswered => servers.Count - _taken.Count - _refusals.Count - _failures.Count;
 
@@ -63,8 +68,8 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         return _end.Task;
     }
 
-    /// <summary>Ends the request after its timeout.</summary>
-    public void GiveUp() => Do(() => End(GrantOutcome.Unavailable(Failure(PoolProbe.Starvation ?? "no majority answered in time"))));
+    /// <summary>Fails the request because it has timed out.</summary>
+    public void GiveUp() => Do(() => End(GrantOutcome.Unavailable(Failure(PoolProbe.Starvation ?? "no majority responded in time"))));
 
     public void OnReply(QuorumRequest vote, long reply) => Do(() => vote.Kind switch
     {
@@ -89,15 +94,23 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         lock (_gate)
         {
             sent = transition();
-            end = _releasing == 0 || _outcome is not { What: GrantOutcome.Kind.Split } ? _outcome : null;
+
+            // Report a split vote only after its votes are released.
+            var isReleasingSplit = _releasing != 0 && _outcome is { What: GrantOutcome.Kind.Split };
+            end = isReleasingSplit ? null : _outcome;
         }
 
         foreach (var (server, kind) in sent ?? [])
         {
             if (kind == QuorumRequestKind.WriteBack)
-                server.WriteBacks.Send(new QuorumRequest(call, server, this, kind, string.Create(CultureInfo.InvariantCulture, $"{_id} {_token + _tokens - 1}")));
+            {
+                var argument = string.Create(CultureInfo.InvariantCulture, $"{_id} {_token + _tokens - 1}");
+                server.WriteBacks.Send(new QuorumRequest(call, server, this, kind, argument));
+            }
             else
+            {
                 server.Releases.Send(new QuorumRequest(call, server, this, kind, _id));
+            }
         }
 
         if (end is { } outcome)
@@ -126,7 +139,7 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         var now = (clock.Provider.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
         _token = Math.Max(_last, now);
 
-        // If all servers lose their counters, the clock must have passed every token by the end of their hold-off.
+        // If all servers lose their counters, the clock must have passed every reserved token by the end of their hold-off.
         _tokens = (int)Math.Clamp(now + (long)(rejoin.HoldOff.TotalMicroseconds / 2) - _token, 1, _tokens);
         return [.. _taken.Select(taken => (taken, QuorumRequestKind.WriteBack))];
     }
@@ -140,7 +153,8 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
     private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnNoMember(QuorumServer server)
     {
         rejoin.Begin(server);
-        return OnUnanswered(new StoreFailure($"{server.Name} has lost its data and is held off", mayHaveRun: false, innerException: null) { IsLasting = true });
+        var message = $"{server.Name} has lost its data and is held off";
+        return OnUnanswered(new StoreFailure(message, mayHaveRun: false, innerException: null) { IsLasting = true });
     }
 
     private List<(QuorumServer Server, QuorumRequestKind Kind)>? OnVoteFailed(QuorumServer server, StoreFailure failure)
@@ -179,19 +193,21 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
             return End(GrantOutcome.Granted(_token, _tokens, _othersWait));
         if (!extends && OnlyOthersCanTell)
         {
-            // The remaining servers can tell whether another caller has the lock or we have it after all. But they may
-            // not answer.
+            // The remaining servers could determine whether this caller or another one has a majority, but they might never respond.
             if (!_isSettling)
                 _ = SettleAsync();
             return null;
         }
 
-        if (_taken.Count - _notWritten + Unanswered >= _majority)
+        var canStillSucceed = _taken.Count - _notWritten + Unanswered >= _majority;
+        if (canStillSucceed)
             return null;
         if (_token != 0)
             return End(NotWritten());
-        if (_taken.Count + _refusals.Count is var answered && answered < _majority)
-            return answered + Unanswered >= _majority ? null : End(GrantOutcome.Unavailable(Failure("too few answered")));
+
+        var answered = _taken.Count + _refusals.Count;
+        if (answered < _majority)
+            return answered + Unanswered >= _majority ? null : End(GrantOutcome.Unavailable(Failure("too few responded")));
         return End(IsHeld() ? GrantOutcome.Held(FreeIn()) : GrantOutcome.Split());
     }
 
@@ -207,10 +223,10 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         return [.. _taken.Select(taken => (taken, QuorumRequestKind.Release))];
     }
 
-    // A lease that could not be extended may still have a holder. Its coordinator releases it.
+    // A lease that couldn't be extended might still have a holder, so its coordinator releases it.
     private bool KeepsVotes(GrantOutcome outcome) => extends || outcome.What == GrantOutcome.Kind.Granted;
 
-    /// <summary>Waits a short time for the remaining servers, and then decides without them.</summary>
+    /// <summary>Waits briefly for the remaining servers, and then decides without them.</summary>
     private async Task SettleAsync()
     {
         _isSettling = true;
@@ -225,19 +241,19 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
         });
     }
 
-    // A caller that asks for the state of its own lease must not conclude that it is lost.
+    // A caller that extends its own lease must not conclude from a failed write-back that the lease is lost.
     private GrantOutcome NotWritten()
     {
         var failure = Failure("the token could not be written back to a majority");
         return extends ? GrantOutcome.Unavailable(failure) : GrantOutcome.Split(failure);
     }
 
-    // Another caller has a majority. If the caller asks for its own lease, a majority of servers does not have it.
+    // Returns whether another caller has a majority. For an extension, returns whether a majority of the servers doesn't have the lease.
     private bool IsHeld() => extends
         ? _refusals.Count >= _majority
         : _refusals.Count > 0 && _refusals.CountBy(static refusal => refusal >> MillisecondBits).Max(static votes => votes.Value) >= _majority;
 
-    // The time until enough of the refusing servers are free to form a majority with those that are free already.
+    // Returns the time until enough of the rejecting servers are free to form a majority with the servers that are already free.
     private long FreeIn()
     {
         if (extends)
@@ -248,7 +264,8 @@ internal sealed class QuorumAcquire(BatchedCall call, IReadOnlyList<QuorumServer
     }
 
     private StoreFailure Failure(string what) => new(
-        $"{what}: of {servers.Count} servers {_taken.Count} took the lock, {_refusals.Count} did not, and {_failures.Count + Unanswered} gave no answer"
+        $"{what}: of {servers.Count} servers {_taken.Count} granted the lock, {_refusals.Count} did not, "
+        + $"and {_failures.Count + Unanswered} did not respond"
         + (_failures.Count > 0 ? $" ({string.Join("; ", _failures.Select(static failure => failure.Message).Distinct(StringComparer.Ordinal))})" : ""),
         mayHaveRun: Unanswered > 0 || _failures.Exists(static failure => failure.MayHaveRun),
         _failures.FirstOrDefault())

@@ -3,8 +3,8 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// A call to all servers that each answers with yes or no: whether a lease was renewed or released. The result is known
-/// as soon as a majority agrees, or as soon as so many servers have failed that no majority is possible.
+/// Counts the votes for a renewal or release, to which each server replies with yes or no. The result is known as soon as a majority agrees, or as
+/// soon as so many servers have failed that no majority is possible.
 /// </summary>
 internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? onOthersWait = null) : IAnswerCounter
 {
@@ -38,7 +38,8 @@ internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? on
         lock (_gate)
         {
             _failed++;
-            _failure = new StoreFailure($"no {_majority} of the {servers} servers answered the same; {vote.Server.Name}: {failure.Message}", mayHaveRun: true, failure);
+            var message = $"no {_majority} of the {servers} servers returned the same result; {vote.Server.Name}: {failure.Message}";
+            _failure = new StoreFailure(message, mayHaveRun: true, failure);
         }
 
         Decide();
@@ -52,7 +53,9 @@ internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? on
         {
             yes = _yes >= _majority;
             var isOpen = !yes && _no < _majority;
-            if (_decided || (isOpen && Math.Max(_yes, _no) + servers - _yes - _no - _failed >= _majority))
+            var pending = servers - _yes - _no - _failed;
+            var canReachMajority = Math.Max(_yes, _no) + pending >= _majority;
+            if (_decided || (isOpen && canReachMajority))
                 return;
             _decided = true;
             failure = isOpen ? _failure : null;

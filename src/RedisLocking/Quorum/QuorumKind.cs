@@ -6,7 +6,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Quorum;
 
-/// <summary>A mutex that a majority of several servers must grant.</summary>
+/// <summary>Represents a mutex that a majority of independent Redis servers must grant.</summary>
 internal sealed class QuorumKind(QuorumStore store, ContentionServices services) : LockKind(LockKinds.Mutex, "", store, services)
 {
     public override Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>

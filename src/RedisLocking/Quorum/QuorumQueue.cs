@@ -3,7 +3,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Quorum;
 
-/// <summary>Sends a call to every server, and passes on the answer of the majority.</summary>
+/// <summary>Sends a call to every server of a quorum, and delivers the majority's reply.</summary>
 internal sealed class QuorumQueue(MonotonicClock clock, TimeSpan operationDeadline, Action<BatchedCall> send) : ICallQueue
 {
     public void Send(BatchedCall call)

@@ -2,10 +2,10 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Quorum;
 
-/// <summary>Counts the answers of several servers.</summary>
+/// <summary>Counts the replies from the servers of a quorum.</summary>
 internal interface IAnswerCounter
 {
-    /// <summary>Whether the result is known, so that calls that were not sent yet are no longer needed.</summary>
+    /// <summary>Gets whether the result is known, so that calls that haven't been sent yet are no longer needed.</summary>
     bool IsDecided { get; }
 
     void OnReply(QuorumRequest vote, long reply);
@@ -13,7 +13,7 @@ internal interface IAnswerCounter
     void OnFailure(QuorumRequest vote, StoreFailure failure);
 }
 
-/// <summary>The part of a call that goes to one server.</summary>
+/// <summary>Represents the part of a quorum call that is sent to one server.</summary>
 internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IAnswerCounter counter, QuorumRequestKind kind, string argument) : BatchedCall
 {
     private readonly string _id = call.Id;
@@ -22,7 +22,7 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IAnsw
 
     public QuorumRequestKind Kind => kind;
 
-    /// <summary>For a release, the end of the lease's MinHold.</summary>
+    /// <summary>Gets the time at which the lease's MinHold elapses. Used only for a release.</summary>
     public TimeSpan NotBefore { get; init; }
 
     public override LockKeys Keys => call.Keys;
@@ -31,7 +31,7 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IAnsw
 
     public override string Argument => argument;
 
-    // Renewals and releases are sent to every server, even after a majority has answered.
+    // Renewals and releases are sent to every server, even after a majority has responded.
     public override bool IsWanted => kind is QuorumRequestKind.Renew or QuorumRequestKind.Release || !counter.IsDecided;
 
     public override BatchedTerms Terms { get; } = kind is QuorumRequestKind.Release or QuorumRequestKind.WriteBack ? default : call.Terms;
@@ -40,25 +40,25 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IAnsw
 
     public override void OnFailure(StoreFailure failure)
     {
-        // The id is that of the argument, because the call may have gone on to its next attempt.
+        // Read the ID from the argument, because the call might already have a new ID for its next attempt.
         if (kind == QuorumRequestKind.Release)
             server.Unanswered.Add(Keys, argument.Split(' ')[0], NotBefore);
         counter.OnFailure(this, failure);
     }
 }
 
-/// <summary>The request to a server.</summary>
+/// <summary>Specifies the operation of a <see cref="QuorumRequest"/>.</summary>
 internal enum QuorumRequestKind
 {
-    /// <summary>Take the lock, or confirm that it has the lease.</summary>
+    /// <summary>Acquires the lock, or confirms that the server has the lease.</summary>
     Grant,
 
-    /// <summary>Write the token.</summary>
+    /// <summary>Stores the fencing token.</summary>
     WriteBack,
 
-    /// <summary>Renew the lease.</summary>
+    /// <summary>Renews the lease.</summary>
     Renew,
 
-    /// <summary>End the lease.</summary>
+    /// <summary>Releases the lease.</summary>
     Release,
 }

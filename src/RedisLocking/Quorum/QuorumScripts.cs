@@ -2,10 +2,10 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Quorum;
 
-/// <summary>The scripts for one server of a quorum.</summary>
+/// <summary>Provides the scripts that run on each server of a quorum.</summary>
 internal static class QuorumScripts
 {
-    /// <summary>The answer of a server that does not vote, because it was started or has lost its data.</summary>
+    /// <summary>The reply from a server that doesn't vote because it was restarted or has lost its data.</summary>
     public const long NoMember = -4503599627370496;
 
     public static readonly RedisScript Acquire = RedisScript.Load("Quorum/acquire.lua");

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Quorum;
 
-/// <summary>One of the servers of a quorum, with its connection and its calls.</summary>
+/// <summary>Represents one server of a quorum, with its connection and call queues.</summary>
 internal sealed class QuorumServer
 {
     private readonly TimeSpan _operationDeadline;
@@ -20,18 +20,24 @@ internal sealed class QuorumServer
         Runner = new ScriptRunner(connection, keys, host.Clock) { WhyNoCluster = "it is sharded, and a quorum needs servers without hash slots" };
         var remembered = (RedisValue)LeaseClock.Milliseconds(WaitTimes.Claim);
         var freed = (RedisValue)keys.FreedChannel;
-        Acquires = Share(new BatchedScript(QuorumScripts.Acquire, TakesToken: true, TakesQueue: true, CommonCount: 2, (terms, arguments) => (arguments[0], arguments[1]) = (terms.Milliseconds, remembered)));
-        Extensions = Share(new BatchedScript(QuorumScripts.Extend, TakesToken: true, TakesQueue: true, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds));
+        Acquires = Share(new BatchedScript(QuorumScripts.Acquire, TakesToken: true, TakesQueue: true, CommonCount: 2, (terms, arguments) =>
+        {
+            arguments[0] = terms.Milliseconds;
+            arguments[1] = remembered;
+        }));
+        Extensions = Share(new BatchedScript(
+            QuorumScripts.Extend, TakesToken: true, TakesQueue: true, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds));
         WriteBacks = Share(new BatchedScript(QuorumScripts.WriteBack, TakesToken: true, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
         Renewals = Share(BatchedScript.ForRenewals(QuorumScripts.Renew));
-        Releases = Share(new BatchedScript(QuorumScripts.Release, TakesToken: false, TakesQueue: true, CommonCount: 1, (_, arguments) => arguments[0] = freed));
+        Releases = Share(new BatchedScript(
+            QuorumScripts.Release, TakesToken: false, TakesQueue: true, CommonCount: 1, (_, arguments) => arguments[0] = freed));
         MinHolds = Share(new BatchedScript(QuorumScripts.MinHold, TakesToken: false, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
         Unanswered = new UnansweredReleases(Releases, host.Wheel);
 
         BatchingQueue Share(BatchedScript shared) => new(shared, Runner, host.Wheel, host.Metrics, operationDeadline);
     }
 
-    /// <summary>The address of the server, for messages.</summary>
+    /// <summary>Gets the address of the server, for use in messages.</summary>
     public string Name { get; }
 
     public RedisConnection Connection { get; }
@@ -52,13 +58,14 @@ internal sealed class QuorumServer
 
     public UnansweredReleases Unanswered { get; }
 
-    /// <summary>Frees the votes that this process has left on the server. The majority may have answered before it.</summary>
+    /// <summary>Waits until the votes of this process are released on this server, which might lag behind the majority.</summary>
     public async Task DrainAsync()
     {
         if (!Connection.WasConnected)
             return;
 
-        // A release of no lease is answered after the calls before it. The first waits for votes, and the second for their releases.
+        // A release without a lease ID completes after all previous calls. The first one waits for pending votes, and the second
+        // one for their releases.
         for (var round = 0; round < 2; round++)
         {
             var last = new Answer(Runner.Keys.Of(HealthCheckLock.Name), leaseId: "");
@@ -69,8 +76,8 @@ internal sealed class QuorumServer
         await Unanswered.TryAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Reads the membership of the server, or makes it a member. The script describes the arguments.</summary>
-    /// <exception cref="StoreFailure">The server did not answer.</exception>
+    /// <summary>Reads the server's membership, or makes it a member. The header of <c>admit.lua</c> describes the arguments.</summary>
+    /// <exception cref="StoreFailure">The server didn't respond.</exception>
     public async Task<Membership> AdmitAsync(TimeSpan holdOff, string mark = "", long othersLast = 0, bool isUnused = false)
     {
         var reply = (RedisResult[])(await Runner.RunAsync(
@@ -80,12 +87,14 @@ internal sealed class QuorumServer
     }
 
     /// <summary>Reads all sections of <c>INFO</c>.</summary>
-    /// <exception cref="StoreFailure">The server did not answer.</exception>
+    /// <exception cref="StoreFailure">The server didn't respond.</exception>
     public async Task<string> InfoAsync()
     {
         var deadline = Runner.Clock.Now + _operationDeadline;
         var info = await Runner.RunAsync(
-            deadline, (client, until) => Runner.AnswerAsync(client.GetDatabase().ExecuteAsync("INFO", (object[])["all"], ScriptRunner.OnPrimary), until), deadline).ConfigureAwait(false);
+            deadline,
+            (client, until) => Runner.AnswerAsync(client.GetDatabase().ExecuteAsync("INFO", (object[])["all"], ScriptRunner.OnPrimary), until),
+            deadline).ConfigureAwait(false);
         return info.ToString();
     }
 }

@@ -11,9 +11,8 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// Keeps locks on several independent servers. A lease is held while a majority of the servers has it. There is no queue,
-/// because each server could choose another next holder. A waiting process gets a message when the lock was freed, and
-/// then asks again with a new id.
+/// Stores locks on multiple independent servers. A lease is held while a majority of the servers has it. There's no queue, because each server could
+/// choose a different next holder. Instead, a waiting process receives a message when the lock is released, and tries again with a new ID.
 /// </summary>
 internal sealed class QuorumStore : ILockStore
 {
@@ -25,10 +24,16 @@ internal sealed class QuorumStore : ILockStore
     private readonly ServerRejoin _admission;
     private readonly FirstUse _firstUse;
 
-    // Locks that this process has just released while other processes were waiting. It lets them ask first.
+    // The locks that this process has just released while other processes were waiting. It lets those processes try first.
     private readonly ConcurrentDictionary<string, TimeSpan> _yielding = new(StringComparer.Ordinal);
 
-    public QuorumStore(IReadOnlyList<QuorumServer> servers, MonotonicClock clock, FreedChannel freed, ServerRejoin admission, FirstUse firstUse, TimeSpan operationDeadline)
+    public QuorumStore(
+        IReadOnlyList<QuorumServer> servers,
+        MonotonicClock clock,
+        FreedChannel freed,
+        ServerRejoin admission,
+        FirstUse firstUse,
+        TimeSpan operationDeadline)
     {
         _servers = servers;
         _clock = clock;
@@ -38,14 +43,18 @@ internal sealed class QuorumStore : ILockStore
         OperationDeadline = operationDeadline;
         Acquires = new QuorumQueue(clock, operationDeadline, call => _ = AcquireAsync(call));
         Renewals = new QuorumQueue(clock, operationDeadline, call => AskAll(call, QuorumRequestKind.Renew, new QuorumCall(call, servers.Count)));
-        Releases = new QuorumQueue(clock, operationDeadline, call => AskAll(call, QuorumRequestKind.Release, new QuorumCall(call, servers.Count, othersWait => Yield(call.Keys.Lock, othersWait))));
+        Releases = new QuorumQueue(clock, operationDeadline, call =>
+        {
+            var ballot = new QuorumCall(call, servers.Count, othersWait => Yield(call.Keys.Lock, othersWait));
+            AskAll(call, QuorumRequestKind.Release, ballot);
+        });
     }
 
     public TimeSpan OperationDeadline { get; }
 
     public bool WasReached => _servers.Count(server => server.Connection.WasConnected) > _servers.Count / 2;
 
-    // A failed attempt releases its votes. They may still be there, but not for long.
+    // A failed attempt releases its votes, so any that remain are about to be removed.
     public bool KeepsUnansweredGrants => false;
 
     public ICallQueue Acquires { get; }
@@ -58,13 +67,14 @@ internal sealed class QuorumStore : ILockStore
 
     public async Task<AskReply> AskAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, bool joins, TimeSpan deadline, bool inFront = false)
     {
-        // There is no queue. Asking again needs a new id, because each id requests only one vote from a server.
+        // There's no queue to poll. Trying again requires a new ID, because each ID requests only one vote from each server.
         if (!joins)
             return new AskReply(AskResult.Gone, 0, InFront: 0, HasOtherPermitCount: false);
         if (_yielding.TryRemove(keys.Lock, out var until) && until > _clock.Now)
             await Task.Delay(until - _clock.Now, _clock.Provider).ConfigureAwait(false);
 
-        var outcome = await GrantAsync(new Answer(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens), mark: "?"), extends: false, deadline).ConfigureAwait(false);
+        var call = new Answer(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens), mark: "?");
+        var outcome = await GrantAsync(call, extends: false, deadline).ConfigureAwait(false);
         if (outcome.What == GrantOutcome.Kind.Split)
             _freed.Tell(keys.Lock, times: 2);
         return outcome.What switch
@@ -78,12 +88,13 @@ internal sealed class QuorumStore : ILockStore
 
     public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null)
     {
-        var outcome = await GrantAsync(new Answer(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens)), extends: true, deadline).ConfigureAwait(false);
+        var call = new Answer(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens));
+        var outcome = await GrantAsync(call, extends: true, deadline).ConfigureAwait(false);
         return outcome.What switch
         {
             GrantOutcome.Kind.Granted => new ExtendReply(outcome.Token.Value, outcome.Tokens, outcome.OthersWait),
             GrantOutcome.Kind.Unavailable => throw outcome.Failure!,
-            _ => default, // Too few servers have the lease, even if the others do not answer.
+            _ => default, // Too few servers have the lease, regardless of the servers that didn't respond.
         };
     }
 
@@ -108,8 +119,7 @@ internal sealed class QuorumStore : ILockStore
         return await answer.Reply.ConfigureAwait(false) != 0;
     }
 
-    // For a caller that does not wait. If several callers ask at once and none gets a majority, it tries again, because
-    // one of them must succeed.
+    // Acquires the lock for a caller that doesn't wait. A split vote is retried, because one of the concurrent callers must succeed.
     private async Task AcquireAsync(BatchedCall call)
     {
         var mayBeFirstUse = _firstUse.IsExpected;
@@ -124,8 +134,9 @@ internal sealed class QuorumStore : ILockStore
                         call.OnFewerTokens(outcome.Tokens);
                     call.OnReply(outcome.Token.Value);
                     return;
-                case GrantOutcome.Kind.Unavailable when mayBeFirstUse && outcome.Failure!.IsLasting && await _firstUse.TryAsync(call.Deadline).ConfigureAwait(false):
-                    // Also if the servers were found in use, because another process may just have admitted them.
+                case GrantOutcome.Kind.Unavailable
+                    when mayBeFirstUse && outcome.Failure!.IsLasting && await _firstUse.TryAsync(call.Deadline).ConfigureAwait(false):
+                    // Retry even if the servers were found to be in use, because another process might just have admitted them.
                     mayBeFirstUse = false;
                     call.ChangeId();
                     continue;
@@ -135,7 +146,8 @@ internal sealed class QuorumStore : ILockStore
                 case GrantOutcome.Kind.Split when attempt < MostAttempts:
                     await Task.Delay(_freed.Pause(attempt), _clock.Provider).ConfigureAwait(false);
 
-                    // A release of the last attempt may still be on its way, and must not take a vote from the next one.
+                    // Use a new ID, because a release from the previous attempt might still be in flight and must not remove a vote
+                    // of the next attempt.
                     call.ChangeId();
                     continue;
                 default:
@@ -170,7 +182,10 @@ internal sealed class QuorumStore : ILockStore
     private void AskAll(BatchedCall call, QuorumRequestKind kind, QuorumCall ballot)
     {
         foreach (var server in _servers)
-            (kind == QuorumRequestKind.Renew ? server.Renewals : server.Releases).Send(new QuorumRequest(call, server, ballot, kind, call.Id));
+        {
+            var queue = kind == QuorumRequestKind.Renew ? server.Renewals : server.Releases;
+            queue.Send(new QuorumRequest(call, server, ballot, kind, call.Id));
+        }
     }
 
     private void Yield(string lockKey, bool othersWait)
@@ -181,7 +196,8 @@ internal sealed class QuorumStore : ILockStore
 
     private async Task YieldAsync(string lockKey)
     {
-        var until = _yielding[lockKey] = _clock.Now + WaitTimes.Yield;
+        var until = _clock.Now + WaitTimes.Yield;
+        _yielding[lockKey] = until;
         await Task.Delay(WaitTimes.Yield, _clock.Provider).ConfigureAwait(false);
         _yielding.TryRemove(KeyValuePair.Create(lockKey, until));
     }

@@ -5,15 +5,14 @@ using RedisLocking.Timing;
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// Readmits servers that were started, with or without their data. Such a server does not vote until all of its earlier
-/// votes have expired, which takes the longest TTL. It then takes over the last tokens of a majority of the other
-/// servers. Without the first rule, a lock could have two holders. Without the second, tokens could fall.
+/// Readmits servers that were restarted, with or without their data. Such a server doesn't vote until all of its previous votes have expired, which
+/// takes the maximum TTL. It then adopts the last fencing token of a majority of the other servers. Without the first rule, a lock could have two
+/// holders, and without the second, tokens could decrease.
 /// </summary>
 /// <remarks>
-/// The tokens of the other servers are read after the waiting time and not before. A grant that was in progress when the
-/// server started has ended by then, and the others know its token. If all servers answer but too few of them are
-/// members, as at the first start, the waiting time alone must be enough, and the clock keeps the tokens rising.
-/// <c>tests/System/model/quorum.pml</c> shows what happens without each of these rules.
+/// The other servers' tokens are read after the hold-off, not before it. By then, any acquisition that was in progress during the restart is over,
+/// and the other servers have its token. If all servers respond but too few of them are members, as at the very first startup, the hold-off alone
+/// must suffice, and the clock keeps the tokens increasing. <c>tests/System/model/quorum.pml</c> shows that each of these rules is necessary.
 /// </remarks>
 internal sealed class ServerRejoin : IDisposable
 {
@@ -34,18 +33,18 @@ internal sealed class ServerRejoin : IDisposable
         _end = _closed.Token;
     }
 
-    /// <summary>How long a server that was started does not vote.</summary>
+    /// <summary>Gets how long a restarted server doesn't vote.</summary>
     public TimeSpan HoldOff => _holdOff;
 
-    /// <summary>Starts to readmit a server that has said that it is not a member. Does nothing if this is already in progress.</summary>
+    /// <summary>Starts readmitting a server that has reported that it isn't a member. Does nothing if that's already in progress.</summary>
     public void Begin(QuorumServer server)
     {
         if (!_end.IsCancellationRequested && _underWay.TryAdd(server, true))
             _ = AdmitAsync(server);
     }
 
-    /// <summary>Makes all servers members at once. Only for unused servers.</summary>
-    /// <exception cref="StoreFailure">A server did not answer.</exception>
+    /// <summary>Makes all servers members immediately. This is safe only for unused servers.</summary>
+    /// <exception cref="StoreFailure">A server didn't respond.</exception>
     public async Task BeginFirstUseAsync()
     {
         foreach (var server in _servers)
@@ -55,7 +54,7 @@ internal sealed class ServerRejoin : IDisposable
         }
     }
 
-    /// <summary>Stops all admissions. Another process continues them, or the next one does.</summary>
+    /// <summary>Stops all admissions. Another process continues them when it next uses the server.</summary>
     public void Dispose()
     {
         _closed.Cancel();
@@ -71,7 +70,7 @@ internal sealed class ServerRejoin : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // The provider was closed.
+            // The provider was disposed.
         }
         finally
         {
@@ -90,7 +89,8 @@ internal sealed class ServerRejoin : IDisposable
                 return state.HeldOffFor;
             if (await LastOfOthersAsync(server).ConfigureAwait(false) is not { } last)
                 return LookAgain;
-            return (await server.AdmitAsync(_holdOff, state.Mark, last).ConfigureAwait(false)).IsMember ? null : LookAgain;
+            var admitted = await server.AdmitAsync(_holdOff, state.Mark, last).ConfigureAwait(false);
+            return admitted.IsMember ? null : LookAgain;
         }
         catch (StoreFailure)
         {
@@ -98,7 +98,7 @@ internal sealed class ServerRejoin : IDisposable
         }
     }
 
-    /// <summary>The greatest last token of the other servers. Null if too few of them are members and not all have answered.</summary>
+    /// <summary>Returns the greatest fencing token of the other servers, or null if too few of them are members and not all of them responded.</summary>
     private async Task<long?> LastOfOthersAsync(QuorumServer server)
     {
         var answers = await Task.WhenAll(_servers.Where(other => other != server).Select(LookAsync)).ConfigureAwait(false);

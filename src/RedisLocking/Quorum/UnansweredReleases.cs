@@ -4,12 +4,12 @@ using RedisLocking.Timing;
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// Repeats the releases that one server has not answered. The majority decides without them, but each vote that stays behind takes away
-/// the tolerance of one fault. Only one batch is tried at a time, because a server that is down fails the release of every lease.
+/// Retries the releases that one server didn't confirm. The majority decides without them, but each vote that is left behind reduces the fault
+/// tolerance by one server. Only one batch is sent at a time, because a server that is down fails every release.
 /// </summary>
 internal sealed class UnansweredReleases(ICallQueue releases, TimingWheel wheel) : IScheduled
 {
-    // The first ones are kept, because a server that has been away for long has no later votes.
+    // When the limit is reached, the oldest releases are retained, because a server that has been unavailable for a long time has no newer votes.
     private const int MostAtOnce = 65_536;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -22,9 +22,10 @@ internal sealed class UnansweredReleases(ICallQueue releases, TimingWheel wheel)
 
     ref WheelLinks IScheduled.Links => ref _links;
 
-    /// <param name="keys">The lock.</param>
-    /// <param name="leaseId">The id, which no current lease has.</param>
-    /// <param name="notBefore">The end of its MinHold, if it has one.</param>
+    /// <summary>Schedules the retry of a release.</summary>
+    /// <param name="keys">The keys of the lock.</param>
+    /// <param name="leaseId">The ID, which must not belong to a current lease.</param>
+    /// <param name="notBefore">The time at which the lease's MinHold elapses, if it has one.</param>
     public void Add(LockKeys keys, string leaseId, TimeSpan notBefore = default)
     {
         lock (_gate)
@@ -38,7 +39,7 @@ internal sealed class UnansweredReleases(ICallQueue releases, TimingWheel wheel)
 
     public void OnDue() => _ = RunAsync();
 
-    /// <summary>Sends the releases that are due, until none is left or one fails.</summary>
+    /// <summary>Sends the releases that are due, until none is left or one of them fails.</summary>
     public async Task TryAsync()
     {
         while (TakeDue() is { Length: > 0 } batch)

@@ -10,20 +10,19 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Sessions;
 
 /// <summary>
-/// A session in Redis. It has a lease of its own key, and its own table for its locks, so that none of them
+/// Represents a session in Redis. It holds a lease on a dedicated key, and has a separate lock table, so that none of its locks
 /// passes to a waiter outside the session.
 /// </summary>
 /// <remarks>
-/// When a session ends, its own hold ends, the leases in its table are ended, and the table is closed. A lock that is granted
-/// at the same time is also covered. It may find no waiter and be given back, it may find that the session has ended when it
-/// gets its lease, or it is found in the table.
+/// When a session is closed or lost, its lock entry and all leases in its table become invalid, and the table is closed. This also covers a lock that
+/// is acquired concurrently: either it has no waiter and is released, or its new lease detects that the session is over, or it's found in the table.
 /// </remarks>
 internal sealed class RedisSession : ILockSession
 {
-    // This many releases complete well within the timeout of a call.
+    // This many releases complete well within the operation deadline.
     private const int MostReleasesAtOnce = 4096;
 
-    private const string Over = "its session has ended";
+    private const string Over = "its session is over";
 
     private readonly SessionLayout _layout;
     private readonly KeySpace _keys;
@@ -32,7 +31,7 @@ internal sealed class RedisSession : ILockSession
     private readonly SessionKind _kind;
     private readonly LockTable _table;
 
-    /// <summary>Leases that ended with the session and may not have been released.</summary>
+    /// <summary>The leases that became invalid with the session and might not have been released yet.</summary>
     private readonly ConcurrentQueue<RedisLease> _ended = [];
     private readonly JointCalls _joint;
     private readonly Lazy<Task<bool>> _closing;
@@ -43,11 +42,11 @@ internal sealed class RedisSession : ILockSession
     private volatile bool _isClosed;
     private volatile bool _isReleasing;
 
-    /// <param name="layout">How the session is kept in Redis.</param>
+    /// <param name="layout">Describes how the session is stored in Redis.</param>
     /// <param name="ttl">The TTL of the session.</param>
-    /// <param name="keys">The key names.</param>
-    /// <param name="ofSessions">The store for the session's own lease.</param>
-    /// <param name="services">The services that all kinds of locks share.</param>
+    /// <param name="keys">Creates the Redis keys.</param>
+    /// <param name="ofSessions">The store for the lease on the session's key.</param>
+    /// <param name="services">The services that all lock types share.</param>
     /// <param name="sessions">The sessions of the provider.</param>
     public RedisSession(SessionLayout layout, TimeSpan ttl, KeySpace keys, LockStore ofSessions, ContentionServices services, RedisSessions sessions)
     {
@@ -66,24 +65,25 @@ internal sealed class RedisSession : ILockSession
 
     public CancellationToken Lost => _lease.Lost;
 
-    /// <summary>The lease of the session's own key.</summary>
+    /// <summary>Gets the lease on the session's key.</summary>
     public RedisLease Lease => _lease;
 
-    /// <summary>What stands for the session in other hash slots. Null on a server without slots.</summary>
+    /// <summary>Gets the leases that represent the session in other hash slots, or null if the server has no hash slots.</summary>
     public SlotLeases? SlotLeases { get; private set; }
 
-    // If the provider is closing, the locks end like those without a session.
+    // While the provider is being disposed, the session's locks behave like locks without a session.
     private bool IsProviderClosing => Hold.Host.IsClosing;
 
-    /// <summary>The session's own hold.</summary>
+    /// <summary>Gets the lock entry of the session's key.</summary>
     public Hold Hold => _lease.Hold;
 
-    /// <summary>Opens the session. Called once, before anything else.</summary>
-    /// <exception cref="LockUnavailableException">Redis did not answer. If the session was created, it is removed.</exception>
+    /// <summary>Opens the session. Call this method once, before any other member.</summary>
+    /// <exception cref="LockUnavailableException">Redis didn't respond. If the session was created anyway, it's removed.</exception>
     public async Task OpenAsync(CancellationToken cancellationToken)
     {
         var terms = new LeaseTerms(Ttl, MaxHold: null);
-        _lease = (RedisLease)(await _table.AcquireAsync(_kind, _layout.Keys, terms, TimeSpan.Zero, OnConflict.Throw, cancellationToken).ConfigureAwait(false))!;
+        var lease = await _table.AcquireAsync(_kind, _layout.Keys, terms, TimeSpan.Zero, OnConflict.Throw, cancellationToken).ConfigureAwait(false);
+        _lease = (RedisLease)lease!;
         var store = _sessions.StoreOfLeases(_layout);
         _mutex = new SessionMutexKind(LockKinds.Mutex, _layout.IdSuffix, Hold, store, _services, OnLeaseLost);
         SlotLeases = _layout.HasSlots ? new SlotLeases(this, _table, _keys, store, _services) : null;
@@ -111,20 +111,23 @@ internal sealed class RedisSession : ILockSession
         return _newElection(name);
     }
 
-    /// <summary>A lock of another kind that ends with the session. Its leases have keys of their own, which Redis deletes after the TTL.</summary>
+    /// <summary>Creates a lock of another type that is tied to the session. Its leases have the session's TTL and are renewed separately.</summary>
     public RedisLock LockOf(LockKind kind, LockName name) => new SessionLock(this, kind, _keys.Of(name), new LeaseTerms(Ttl, MaxHold: null), _table);
 
-    /// <summary>Called for a lost lease. If it was lost with the session or the provider, Redis may still have it, and closing the session releases it.</summary>
+    /// <summary>
+    /// Called when a lease in the session is lost. If it was lost with the session or the provider, Redis might still have it, and
+    /// closing the session releases it.
+    /// </summary>
     public void OnLeaseLost(RedisLease lease)
     {
-        // Redis may give this lock away now, and the session's Lost must fire before that.
+        // Redis can now grant this lock to another caller, and the session's Lost token must be canceled before that.
         if (lease.Hold.Loss == LossCause.Expired)
             Hold.Expire();
         if (lease.Hold.Loss != LossCause.Session && lease.Hold.Loss != LossCause.Shutdown)
             return;
         _ended.Enqueue(lease);
 
-        // The holder may have closed the session as soon as it learned of the loss, and before the lease was in the queue.
+        // The holder might have closed the session as soon as it detected the loss, before the lease was added to the queue.
         if (_isReleasing)
             _ = RevokeInBackgroundAsync(lease);
     }
@@ -147,19 +150,19 @@ internal sealed class RedisSession : ILockSession
         }
     }
 
-    /// <summary>Throws if the session has ended, with the reason.</summary>
+    /// <summary>Throws an exception that states the reason if the session is closed or lost.</summary>
     /// <param name="name">The requested lock.</param>
-    /// <param name="innerException">The exception that revealed the end, if there is one.</param>
+    /// <param name="innerException">The exception that revealed the loss, if any.</param>
     public void ThrowIfOver(LockName name, Exception? innerException = null)
     {
-        // Read first, because closing also ends the hold. A close between the two checks would look like a loss.
+        // Read this first, because closing the session also releases its entry. A close between the two checks would otherwise look like a loss.
         var isOver = Hold.IsOver;
         ThrowIfClosed();
         if (isOver)
             throw SessionText.Lost(name, Hold.Loss.Why, innerException);
     }
 
-    /// <summary>A lock could not be acquired. Throws if the end of the session is the reason.</summary>
+    /// <summary>Handles a failure to acquire a lock, and throws if the cause is that the session is closed or lost.</summary>
     public void ThrowIfOverAfter(LockName name, Exception failure)
     {
         if (failure.InnerException is StoreFailure { IsSessionOver: true })
@@ -169,7 +172,7 @@ internal sealed class RedisSession : ILockSession
             ThrowIfOver(name, failure);
     }
 
-    /// <summary>Checks soon whether Redis still has the session and all of its leases.</summary>
+    /// <summary>Schedules immediate renewals to check whether Redis still has the session and all of its leases.</summary>
     public void LookSoon()
     {
         if (_lease is null)
@@ -179,23 +182,26 @@ internal sealed class RedisSession : ILockSession
             hold.RenewSoon();
     }
 
-    /// <summary>Scripts can no longer read the key of such a session, so its locks would not be free after a crash.</summary>
+    /// <summary>
+    /// Marks the session as lost if the server has started using hash slots. Scripts can then no longer read the session's key, so
+    /// its locks wouldn't be freed after a crash.
+    /// </summary>
     public void EndIfServerHasGotSlots()
     {
         if (_lease is not null && !_layout.HasSlots && _sessions.HasSlots)
             LostHolds.Signal([Hold], LossCause.Slots).Report();
     }
 
-    /// <summary>The provider is closing: all waits end, and new calls are refused.</summary>
+    /// <summary>Fails all waiters and rejects new calls, because the provider is being disposed.</summary>
     public void CloseTable() => _table.Close();
 
-    /// <summary>Completes when no call of this session is in progress. Call it after <see cref="CloseTable"/>.</summary>
+    /// <summary>Returns a task that completes when the session has no pending calls. Call this method after <see cref="CloseTable"/>.</summary>
     public Task EmptiedAsync() => _table.EmptiedAsync();
 
     // The provider logs a failed release and retries it.
     private static async Task RevokeInBackgroundAsync(RedisLease lease) => await lease.RevokeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    // The table also has the hold of the session itself.
+    // The table also contains the entry of the session itself.
     private IEnumerable<Hold> HoldsOfLocks() => _table.Holds().Where(hold => hold != Hold);
 
     private void ThrowIfClosed()
@@ -207,12 +213,12 @@ internal sealed class RedisSession : ILockSession
 
     private void OnLost(RedisLease lease)
     {
-        _lease = lease; // The lease may be lost before OpenAsync has stored it.
+        _lease = lease; // The lease can be lost before OpenAsync has stored it.
         var reported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _lossReported = reported.Task;
         var lost = LostHolds.Signal(HoldsOfLocks(), cause: null);
 
-        // Not on the current thread, because reporting 100,000 leases would delay other timers or answers.
+        // Use another thread, because reporting 100,000 leases would delay other timers and replies.
         _ = Task.Run(
             () =>
             {
@@ -226,22 +232,24 @@ internal sealed class RedisSession : ILockSession
 
     private async Task<bool> CloseOnceAsync()
     {
-        // The caller may hold a lock or must not be delayed.
+        // Yield, because the caller might hold a lock or be on a thread that must not be delayed.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         _table.Close(Over);
 
-        // The holders are told first. Then Redis ends the session. Without slots, that frees its locks, even if their releases fail.
+        // Notify the holders first, and then delete the session in Redis. Without hash slots, that frees its locks even if their releases fail.
         CloseLeases();
         var answer = _lease.ReleaseAsync();
 
-        // Again, for leases that were granted just before the table was closed.
+        // Repeat for leases that were acquired just before the table was closed.
         CloseLeases();
         _sessions.Forget(this);
         await _lossReported.ConfigureAwait(false);
         var failure = await ReleaseLeasesAsync().ConfigureAwait(false);
         await _services.Host.Background.WaitForAllAsync().ConfigureAwait(false);
         var hasLasted = await answer.ConfigureAwait(false);
-        return failure is null || !_layout.HasSlots ? hasLasted : throw new LockUnavailableException(_lease.Name, $"Not all locks of the session could be released. {failure.Message}", failure);
+        if (failure is not null && _layout.HasSlots)
+            throw new LockUnavailableException(_lease.Name, $"Not all locks of the session could be released. {failure.Message}", failure);
+        return hasLasted;
     }
 
     private void CloseLeases()
@@ -253,7 +261,7 @@ internal sealed class RedisSession : ILockSession
         }
     }
 
-    /// <summary>Returns a failure if a release was not answered.</summary>
+    /// <summary>Releases the session's leases. Returns the failure if a release wasn't confirmed, and otherwise null.</summary>
     private async Task<LockUnavailableException?> ReleaseLeasesAsync()
     {
         _isReleasing = true;
@@ -265,7 +273,7 @@ internal sealed class RedisSession : ILockSession
             }
             catch (LockUnavailableException failure)
             {
-                // Redis does not answer. The remaining locks are free after the TTL of the session at the latest.
+                // Redis is unavailable. The remaining locks are freed after the session's TTL at the latest.
                 return failure;
             }
         }

@@ -5,7 +5,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Sessions;
 
-/// <summary>The sessions of a provider.</summary>
+/// <summary>Opens and tracks the sessions of a provider.</summary>
 internal sealed class RedisSessions
 {
     private readonly ConcurrentDictionary<RedisSession, bool> _open = [];
@@ -17,10 +17,10 @@ internal sealed class RedisSessions
     private readonly RedisScript _plainJoint;
     private volatile bool _closed;
 
-    /// <param name="mutexes">The store of mutexes, which also holds the sessions' own keys.</param>
-    /// <param name="holdOff">How long a server grants no locks after it was started, emptied or promoted. Null grants at once.</param>
+    /// <param name="mutexes">The store for mutexes, which also stores the sessions' keys.</param>
+    /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
     /// <param name="runner">Sends the scripts.</param>
-    /// <param name="services">The services that all kinds of locks share.</param>
+    /// <param name="services">The services that all lock types share.</param>
     public RedisSessions(LockStore mutexes, TimeSpan? holdOff, ScriptRunner runner, ContentionServices services)
     {
         _ofSessions = mutexes;
@@ -30,19 +30,24 @@ internal sealed class RedisSessions
         _runner = runner;
         _services = services;
 
-        // A server that was promoted or restarted may have lost a lock but kept its session, and the lock's next renewal
-        // may be far away.
+        // A server that was promoted or restarted might have lost a lock but kept its session, and the lock's next renewal might be
+        // far in the future.
         runner.Connection.WhenRestored(() => ThreadPool.UnsafeQueueUserWorkItem(static sessions => sessions.LookSoon(), this, preferLocal: false));
-        runner.Connection.Cluster.OnGainedSlots = () => ThreadPool.UnsafeQueueUserWorkItem(static sessions => sessions.EndThoseWithoutSlots(), this, preferLocal: false);
+        runner.Connection.Cluster.OnGainedSlots =
+            () => ThreadPool.UnsafeQueueUserWorkItem(static sessions => sessions.EndThoseWithoutSlots(), this, preferLocal: false);
     }
 
-    /// <summary>Returns what creates the candidates of a session. Call it once for each session, because its candidates share one kind of lock.</summary>
+    /// <summary>
+    /// Gets a function that creates the election factory for a session. Call it once per session, because the session's candidates
+    /// must share one <see cref="LockKind"/>.
+    /// </summary>
     public required Func<RedisSession, Func<LockName, IElection>> ElectionsOf { get; init; }
 
-    /// <summary>Whether the server is known to have hash slots.</summary>
+    /// <summary>Gets whether the server is known to have hash slots.</summary>
     public bool HasSlots => _runner.Connection.Cluster.IsKnownToBeCluster;
 
-    /// <exception cref="LockUnavailableException">Redis did not answer.</exception>
+    /// <summary>Opens a new session.</summary>
+    /// <exception cref="LockUnavailableException">Redis didn't respond.</exception>
     public async ValueTask<ILockSession> OpenAsync(TimeSpan ttl, CancellationToken cancellationToken)
     {
         var id = _services.Ids.NextSession();
@@ -54,19 +59,20 @@ internal sealed class RedisSessions
         }
         catch (Exception failure) when (failure is StoreFailure or LockUnavailableException)
         {
-            throw new LockUnavailableException(_runner.Keys.OfSession(id).Name, $"No session could be opened: {(failure.InnerException as StoreFailure ?? failure).Message}.", failure);
+            var cause = failure.InnerException as StoreFailure ?? failure;
+            throw new LockUnavailableException(_runner.Keys.OfSession(id).Name, $"No session could be opened: {cause.Message}.", failure);
         }
     }
 
-    /// <summary>The store for the leases of a session's mutexes.</summary>
+    /// <summary>Returns the store for the mutexes of a session.</summary>
     public LockStore StoreOfLeases(SessionLayout layout) =>
         layout.CheckedKey is { } key ? new LockStore(_scripts, _runner, _services.Host, _ofSessions.OperationDeadline, key) : _ofSessions;
 
-    /// <summary>Creates what takes several locks of a session at once.</summary>
+    /// <summary>Creates the object that acquires multiple locks of a session in one call.</summary>
     public JointCalls NewJointCalls(SessionLayout layout, LockTable table) =>
         new(layout.HasSlots ? _plainJoint : _joint, _runner, table, _services.Host, _ofSessions.OperationDeadline, layout.CheckedKey);
 
-    /// <summary>The provider is closing. Sessions get no more locks.</summary>
+    /// <summary>Prevents all sessions from acquiring more locks, because the provider is being disposed.</summary>
     public void Close()
     {
         _closed = true;
@@ -74,7 +80,7 @@ internal sealed class RedisSessions
             session.CloseTable();
     }
 
-    /// <summary>Completes when no call of any session is in progress. Call it after <see cref="Close"/>.</summary>
+    /// <summary>Returns a task that completes when no session has a pending call. Call this method after <see cref="Close"/>.</summary>
     public Task EmptiedAsync() => Task.WhenAll(_open.Keys.Select(session => session.EmptiedAsync()));
 
     private void LookSoon()
@@ -89,10 +95,10 @@ internal sealed class RedisSessions
             session.EndIfServerHasGotSlots();
     }
 
-    /// <summary>A session has ended. Possibly called twice.</summary>
+    /// <summary>Stops tracking a session that was closed or lost. This method can be called twice for a session.</summary>
     public void Forget(RedisSession session)
     {
-        // While the provider is closing, it still has to wait for the session's calls.
+        // A provider that is being disposed still has to wait for the session's calls.
         if (!_closed)
             _open.TryRemove(session, out _);
     }

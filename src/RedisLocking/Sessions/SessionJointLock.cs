@@ -4,7 +4,7 @@ using RedisLocking.MultiLocks;
 
 namespace RedisLocking.Sessions;
 
-/// <summary>Several mutexes of a session as one lock.</summary>
+/// <summary>Represents multiple mutexes of a session as a single lock.</summary>
 internal sealed class SessionJointLock(RedisSession session, RedisLock[] locks, JointCalls calls) : RedisJointLock(locks, calls)
 {
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)

@@ -4,7 +4,9 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Sessions;
 
-/// <summary>A lock of a session. It works like any other, but if the session has ended, the caller gets an exception that says so.</summary>
+/// <summary>
+/// Represents a lock in a session. It behaves like any other lock, except that it throws a specific exception if the session is closed or lost.
+/// </summary>
 internal sealed class SessionLock(RedisSession session, LockKind kind, LockKeys keys, LeaseTerms terms, LockTable table) : RedisLock(kind, keys, terms, table)
 {
     public override bool IsOfSession => true;

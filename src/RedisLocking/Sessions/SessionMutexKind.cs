@@ -6,12 +6,12 @@ using RedisLocking.Mutexes;
 
 namespace RedisLocking.Sessions;
 
-/// <summary>A mutex whose leases belong to a session.</summary>
-/// <param name="name">The name in metrics and spans.</param>
-/// <param name="idSuffix">The end of its lease ids.</param>
-/// <param name="session">The session's own hold.</param>
+/// <summary>Represents a mutex whose leases belong to a session.</summary>
+/// <param name="name">The name of the lock type in metrics and spans.</param>
+/// <param name="idSuffix">The suffix of its lease IDs.</param>
+/// <param name="session">The lock entry of the session.</param>
 /// <param name="store">The store for the session's locks.</param>
-/// <param name="services">The services that all kinds of locks share.</param>
+/// <param name="services">The services that all lock types share.</param>
 /// <param name="onLost">Called for each lease that is lost.</param>
 internal sealed class SessionMutexKind(string name, string idSuffix, Hold session, LockStore store, ContentionServices services, Action<RedisLease> onLost)
     : MutexKind(store, services, idSuffix, name)

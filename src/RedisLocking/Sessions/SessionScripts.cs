@@ -4,7 +4,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Sessions;
 
-/// <summary>The mutex's scripts for leases of a session. Those that grant a lock check the session first.</summary>
+/// <summary>Provides the mutex scripts for leases in a session. The scripts that grant a lock check the session first.</summary>
 internal static class SessionScripts
 {
     private const string Alive = "Sessions/alive.lua";
@@ -13,10 +13,11 @@ internal static class SessionScripts
 
     private static readonly RedisScript Joint = LoadJoint(holdOff: null);
 
-    /// <param name="holdOff">How long a server grants no locks after it was started, emptied or promoted. Null grants at once.</param>
+    /// <summary>Returns the scripts for the specified restart hold-off.</summary>
+    /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
     public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? All : Load(holdOff);
 
-    /// <summary>The script that takes several locks of a session.</summary>
+    /// <summary>Returns the script that acquires multiple locks in a session.</summary>
     public static RedisScript JointFor(TimeSpan? holdOff) => holdOff is null ? Joint : LoadJoint(holdOff);
 
     private static RedisScript LoadJoint(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "MultiLocks/acquire.lua", Alive);

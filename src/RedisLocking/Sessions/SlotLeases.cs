@@ -8,8 +8,9 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Sessions;
 
 /// <summary>
-/// Leases that stand for a session in hash slots. A script reads only keys of its own slot, so an entry of the versioned store that is
-/// to end with the session ends with the lease in its slot. Each lease is taken at its first use, and lasts as long as the session.
+/// Manages the leases that represent a session in other hash slots. A script can read only keys in its own slot, so a versioned
+/// store entry that expires with the session is tied to the lease in that entry's slot. Each lease is acquired on first use, and is
+/// held for the lifetime of the session.
 /// </summary>
 internal sealed class SlotLeases
 {
@@ -20,22 +21,24 @@ internal sealed class SlotLeases
     private readonly KeySpace _keySpace;
     private readonly SessionMutexKind _kind;
 
-    /// <param name="session">The session, which is open.</param>
-    /// <param name="table">The table of its locks.</param>
-    /// <param name="keySpace">The key names.</param>
-    /// <param name="store">The store of ordinary mutexes.</param>
-    /// <param name="services">The services that all kinds of locks share.</param>
+    /// <param name="session">The session, which must be open.</param>
+    /// <param name="table">The session's lock table.</param>
+    /// <param name="keySpace">Creates the Redis keys.</param>
+    /// <param name="store">The store for regular mutexes.</param>
+    /// <param name="services">The services that all lock types share.</param>
     public SlotLeases(RedisSession session, LockTable table, KeySpace keySpace, LockStore store, ContentionServices services)
     {
-        (_session, _table, _keySpace) = (session, table, keySpace);
+        _session = session;
+        _table = table;
+        _keySpace = keySpace;
         _kind = new SessionMutexKind(session.Lease.Kind, idSuffix: "", session.Hold, store, services, OnLost);
     }
 
-    /// <summary>The lease in a slot. Null if it was not taken.</summary>
+    /// <summary>Returns the lease in a slot, or null if it hasn't been acquired.</summary>
     public RedisLease? Find(int slot) => _leases.GetValueOrDefault(slot)?.Value is { IsCompletedSuccessfully: true } taken ? taken.Result : null;
 
-    /// <summary>Takes the lease in a slot, unless it is taken or the session is over.</summary>
-    /// <exception cref="LockUnavailableException">Redis did not answer.</exception>
+    /// <summary>Acquires the lease in a slot, unless it's already acquired or the session is over.</summary>
+    /// <exception cref="LockUnavailableException">Redis didn't respond.</exception>
     public Task TakeAsync(int slot) => _leases.GetOrAdd(slot, _ => new Lazy<Task<RedisLease?>>(() => TakeOnceAsync(slot))).Value;
 
     public LockKeys KeysOf(int slot) => _keys.GetOrAdd(slot, _ => _keySpace.OfSessionInSlot(NameIn(slot)));
@@ -45,10 +48,11 @@ internal sealed class SlotLeases
         var keys = KeysOf(slot);
         try
         {
-            // An attempt that has failed may hold the key until it is swept.
+            // Wait for the lock, because a failed attempt can hold the key until it's swept.
             var terms = new LeaseTerms(_session.Ttl, MaxHold: null);
-            return (RedisLease?)await _table.AcquireAsync(_kind, keys, terms, _kind.Store.OperationDeadline, OnConflict.ReturnNull, CancellationToken.None).ConfigureAwait(false)
-                ?? throw new LockUnavailableException(keys.Name, "the session could not take its key in the hash slot of the entry");
+            var wait = _kind.Store.OperationDeadline;
+            var lease = await _table.AcquireAsync(_kind, keys, terms, wait, OnConflict.ReturnNull, CancellationToken.None).ConfigureAwait(false);
+            return (RedisLease?)lease ?? throw new LockUnavailableException(keys.Name, "the session could not acquire its key in the hash slot of the entry");
         }
         catch (Exception failure) when (failure is ObjectDisposedException || (failure is LockUnavailableException && _session.Hold.IsOver))
         {
@@ -61,7 +65,7 @@ internal sealed class SlotLeases
         }
     }
 
-    // The entries of the session in that slot are gone, and only the end of the session tells their owner.
+    // The session's store entries in that slot are gone, and their owner can be notified only by the loss of the session.
     private void OnLost(RedisLease lease)
     {
         _session.OnLeaseLost(lease);
@@ -69,7 +73,8 @@ internal sealed class SlotLeases
             _session.Hold.Refuse();
     }
 
-    // The name of a lock chooses its slot. One name in 16,384 has the right one.
+    // A lock's name determines its slot, so try names until one matches. On average, one in 16,384 does.
     private LockName NameIn(int slot) => Enumerable.Range(0, int.MaxValue)
-        .Select(number => new LockName(string.Create(CultureInfo.InvariantCulture, $"{_session.Lease.Name}:{number}"))).First(name => KeySpace.SlotOf(name) == slot);
+        .Select(number => new LockName(string.Create(CultureInfo.InvariantCulture, $"{_session.Lease.Name}:{number}")))
+        .First(name => KeySpace.SlotOf(name) == slot);
 }
