@@ -13,10 +13,10 @@ using RedisLocking.Timing;
 
 namespace RedisLocking;
 
-/// <summary>What both providers create from their options and services, before they connect to a server.</summary>
+/// <summary>Contains the objects that both providers create from their options and services before they connect to a server.</summary>
 internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
 {
-    /// <summary>What a server with the wrong policy can evict, for the warning.</summary>
+    /// <summary>Describes what a server with an unsafe eviction policy can evict, for the warning message.</summary>
     public const string Evicted = "a lock that is held, and grant it to a second holder";
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
@@ -31,19 +31,20 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
 
     public KeySpace Keys { get; } = new(options.KeyPrefix);
 
-    // The simulation sets the next three, so that a seed repeats its run.
+    // The simulation sets the next three properties, so that a seed reproduces its run.
     public LeaseIds Ids { get; init; } = new(timeProvider ?? TimeProvider.System);
 
-    /// <summary>Chooses the pauses of a quorum's waiters.</summary>
+    /// <summary>Gets the source of the random retry delays for a quorum's waiters.</summary>
     public Random Random { get; init; } = Random.Shared;
 
     /// <inheritdoc cref="ContentionServices.Stripes"/>
     public int Stripes { get; init; } = 64;
 
-    /// <summary>The lease settings of callers that pass none.</summary>
+    /// <summary>Gets the lease settings for callers that don't specify any.</summary>
     public LeaseTerms Defaults { get; } = LeaseTerms.Of(options.Ttl, options.MaxHold, owner: null, options.ReleaseInBackground);
 
-    /// <param name="connection">The connection to the server of the locks. Null if they are on several servers.</param>
+    /// <summary>Creates the host for the provider's leases.</summary>
+    /// <param name="connection">The connection to the Redis server that stores the locks, or null for a quorum.</param>
     public LeaseHost NewHost(RedisConnection? connection) => new(Clock, Metrics, Logger)
     {
         Connection = connection,
@@ -52,9 +53,12 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
         Rules = new FlowRules(options.Deadlocks, Logger, options.DevelopmentHelp == true ? NewWatch() : null),
     };
 
-    /// <summary>Waits for queued log lines and measurements. The timeout is in real time, because an injected clock may stand still.</summary>
-    public async Task FlushTelemetryAsync() =>
-        await Task.WhenAll(Logger.FlushAsync(), Metrics.FlushAsync()).WaitAsync(FlushTimeout, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    /// <summary>Waits for queued log entries and measurements. The timeout is in real time, because an injected clock might be paused.</summary>
+    public async Task FlushTelemetryAsync()
+    {
+        var flushed = Task.WhenAll(Logger.FlushAsync(), Metrics.FlushAsync());
+        await flushed.WaitAsync(FlushTimeout, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private FlowWatch NewWatch() => new((held, asked, site, otherSite) => Logger.OppositeOrders(held, asked, site, otherSite));
 }

@@ -27,12 +27,14 @@ using StackExchange.Redis;
 
 namespace RedisLocking;
 
-/// <summary>Locks in Redis. Use one instance per application. With dependency injection, <c>AddRedisLocking</c> creates it.</summary>
+/// <summary>
+/// Provides distributed locks that are stored in Redis. Use one instance per application. With dependency injection,
+/// <c>AddRedisLocking</c> registers it.
+/// </summary>
 /// <remarks>
-/// Disposing the provider ends all waits with <see cref="LockUnavailableException"/>. It signals
-/// <see cref="ILockLease.Lost"/> for all held leases, and gives their holders up to the operation deadline to release
-/// them. Locks that are not released end by their TTL, so no lock passes to another caller while the holder's code may
-/// still be running.
+/// Disposing the provider fails all pending waits with <see cref="LockUnavailableException"/>. It cancels <see cref="ILockLease.Lost"/> for all held
+/// leases, and <see cref="DisposeAsync"/> gives their holders up to the operation deadline to release them. Locks that aren't released expire by
+/// their TTL, so that disposal doesn't hand a lock to another caller while the holder's code might still be running.
 /// </remarks>
 public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasConnections, IAsyncDisposable, IDisposable
 {
@@ -62,36 +64,45 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     private readonly RedisJobRecords _jobs;
     private int _closed;
 
-    /// <summary>Creates a provider with its own connection, which the first call opens.</summary>
+    /// <summary>Initializes a provider with a dedicated connection, which is opened on first use.</summary>
     /// <param name="options">The options. <see cref="RedisLockOptions.ConnectionString"/> is required.</param>
-    /// <param name="timeProvider">The clock. Null uses the system clock.</param>
-    /// <param name="loggerFactory">Creates the logger, with the category <c>RedisLocking</c>. Null logs nothing.</param>
-    /// <param name="meterFactory">Creates the meter <c>RedisLocking</c>. If null, the provider creates it.</param>
-    /// <exception cref="ArgumentException">An option is missing or out of range. The message names it.</exception>
-    public RedisLockProvider(RedisLockOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null, IMeterFactory? meterFactory = null)
+    /// <param name="timeProvider">The clock, or null to use the system clock.</param>
+    /// <param name="loggerFactory">The factory for the logger, which has the category <c>RedisLocking</c>, or null to disable logging.</param>
+    /// <param name="meterFactory">The factory for the <c>RedisLocking</c> meter, or null to let the provider create the meter.</param>
+    /// <exception cref="ArgumentException">An option is missing or out of range. The message identifies the option.</exception>
+    public RedisLockProvider(
+        RedisLockOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null, IMeterFactory? meterFactory = null)
         : this(new ProviderSetup(Checked(options, needsConnection: true), timeProvider, loggerFactory, meterFactory), client: null)
     {
     }
 
-    /// <summary>Creates a provider that uses a connection of the application and never closes it.</summary>
+    /// <summary>Initializes a provider that uses an application-managed connection. The provider never closes that connection.</summary>
     /// <param name="connection">The connection. If it has a channel prefix, the provider opens a second connection with the same settings for messages.</param>
-    /// <param name="options">The options. Null uses the defaults.</param>
-    /// <param name="timeProvider">The clock. Null uses the system clock.</param>
-    /// <param name="loggerFactory">Creates the logger, with the category <c>RedisLocking</c>. Null logs nothing.</param>
-    /// <param name="meterFactory">Creates the meter <c>RedisLocking</c>. If null, the provider creates it.</param>
-    /// <exception cref="ArgumentException">An option is out of range. The message names it.</exception>
-    public RedisLockProvider(IConnectionMultiplexer connection, RedisLockOptions? options = null, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null, IMeterFactory? meterFactory = null)
+    /// <param name="options">The options, or null to use the defaults.</param>
+    /// <param name="timeProvider">The clock, or null to use the system clock.</param>
+    /// <param name="loggerFactory">The factory for the logger, which has the category <c>RedisLocking</c>, or null to disable logging.</param>
+    /// <param name="meterFactory">The factory for the <c>RedisLocking</c> meter, or null to let the provider create the meter.</param>
+    /// <exception cref="ArgumentException">An option is out of range. The message identifies the option.</exception>
+    public RedisLockProvider(
+        IConnectionMultiplexer connection,
+        RedisLockOptions? options = null,
+        TimeProvider? timeProvider = null,
+        ILoggerFactory? loggerFactory = null,
+        IMeterFactory? meterFactory = null)
         : this(
             new ProviderSetup(Checked(options ?? new RedisLockOptions(), needsConnection: false), timeProvider, loggerFactory, meterFactory),
             connection ?? throw new ArgumentNullException(nameof(connection)))
     {
     }
 
-    /// <param name="setup">The checked options, and what was created from them.</param>
-    /// <param name="client">The application's client. Null opens our own.</param>
+    /// <param name="setup">The validated options and the objects that were created from them.</param>
+    /// <param name="client">The application-managed client, or null to open a dedicated connection.</param>
     internal RedisLockProvider(ProviderSetup setup, IConnectionMultiplexer? client)
     {
-        var (options, clock, logger, ids) = (setup.Options, setup.Clock, setup.Logger, setup.Ids);
+        var options = setup.Options;
+        var clock = setup.Clock;
+        var logger = setup.Logger;
+        var ids = setup.Ids;
         _options = options;
         _defaults = setup.Defaults;
         _setup = setup;
@@ -117,10 +128,15 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         }
 
         if (options.ReplicaAcks > 0)
-            _acks = new ReplicaAcks(options.ReplicaAcks, options.ReplicaTimeout, new ScriptRunner(RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials), _keys, clock), options.OperationDeadline);
+        {
+            var acksConnection = RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials);
+            _acks = new ReplicaAcks(options.ReplicaAcks, options.ReplicaTimeout, new ScriptRunner(acksConnection, _keys, clock), options.OperationDeadline);
+        }
+
         var mutexes = new LockStore(MutexScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _permits = new LockStore(PermitScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
-        _wake = new WakeChannel(_messages, clock, _host.Wheel, _keys.WakeChannels + ids.Random, grant => GiveBack(grant, PermitKind.IsOne(grant.LeaseId) ? _permits : mutexes));
+        _wake = new WakeChannel(
+            _messages, clock, _host.Wheel, _keys.WakeChannels + ids.Random, grant => GiveBack(grant, GetStore(grant.LeaseId)));
         if (_messages != _connection)
             _connection.WhenChanged(_wake.Echo.Forget);
         _services = new ContentionServices(_host, ids, _wake, _sweeper, options)
@@ -137,7 +153,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _joint = new JointCalls(JointScripts.For(options.RestartHoldOff), runner, _table, _host, options.OperationDeadline);
         var elections = new LockStore(ElectionScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _election = new ElectionKind(elections, _services);
-        _forcedHolds = new ForcedHolds(_host, hold => PermitKind.IsOne(hold.Id) ? _permits : mutexes);
+        _forcedHolds = new ForcedHolds(_host, hold => GetStore(hold.Id));
         _forced = new ForcedChannel(_messages, clock, _keys.ForcedChannel, OnForced);
         _sessions = new RedisSessions(mutexes, options.RestartHoldOff, runner, _services)
         {
@@ -147,32 +163,42 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _jobs = new RedisJobRecords(runner, _acks, options.OperationDeadline);
         Answers = new RedisAnswerStore(runner, _mutex, options.RestartHoldOff);
         Scripts = new ScriptResender(runner, options.OperationDeadline);
+
+        LockStore GetStore(string leaseId) => PermitKind.IsOne(leaseId) ? _permits : mutexes;
     }
 
-    /// <summary>Shows which locks are held, and takes locks away. With dependency injection, inject it as <see cref="ILockAdministration"/>.</summary>
+    /// <summary>
+    /// Gets the API for inspecting and force-releasing locks. With dependency injection, inject <see cref="ILockAdministration"/> instead.
+    /// </summary>
     public ILockAdministration Administration { get; }
 
-    /// <summary>Stores the answers of idempotent requests in the Redis of the locks. With dependency injection, inject it as <see cref="IAnswerStore"/>.</summary>
+    /// <summary>
+    /// Gets the idempotency store, which stores responses in the same Redis server as the locks. With dependency injection, inject
+    /// <see cref="IAnswerStore"/> instead.
+    /// </summary>
     public IAnswerStore Answers { get; }
 
     IEnumerable<ScriptRunner> IHasConnections.Runners => _acks is null ? [Scripts.Runner] : [Scripts.Runner, _acks.Runner];
 
-    /// <summary>The number of lease ids that are being swept. Tests use it to check that nothing is left behind.</summary>
+    /// <summary>Gets the number of lease IDs that are being swept. Tests use it to check that nothing is left behind.</summary>
     internal int Sweeping => _sweeper.Count;
 
-    /// <summary>Runs scripts on the connection of the locks, for the probe of the lock service.</summary>
+    /// <summary>Gets the object that runs scripts on the provider's connection, for the lock service's probe.</summary>
     internal ScriptResender Scripts { get; }
 
-    /// <summary>Whether a slot that is held off begins the wait of all slots. A trial on a user's Cluster must not write that many keys.</summary>
+    /// <summary>
+    /// Gets whether a hold-off in one slot starts the hold-off in all slots. A trial on a user's Cluster turns this off, because it
+    /// must not write that many keys.
+    /// </summary>
     internal bool SpreadsHoldOff { get; init; } = true;
 
     /// <summary>
-    /// Lets an unused server grant locks at once, although <see cref="RedisLockOptions.RestartHoldOff"/> is set. Without
-    /// that option, this method does nothing. Call it only before the first use: if a server has lost its data, other
-    /// processes may still hold locks that it no longer knows. Further calls have no effect, and several processes may
-    /// call it. In a Cluster it makes a call for each of the 16,384 hash slots.
+    /// Lets an unused server grant locks immediately, even though <see cref="RedisLockOptions.RestartHoldOff"/> is set. Without
+    /// that option, this method does nothing. Call it only before the server is first used: if a server has lost its data, other
+    /// processes might still hold locks that it no longer has. Subsequent calls have no effect, and multiple processes can call it.
+    /// In a Cluster, it makes one call for each of the 16,384 hash slots.
     /// </summary>
-    /// <exception cref="LockUnavailableException">The server did not answer.</exception>
+    /// <exception cref="LockUnavailableException">The server didn't respond.</exception>
     public async Task InitializeAsync(CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(_closed != 0, this);
@@ -206,7 +232,8 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     }
 
     /// <inheritdoc/>
-    public IElection Election(LockName name, LeaseOptions? options = null) => new RedisElection(Lock(_election, name, ElectionOptions.Checked(name, options)), _election, _messages, _observers);
+    public IElection Election(LockName name, LeaseOptions? options = null) =>
+        new RedisElection(Lock(_election, name, ElectionOptions.Checked(name, options)), _election, _messages, _observers);
 
     /// <inheritdoc/>
     public IDistributedJob Job(LockName name, JobOptions? options = null) =>
@@ -231,20 +258,25 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     }
 
     /// <inheritdoc/>
-    /// <remarks>On a server with hash slots, such as a Cluster, each lease of the session has a renewal of its own.</remarks>
+    /// <remarks>On a server with hash slots, such as a Cluster, each lease in the session is renewed separately.</remarks>
     /// <exception cref="ArgumentException">The TTL is longer than <see cref="RedisLockOptions.RestartHoldOff"/>.</exception>
     public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default)
     {
         SessionTtl.ThrowIfOutOfRange(ttl);
         LongestTtl.ThrowIfExceeded(_options.RestartHoldOff, ttl, "session", "*", nameof(ttl));
         ObjectDisposedException.ThrowIf(_closed != 0, this);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockSession>(cancellationToken) : _sessions.OpenAsync(ttl, cancellationToken);
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled<ILockSession>(cancellationToken);
+        return _sessions.OpenAsync(ttl, cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => OpenSessionAsync(_defaults.Ttl, cancellationToken);
 
-    /// <summary>Closes the provider without waiting for holders to release their leases. It waits only for releases in the background. Prefer <see cref="DisposeAsync"/>.</summary>
+    /// <summary>
+    /// Disposes the provider without waiting for holders to release their leases. It waits only for background releases. Prefer
+    /// <see cref="DisposeAsync"/>.
+    /// </summary>
     public void Dispose()
     {
         if (!BeginClose())
@@ -319,8 +351,9 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _ => new SemaphoreKind(grant.Permits, _sizes, _permits, _services),
     };
 
-    // The waiter left the queue while the grant was on its way. Leaving again gives the lock back.
-    private void GiveBack(Grant grant, LockStore store) => _ = _services.LeaveAsync(store, store.KeysOf(grant.LockKey), grant.LeaseId);
+    // The waiter left the queue while the handoff was in flight. Leaving again releases the lock.
+    private void GiveBack(Grant grant, LockStore store) =>
+        _ = _services.LeaveAsync(store, store.KeysOf(grant.LockKey), grant.LeaseId);
 
     private void OnForced(ForcedMessage forced)
     {
@@ -350,10 +383,19 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _setup.Metrics.Dispose();
     }
 
-    private static RedisLockOptions Checked(RedisLockOptions options, bool needsConnection) => RedisLockOptionsRules.Checked(
-        options,
-        rest => needsConnection && rest.ConnectionString is null ? $"{nameof(rest.ConnectionString)} is not set."
-            : rest is { ReplicaAcks: > 0, ConnectionString: null } ? $"{nameof(rest.ReplicaAcks)} needs {nameof(rest.ConnectionString)}: the wait for replicas needs its own connection, because it would block the one that was passed in."
-            : rest.Quorum.Count > 0 ? $"{nameof(rest.Quorum)} is for a {nameof(RedisQuorumLockProvider)}."
-            : null);
+    private static RedisLockOptions Checked(RedisLockOptions options, bool needsConnection) =>
+        RedisLockOptionsRules.Checked(options, rest => FindConnectionError(rest, needsConnection));
+
+    private static string? FindConnectionError(RedisLockOptions options, bool needsConnection)
+    {
+        if (needsConnection && options.ConnectionString is null)
+            return $"{nameof(options.ConnectionString)} is not set.";
+        if (options is { ReplicaAcks: > 0, ConnectionString: null })
+        {
+            return $"{nameof(options.ReplicaAcks)} needs {nameof(options.ConnectionString)}: the wait for replicas needs its own connection, "
+                + "because it would block the one that was passed in.";
+        }
+
+        return options.Quorum.Count > 0 ? $"{nameof(options.Quorum)} is for a {nameof(RedisQuorumLockProvider)}." : null;
+    }
 }

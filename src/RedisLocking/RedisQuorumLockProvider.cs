@@ -14,19 +14,17 @@ using RedisLocking.Scripting;
 namespace RedisLocking;
 
 /// <summary>
-/// Mutexes on several independent Redis servers. A lock is held while a majority of the servers has it, so a minority may
-/// fail, restart empty or be unreachable. With dependency injection, <c>AddRedisLocking(o =&gt; o.Quorum = [...])</c>
-/// creates it.
+/// Provides mutexes that are stored on multiple independent Redis servers. A lock is held while a majority of the servers has it, so a minority can
+/// fail, restart without data or be unreachable. With dependency injection, <c>AddRedisLocking(o =&gt; o.Quorum = [...])</c> registers it.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Only mutexes and <see cref="AllOf"/> are available. Reader-writer locks, semaphores, elections, jobs, detached leases,
-/// sessions and administration throw <see cref="NotSupportedException"/>, because they need one Redis server that keeps
-/// the order of the queue.
+/// Only mutexes and <see cref="AllOf"/> are supported. Reader-writer locks, semaphores, elections, jobs, detached leases, sessions and administration
+/// throw <see cref="NotSupportedException"/>, because they need a single Redis server that maintains the queue order.
 /// </para>
 /// <para>
-/// A server that is new or has lost its data does not vote until <see cref="RedisLockOptions.RestartHoldOff"/> has
-/// passed. Before the first use no lock can be held, and <see cref="InitializeAsync"/> skips this time.
+/// A server that is new or has lost its data doesn't vote until <see cref="RedisLockOptions.RestartHoldOff"/> has elapsed. No lock can be held before
+/// the first use, so you can call <see cref="InitializeAsync"/> to skip this delay.
 /// </para>
 /// </remarks>
 public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, IHasConnections, IAsyncDisposable, IDisposable
@@ -46,22 +44,25 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     private readonly QuorumKind _mutex;
     private int _closed;
 
-    /// <summary>Creates a provider with a connection to each server. The first call opens the connections.</summary>
+    /// <summary>Initializes a provider with a connection to each server. The connections are opened on first use.</summary>
     /// <param name="options">The options. <see cref="RedisLockOptions.Quorum"/> is required.</param>
-    /// <param name="timeProvider">The clock. Null uses the system clock.</param>
-    /// <param name="loggerFactory">Creates the logger, with the category <c>RedisLocking</c>. Null logs nothing.</param>
-    /// <param name="meterFactory">Creates the meter <c>RedisLocking</c>. If null, the provider creates it.</param>
-    /// <exception cref="ArgumentException">An option is missing or out of range. The message names it.</exception>
-    public RedisQuorumLockProvider(RedisLockOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null, IMeterFactory? meterFactory = null)
+    /// <param name="timeProvider">The clock, or null to use the system clock.</param>
+    /// <param name="loggerFactory">The factory for the logger, which has the category <c>RedisLocking</c>, or null to disable logging.</param>
+    /// <param name="meterFactory">The factory for the <c>RedisLocking</c> meter, or null to let the provider create the meter.</param>
+    /// <exception cref="ArgumentException">An option is missing or out of range. The message identifies the option.</exception>
+    public RedisQuorumLockProvider(
+        RedisLockOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null, IMeterFactory? meterFactory = null)
         : this(new ProviderSetup(Checked(options), timeProvider, loggerFactory, meterFactory), Connect)
     {
     }
 
-    /// <param name="setup">The checked options, and what was created from them.</param>
-    /// <param name="connect">Creates the connection to a server of the options.</param>
+    /// <param name="setup">The validated options and the objects that were created from them.</param>
+    /// <param name="connect">Creates the connection to one of the configured servers.</param>
     internal RedisQuorumLockProvider(ProviderSetup setup, Func<ProviderSetup, string, RedisConnection> connect)
     {
-        var (clock, logger, ids) = (setup.Clock, setup.Logger, setup.Ids);
+        var clock = setup.Clock;
+        var logger = setup.Logger;
+        var ids = setup.Ids;
         _options = setup.Options;
         _defaults = setup.Defaults;
         _setup = setup;
@@ -69,7 +70,10 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         _host = setup.NewHost(connection: null);
         _sweeper = new Sweeper(_host);
         _freed = new FreedChannel(_keys.FreedChannel, clock, setup.Random);
-        _servers = [.. _options.Quorum.Select(server => new QuorumServer(NameOf(server), connect(setup, server), _keys, _host, _options.OperationDeadline))];
+        _servers =
+        [
+            .. _options.Quorum.Select(server => new QuorumServer(NameOf(server), connect(setup, server), _keys, _host, _options.OperationDeadline)),
+        ];
         foreach (var server in _servers)
         {
             _freed.ListenOn(server.Connection);
@@ -79,7 +83,9 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
 
         _admission = new ServerRejoin(_servers, clock, _options.HoldOff);
         _firstUse = new FirstUse(_servers, clock, _options.HoldOff, logger);
-        var reports = _servers.OrderBy(server => server.Name, StringComparer.Ordinal).Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
+        var reports = _servers
+            .OrderBy(server => server.Name, StringComparer.Ordinal)
+            .Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
         _services = new ContentionServices(_host, ids, _freed, _sweeper, _options)
         {
             Stripes = setup.Stripes,
@@ -92,10 +98,10 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     IEnumerable<ScriptRunner> IHasConnections.Runners => _servers.Select(server => server.Runner);
 
     /// <summary>
-    /// Lets unused servers vote at once. Call it only before the first use: if a server has lost its data, its earlier
-    /// votes may still count. Further calls have no effect, and several processes may call it.
+    /// Lets unused servers vote immediately. Call this method only before the servers are first used: if a server has lost its data, its previous
+    /// votes might still be valid. Subsequent calls have no effect, and multiple processes can call it.
     /// </summary>
-    /// <exception cref="LockUnavailableException">A server did not answer.</exception>
+    /// <exception cref="LockUnavailableException">A server didn't respond.</exception>
     public async Task InitializeAsync(CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(_closed != 0, this);
@@ -120,24 +126,24 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         return new RedisLock(_mutex, _keys.Of(name), terms, _table) { SharesHeld = options is { ShareHeld: true } };
     }
 
-    /// <summary>Not available on a quorum.</summary>
-    /// <exception cref="NotSupportedException">Always.</exception>
+    /// <summary>Not supported on a quorum.</summary>
+    /// <exception cref="NotSupportedException">In all cases.</exception>
     public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => throw Unsupported("Readers-writer locks");
 
-    /// <summary>Not available on a quorum.</summary>
-    /// <exception cref="NotSupportedException">Always.</exception>
+    /// <summary>Not supported on a quorum.</summary>
+    /// <exception cref="NotSupportedException">In all cases.</exception>
     public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => throw Unsupported("Readers-writer locks");
 
-    /// <summary>Not available on a quorum.</summary>
-    /// <exception cref="NotSupportedException">Always.</exception>
+    /// <summary>Not supported on a quorum.</summary>
+    /// <exception cref="NotSupportedException">In all cases.</exception>
     public IDistributedLock Semaphore(LockName name, int permits, LeaseOptions? options = null) => throw Unsupported("Semaphores");
 
-    /// <summary>Not available on a quorum.</summary>
-    /// <exception cref="NotSupportedException">Always.</exception>
+    /// <summary>Not supported on a quorum.</summary>
+    /// <exception cref="NotSupportedException">In all cases.</exception>
     public IElection Election(LockName name, LeaseOptions? options = null) => throw Unsupported("Elections");
 
-    /// <summary>Not available on a quorum.</summary>
-    /// <exception cref="NotSupportedException">Always.</exception>
+    /// <summary>Not supported on a quorum.</summary>
+    /// <exception cref="NotSupportedException">In all cases.</exception>
     public IDistributedJob Job(LockName name, JobOptions? options = null) => throw Unsupported("Jobs");
 
     /// <inheritdoc/>
@@ -148,15 +154,19 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         return parts is [var only] ? only : new QuorumJointLock(parts, _host.Clock.Provider);
     }
 
-    /// <summary>Not available on a quorum.</summary>
-    /// <exception cref="NotSupportedException">Always.</exception>
+    /// <summary>Not supported on a quorum.</summary>
+    /// <exception cref="NotSupportedException">In all cases.</exception>
     public IDetachedLease Attach(LeaseHandle handle) => throw Unsupported("Detached leases");
 
-    /// <summary>Not available on a quorum, because each check of a session would need its own majority.</summary>
-    /// <exception cref="NotSupportedException">Always.</exception>
-    public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) => throw Unsupported("Sessions");
+    /// <summary>Not supported on a quorum, because each check of a session would need a separate majority.</summary>
+    /// <exception cref="NotSupportedException">In all cases.</exception>
+    public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        throw Unsupported("Sessions");
 
-    /// <summary>Closes the provider without waiting for holders to release their leases. It waits only for releases in the background. Prefer <see cref="DisposeAsync"/>.</summary>
+    /// <summary>
+    /// Disposes the provider without waiting for holders to release their leases. It waits only for background releases. Prefer
+    /// <see cref="DisposeAsync"/>.
+    /// </summary>
     public void Dispose()
     {
         if (!BeginClose())
@@ -203,7 +213,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     private static NotSupportedException Unsupported(string what) =>
         new($"{what} are not offered on a quorum of Redis servers, only mutexes: use a provider on one Redis (or Sentinel or Cluster) for them.");
 
-    // Only the end points, because the connection string may contain a password.
+    // Use only the endpoints, because the connection string can contain a password.
     private static string NameOf(string connectionString) => string.Join(',', ConnectionString.Read(connectionString).EndPoints);
 
     private bool BeginClose()

@@ -2,7 +2,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Administration;
 
-/// <summary>The scripts that read locks. The scripts that take a lock away belong to its kind.</summary>
+/// <summary>Provides the scripts that inspect locks. The scripts that force-release a lock belong to its lock type.</summary>
 internal static class AdministrationScripts
 {
     public static readonly RedisScript Inspect = RedisScript.Load("Administration/inspect.lua");

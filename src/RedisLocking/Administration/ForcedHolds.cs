@@ -5,9 +5,9 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Administration;
 
-/// <summary>Ends the holds of this process on a lock that an administrator took away.</summary>
-/// <param name="host">The host of the holds.</param>
-/// <param name="storeOf">Finds the store that can check a hold.</param>
+/// <summary>Marks this process's lock entries as lost when an administrator has force-released their lock.</summary>
+/// <param name="host">The host of the leases.</param>
+/// <param name="storeOf">Returns the store that can check a lock entry.</param>
 internal sealed class ForcedHolds(LeaseHost host, Func<Hold, LockStore> storeOf)
 {
     public void OnForced(ForcedMessage forced)
@@ -19,8 +19,8 @@ internal sealed class ForcedHolds(LeaseHost host, Func<Hold, LockStore> storeOf)
     }
 
     /// <summary>
-    /// The lock may be one with the same name in another logical database, so this asks Redis first. The check does not
-    /// write. A renewal would touch the key, and a transaction that watches it would fail.
+    /// Checks the lock in Redis first, because the message might refer to a lock with the same name in another logical database. The check is
+    /// read-only, because a renewal would modify the key and abort a transaction that watches it.
     /// </summary>
     private async Task LookAsync(ForcedMessage forced)
     {
@@ -31,7 +31,7 @@ internal sealed class ForcedHolds(LeaseHost host, Func<Hold, LockStore> storeOf)
             return;
         try
         {
-            // A forced release ends all leases of a lock, so checking one of them is enough.
+            // A forced release revokes all leases on a lock, so checking one of them is enough.
             if (await storeOf(one).CheckAsync(one.Keys, one.Id).ConfigureAwait(false) >= 0)
                 return;
             foreach (var hold in holds)
@@ -39,7 +39,7 @@ internal sealed class ForcedHolds(LeaseHost host, Func<Hold, LockStore> storeOf)
         }
         catch (StoreFailure)
         {
-            // The next renewal will find out.
+            // The next renewal detects the loss, if there is one.
         }
     }
 }

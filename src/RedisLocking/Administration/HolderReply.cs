@@ -5,12 +5,15 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Administration;
 
-/// <summary>Parses what scripts return about the holders of a lock: their ids, and when their leases end by Redis' clock.</summary>
+/// <summary>
+/// Parses the holders of a lock from a script reply, which contains their IDs and the expiration times of their leases on the Redis clock.
+/// </summary>
 internal static class HolderReply
 {
+    /// <summary>Parses the holders.</summary>
     /// <param name="parts">The reply.</param>
-    /// <param name="start">The index of the first id. Each id is followed by the end of its lease.</param>
-    /// <param name="now">Redis' clock in milliseconds.</param>
+    /// <param name="start">The index of the first ID. Each ID is followed by the expiration time of its lease.</param>
+    /// <param name="now">The current time on the Redis clock, in milliseconds.</param>
     public static IReadOnlyList<LockHolder> Read(RedisResult[] parts, int start, long now)
     {
         var holders = new LockHolder[(parts.Length - start) / 2];
@@ -19,7 +22,7 @@ internal static class HolderReply
         return holders;
     }
 
-    /// <summary>Parses the waiters from the ids in the queue.</summary>
+    /// <summary>Parses the waiters from the IDs in the queue.</summary>
     public static IReadOnlyList<QueuedWaiter> ReadWaiters(RedisResult[] ids) => [.. ids.Select(id => Waiter((string)id!))];
 
     private static LockHolder Holder(string leaseId, long ends, long now)
@@ -36,6 +39,6 @@ internal static class HolderReply
         return new QueuedWaiter(said.Owner, said.Machine, said.ProcessId, KindSuffix.ModeOf(id), said.Since);
     }
 
-    // Redis 5 writes scores above about 2^53 with an exponent. These are far below that, and are whole numbers.
+    // Redis 5 formats scores above about 2^53 with an exponent. These scores are integers far below that.
     private static long Milliseconds(RedisResult end) => (long)double.Parse((string)end!, CultureInfo.InvariantCulture);
 }

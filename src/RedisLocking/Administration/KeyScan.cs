@@ -7,17 +7,17 @@ using StackExchange.Redis;
 namespace RedisLocking.Administration;
 
 /// <summary>
-/// Scans the keys of all primaries. Each step is bounded, so that Redis can serve other clients in between. A key that exists during
-/// the whole scan is found at least once, also if its slot moves or its server is replaced (see <see cref="ScanCursor"/>).
+/// Scans the keys of all primaries. Each step is bounded, so that Redis can serve other clients in between. A key that exists for the entire scan is
+/// returned at least once, even if its slot is migrated or its server is replaced (see <see cref="ScanCursor"/>).
 /// </summary>
 internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
 {
-    /// <summary>The largest number of keys in one step. It takes Redis a few tenths of a millisecond.</summary>
+    /// <summary>The maximum number of keys per step, which takes Redis a few tenths of a millisecond.</summary>
     private const int LargestStep = 1000;
 
     /// <summary>
-    /// If few keys match the pattern, a page would have to scan all keys. It therefore ends after this many steps, with
-    /// the keys found so far.
+    /// The maximum number of steps per page. If few keys match the pattern, a page would otherwise scan all keys. Instead, it
+    /// returns the keys that were found so far.
     /// </summary>
     private const int MostSteps = 20;
 
@@ -28,8 +28,8 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
     private Task _nextChange = Task.CompletedTask;
     private long _connections;
 
-    /// <summary>Returns about the requested number of matching keys, or fewer.</summary>
-    /// <exception cref="StoreFailure">Redis did not answer, a slot is being moved for too long, or the servers change too often.</exception>
+    /// <summary>Returns a page with approximately the requested number of matching keys, or fewer.</summary>
+    /// <exception cref="StoreFailure">Redis didn't respond, a slot migration took too long, or the servers changed too often.</exception>
     public Task<ScanPage> PageAsync(string pattern, ScanCursor from, int size)
     {
         var deadline = runner.Clock.Now + operationDeadline;
@@ -39,24 +39,32 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
     private async Task<ScanPage> ReadPageAsync(IConnectionMultiplexer client, string pattern, ScanCursor cursor, int size, TimeSpan deadline)
     {
         var keys = new HashSet<string>(StringComparer.Ordinal);
-        var (steps, hasAllSlots) = (0, false);
+        var steps = 0;
+        var hasAllSlots = false;
         while (!IsFull() && !cursor.Pending.IsEmpty)
         {
             var slot = cursor.NextSlot;
             var server = await ScannedServer.OfSlotAsync(runner, client, slot, deadline).ConfigureAwait(false);
 
-            // The runner tries again until the deadline.
-            cursor = cursor.Before(await server.ReadStateAsync(RunByConnection).ConfigureAwait(false))
-                ?? throw new NoPrimaryException(string.Create(CultureInfo.InvariantCulture, $"no node has all keys of hash slot {slot}, because it is being moved"));
+            // The runner retries a NoPrimaryException until the deadline.
+            var stateBefore = await server.ReadStateAsync(RunByConnection).ConfigureAwait(false);
+            cursor = cursor.Before(stateBefore) ?? throw new NoPrimaryException(
+                string.Create(CultureInfo.InvariantCulture, $"no node has all keys of hash slot {slot}, because it is being moved"));
             if (cursor.Setbacks > MostSetbacks)
-                throw new StoreFailure("the servers have changed again and again while their keys were scanned", mayHaveRun: false, innerException: null);
+                throw new StoreFailure("the servers changed repeatedly while their keys were scanned", mayHaveRun: false, innerException: null);
 
             var position = cursor.Position;
             do
-                position = await server.ScanAsync(position, pattern, Math.Min(Math.Max(size - keys.Count, 64) * ++steps, LargestStep), keys).ConfigureAwait(false);
+            {
+                steps++;
+                var count = Math.Min(Math.Max(size - keys.Count, 64) * steps, LargestStep);
+                position = await server.ScanAsync(position, pattern, count, keys).ConfigureAwait(false);
+            }
             while (position != ScanCursor.Start && !IsFull());
+
             var state = await server.ReadStateAsync(RunByConnection).ConfigureAwait(false);
-            (cursor, hasAllSlots) = (cursor.After(position, state), SlotSet.All.Except(state.Slots).IsEmpty);
+            cursor = cursor.After(position, state);
+            hasAllSlots = SlotSet.All.Except(state.Slots).IsEmpty;
         }
 
         return new ScanPage(keys, cursor.Pending.IsEmpty ? null : cursor, MayHideShards: hasAllSlots && runner.IsCluster());
@@ -64,20 +72,27 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
         bool IsFull() => steps >= MostSteps || keys.Count >= size;
     }
 
-    /// <summary>A client reaches another process only over a new connection, unless a proxy hides the change.</summary>
+    /// <summary>
+    /// Identifies the server process by counting connection changes. A client can reach a different process only over a new
+    /// connection, unless a proxy hides the change.
+    /// </summary>
     private ServerRun RunByConnection()
     {
         lock (_gate)
         {
             if (_nextChange.IsCompleted)
-                (_nextChange, _connections) = (runner.Connection.NextChangeAsync(), _connections + 1);
+            {
+                _nextChange = runner.Connection.NextChangeAsync();
+                _connections++;
+            }
+
             return new ServerRun(_witness, _connections.ToString(CultureInfo.InvariantCulture));
         }
     }
 }
 
-/// <summary>A page of a scan.</summary>
+/// <summary>Represents one page of a key scan.</summary>
 /// <param name="Keys">The keys that were found.</param>
-/// <param name="Next">Where to continue. Null if the scan is complete.</param>
-/// <param name="MayHideShards">Whether one endpoint has all hash slots. The scan cannot see the failover of a shard behind it.</param>
+/// <param name="Next">The cursor for the next page, or null if the scan is complete.</param>
+/// <param name="MayHideShards">Whether a single endpoint has all hash slots, in which case the scan can't detect the failover of a shard behind it.</param>
 internal sealed record ScanPage(IReadOnlySet<string> Keys, ScanCursor? Next, bool MayHideShards);

@@ -8,12 +8,13 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Administration;
 
-/// <summary>Shows the locks of a Redis server and takes them away.</summary>
+/// <summary>Inspects, lists and force-releases the locks on a Redis server.</summary>
 /// <param name="runner">Sends the scripts.</param>
 /// <param name="stores">The stores of the two lock families: mutexes and permits.</param>
-/// <param name="background">The releases that must end before their locks are read.</param>
+/// <param name="background">The background releases, which must complete before their locks are read.</param>
 /// <param name="operationDeadline">The timeout of a call.</param>
-internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList<LockStore> stores, BackgroundReleases background, TimeSpan operationDeadline) : ILockAdministration
+internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList<LockStore> stores, BackgroundReleases background, TimeSpan operationDeadline)
+    : ILockAdministration
 {
     private const int MostLocksACall = 64;
     private const long TooLate = -2;
@@ -30,11 +31,12 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         try
         {
             var (now, replies) = await InspectAsync([runner.Keys.Of(name)], ILockAdministration.MaxWaiters).ConfigureAwait(false);
-            return Read(name, replies[0], now, out var failure) ?? (failure is null ? null : throw failure);
+            var info = Read(name, replies[0], now, out var failure);
+            return failure is null ? info : throw failure;
         }
         catch (StoreFailure failure)
         {
-            throw Unavailable(name, "looked at", failure);
+            throw Unavailable(name, "inspected", failure);
         }
     }
 
@@ -44,17 +46,17 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         var from = CheckPage(cursor, size);
         return cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<LockPage>(cancellationToken)
-            : ListCoreAsync(prefix, runner.Keys.PatternOf(prefix), runner.Keys.TryOfKey, one => one.HolderCount > 0, from, size);
+            : ListCoreAsync(prefix, runner.Keys.PatternOf(prefix), runner.Keys.TryOfKey, info => info.HolderCount > 0, from, size);
     }
 
-    /// <summary>Searches only for the keys of queues, so a lock without waiters costs no more than its part of the scan.</summary>
+    /// <summary>Lists the locks that have waiters. Only queue keys are matched, so a lock without waiters is scanned but never read.</summary>
     public ValueTask<LockPage> ListWaitedForAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
         var from = CheckPage(cursor, size);
         return cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<LockPage>(cancellationToken)
-            : ListCoreAsync(prefix, runner.Keys.PatternOfQueues(prefix), runner.Keys.TryOfQueue, one => one.Waiters > 0, from, size);
+            : ListCoreAsync(prefix, runner.Keys.PatternOfQueues(prefix), runner.Keys.TryOfQueue, info => info.Waiters > 0, from, size);
     }
 
     public async ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default)
@@ -71,7 +73,8 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         }
     }
 
-    public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) => ForceAsync(name, AnyLease, cancellationToken);
+    public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) =>
+        ForceAsync(name, AnyLease, cancellationToken);
 
     public ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default)
     {
@@ -86,26 +89,29 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         var keys = runner.Keys.Of(name);
         try
         {
-            // The lock may change its kind between two attempts, but not forever.
+            // A store returns a negative value for a lock of the other family. The lock type can change between two attempts, but not indefinitely.
             while (true)
             {
                 foreach (var store in stores)
                 {
                     var reply = await ForceInTimeAsync(store, keys, leaseId).ConfigureAwait(false);
-                    if ((long)reply[0] >= 0)
-                        return (long)reply[0] == 0 ? null : new ForcedRelease(name, HolderReply.Read(reply, start: 3, now: (long)reply[1]), new FencingToken((long)reply[0]));
+                    var token = (long)reply[0];
+                    if (token == 0)
+                        return null;
+                    if (token > 0)
+                        return new ForcedRelease(name, HolderReply.Read(reply, start: 3, now: (long)reply[1]), new FencingToken(token));
                 }
             }
         }
         catch (StoreFailure failure)
         {
-            throw Unavailable(name, "taken away", failure);
+            throw Unavailable(name, "force-released", failure);
         }
     }
 
     /// <summary>
-    /// A late packet would take the lock from a later holder. Redis therefore gets the deadline on its own clock, and a call without
-    /// an answer ends only when that has passed.
+    /// Force-releases a lock with a deadline on the Redis clock, because a delayed packet would otherwise revoke a later holder's lease. If the call
+    /// receives no reply, this method throws only after that deadline has passed.
     /// </summary>
     private async Task<RedisResult[]> ForceInTimeAsync(LockStore store, LockKeys keys, string leaseId)
     {
@@ -113,12 +119,13 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         var deadline = runner.Clock.Now + operationDeadline;
         try
         {
-            var reply = await store.ForceAsync(keys, ILockAdministration.MaxHolders, leaseId, serverNow + (long)operationDeadline.TotalMilliseconds, deadline).ConfigureAwait(false);
+            var serverDeadline = serverNow + (long)operationDeadline.TotalMilliseconds;
+            var reply = await store.ForceAsync(keys, ILockAdministration.MaxHolders, leaseId, serverDeadline, deadline).ConfigureAwait(false);
             return (long)reply[0] == TooLate ? throw runner.NotInTime(mayHaveRun: false) : reply;
         }
         catch (StoreFailure failure) when (failure.MayHaveRun)
         {
-            // A timer may fire a few milliseconds early.
+            // Loop, because a timer can fire a few milliseconds early.
             while (deadline - runner.Clock.Now is var left && left > TimeSpan.Zero)
                 await Task.Delay(left + TimeSpan.FromMilliseconds(1), runner.Clock.Provider).ConfigureAwait(false);
             throw;
@@ -128,7 +135,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     private static ScanCursor CheckPage(string? cursor, int size)
     {
         if (size is < 1 or > ILockAdministration.MaxPageSize)
-            throw new ArgumentOutOfRangeException(nameof(size), size, "A page has 1 to 1,000 locks.");
+            throw new ArgumentOutOfRangeException(nameof(size), size, "The page size must be between 1 and 1,000.");
         return cursor is null ? ScanCursor.First : ScanCursor.Parse(cursor);
     }
 
@@ -139,11 +146,13 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         {
             var (found, next, _) = await _scan.PageAsync(pattern, from, size).ConfigureAwait(false);
 
-            // Garnet's patterns ignore the case of letters.
-            var keys = found.Select(lockOf).OfType<LockKeys>().Where(one => one.Name.Value.StartsWith(prefix, StringComparison.Ordinal)).ToArray();
+            // Filter by prefix again, because Garnet matches patterns case-insensitively.
+            var keys = found.Select(lockOf).OfType<LockKeys>()
+                .Where(candidate => candidate.Name.Value.StartsWith(prefix, StringComparison.Ordinal))
+                .ToArray();
             var locks = new List<LockInfo>(keys.Length);
 
-            // In a Cluster each lock is read alone, because a script must stay in one slot.
+            // In a Cluster, each lock is read separately, because a script can access only one hash slot.
             var cluster = runner.Connection.Cluster.IsKnownToBeCluster;
             foreach (var chunk in keys.Chunk(cluster ? 1 : MostLocksACall))
             {
@@ -168,13 +177,21 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         await Task.WhenAll(locks.Select(keys => background.WaitAsync(keys.Name))).ConfigureAwait(false);
         var reply = (RedisResult[])(await runner.RunAsync(
             AdministrationScripts.Inspect,
-            cluster => [.. locks.Select(keys => (RedisKey)keys.LockBytes), .. locks.Select(keys => keys.QueueBytes), .. locks.Where(_ => cluster).Select(keys => runner.CounterOf(keys.Name, cluster))],
+            cluster =>
+            [
+                .. locks.Select(keys => (RedisKey)keys.LockBytes),
+                .. locks.Select(keys => keys.QueueBytes),
+                .. locks.Where(_ => cluster).Select(keys => runner.CounterOf(keys.Name, cluster)),
+            ],
             [ILockAdministration.MaxHolders, mostWaiters],
             runner.Clock.Now + operationDeadline).ConfigureAwait(false))!;
         return ((long)reply[0], reply[1..]);
     }
 
-    /// <summary>Returns null if the lock has neither holders nor waiters. If its key contains other data, also returns a failure.</summary>
+    /// <summary>
+    /// Parses the state of a lock. Returns null if the lock has no holders or waiters, or if its key contains foreign data, which also sets
+    /// <paramref name="failure"/>.
+    /// </summary>
     private static LockInfo? Read(LockName name, RedisResult reply, long now, out StoreFailure? failure)
     {
         var parts = (RedisResult[])reply!;
@@ -183,15 +200,20 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         if (failure is not null)
             return null;
 
-        var (count, permits) = ((int)parts[1], (int)parts[2]);
+        var count = (int)parts[1];
+        var permits = (int)parts[2];
         if (count == 0 && waiters == 0)
             return null;
         var holders = HolderReply.Read(parts, start: 4, now);
         var type = holders.Count == 0 ? LockType.Mutex : KindSuffix.TypeOf(holders[0].LeaseId);
-        return new LockInfo(name, type, holders, count, (int)waiters, permits == 0 ? null : permits) { Queue = HolderReply.ReadWaiters((RedisResult[])parts[3]!) };
+        return new LockInfo(name, type, holders, count, (int)waiters, permits == 0 ? null : permits)
+        {
+            Queue = HolderReply.ReadWaiters((RedisResult[])parts[3]!),
+        };
     }
 
-    private static LockUnavailableException Unavailable(LockName name, string what, StoreFailure failure) => failure.OfLock is { } content
-        ? new LockUnavailableException(name, $"Lock '{name}' {content}.", failure)
-        : new LockUnavailableException(name, $"Lock '{name}' could not be {what}: {failure.Message}.", failure);
+    private static LockUnavailableException Unavailable(LockName name, string what, StoreFailure failure) =>
+        failure.OfLock is { } content
+            ? new LockUnavailableException(name, $"Lock '{name}' {content}.", failure)
+            : new LockUnavailableException(name, $"Lock '{name}' could not be {what}: {failure.Message}.", failure);
 }

@@ -5,31 +5,40 @@ using System.Text.RegularExpressions;
 namespace RedisLocking.Administration;
 
 /// <summary>
-/// The position of a scan over all servers. A hash slot is done when one process of a server has scanned all its keys, and has had the
-/// whole slot all that time. So a slot that has moved, or whose server was replaced, is scanned again where it is now.
+/// Represents the position of a scan across all servers. A hash slot is complete when a single server process has scanned all of its keys while it
+/// owned the entire slot. A slot that was migrated, or whose server was replaced, is therefore scanned again on its current server.
 /// </summary>
-/// <param name="Pending">The slots that are not done.</param>
-/// <param name="Server">The server that is being scanned, with those pending slots that it has had since its scan began. Null between two servers.</param>
-/// <param name="Position">The cursor of SCAN on that server.</param>
-/// <param name="Setbacks">How many scans in a row were in vain.</param>
+/// <param name="Pending">The slots that aren't complete yet.</param>
+/// <param name="Server">
+/// The server that is being scanned, with the pending slots that it has owned since its scan started. Null between two servers.
+/// </param>
+/// <param name="Position">The SCAN cursor on that server.</param>
+/// <param name="Setbacks">The number of consecutive server scans that had to be discarded.</param>
 internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server = null, string Position = ScanCursor.Start, int Setbacks = 0)
 {
-    /// <summary>The cursor with which SCAN begins and ends.</summary>
+    /// <summary>The SCAN cursor that indicates both the start and the end of a scan.</summary>
     public const string Start = "0";
 
-    // The former text has no room for the server's run. A caller that passes the same string back still gets it checked.
+    // The legacy format can't store the server's run ID. If a caller passes back the same string instance, this table still provides it.
     private static readonly ConditionalWeakTable<string, ScanCursor> OfFormerTexts = [];
 
     public static ScanCursor First { get; } = new(SlotSet.All);
 
-    /// <summary>A slot of the server to scan next.</summary>
+    /// <summary>Gets a slot that identifies the server to scan next.</summary>
     public int NextSlot => (Server?.Slots ?? Pending).Middle;
 
-    /// <exception cref="ArgumentException">The text does not come from a page.</exception>
-    public static ScanCursor Parse(string cursor) => (OfFormerTexts.TryGetValue(cursor, out var known) ? known : TryParse(cursor.Split('~')) ?? TryParseFormer(cursor))
-        ?? throw new ArgumentException("This cursor does not come from a page of locks. Pass the Next of the previous page without changes.", nameof(cursor));
+    /// <summary>Parses a cursor in the current or the legacy format.</summary>
+    /// <exception cref="ArgumentException">The string isn't a cursor from a previous page.</exception>
+    public static ScanCursor Parse(string cursor)
+    {
+        if (OfFormerTexts.TryGetValue(cursor, out var known))
+            return known;
 
-    /// <summary>The cursor for steps on this server. Null if the server has none of the pending slots.</summary>
+        return TryParse(cursor.Split('~')) ?? TryParseFormer(cursor) ?? throw new ArgumentException(
+            "This cursor does not come from a page of locks. Pass the Next of the previous page without changes.", nameof(cursor));
+    }
+
+    /// <summary>Returns the cursor for scanning the specified server, or null if that server has none of the pending slots.</summary>
     public ScanCursor? Before(ServerState now)
     {
         if (Kept(now) is { } kept)
@@ -38,13 +47,18 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         return slots.IsEmpty ? null : new ScanCursor(Pending, now with { Slots = slots }, Start, Server is null ? Setbacks : Setbacks + 1);
     }
 
-    /// <summary>The cursor after the steps up to a position. The state of the server must be read after them.</summary>
-    public ScanCursor After(string position, ServerState now) =>
-        Kept(now) is not { } kept ? new ScanCursor(Pending, Setbacks: Setbacks + 1)
-        : position == Start ? new ScanCursor(Pending.Except(kept.Slots))
-        : this with { Server = kept, Position = position };
+    /// <summary>Returns the cursor after a scan has reached <paramref name="position"/>. The server's state must be read after the last step.</summary>
+    public ScanCursor After(string position, ServerState now)
+    {
+        if (Kept(now) is not { } kept)
+            return new ScanCursor(Pending, Setbacks: Setbacks + 1);
+        return position == Start ? new ScanCursor(Pending.Except(kept.Slots)) : this with { Server = kept, Position = position };
+    }
 
-    /// <summary>The text for a server without hash slots. Released versions read it too, because a load balancer may give them the next page.</summary>
+    /// <summary>
+    /// Formats the cursor in the legacy format, for a server without hash slots. Previous versions can parse it, which matters because a load
+    /// balancer can route the next page request to them.
+    /// </summary>
     public string ToFormerText()
     {
         var text = $"{ServerState.OnlyNode}.{Position}";
@@ -58,7 +72,9 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
 
     private static ScanCursor? TryParse(string[] parts)
     {
-        if (parts.Length < 2 || !int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var setbacks) || SlotSet.TryParse(parts[1]) is not { IsEmpty: false } pending)
+        if (parts.Length < 2 || !int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var setbacks))
+            return null;
+        if (SlotSet.TryParse(parts[1]) is not { IsEmpty: false } pending)
             return null;
         return parts[2..] switch
         {
@@ -69,16 +85,29 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         };
     }
 
-    // Released versions write the node and the position. For a Cluster that does not say which slots are done, so the scan begins again.
-    private static ScanCursor? TryParseFormer(string cursor) => FormerCursor().Match(cursor) is { Success: true } former && IsPosition(former.Groups["position"].Value)
-        ? cursor.StartsWith('-') ? First with { Server = new ServerState(ServerState.OnlyNode, SlotSet.All, ServerRun.Unknown), Position = former.Groups["position"].Value } : First
-        : null;
+    // The legacy format contains the node and the position. For a Cluster, that doesn't identify the completed slots, so the scan restarts.
+    private static ScanCursor? TryParseFormer(string cursor)
+    {
+        var match = FormerCursor().Match(cursor);
+        var position = match.Groups["position"].Value;
+        if (!match.Success || !IsPosition(position))
+            return null;
+        if (!cursor.StartsWith('-'))
+            return First;
+        return First with { Server = new ServerState(ServerState.OnlyNode, SlotSet.All, ServerRun.Unknown), Position = position };
+    }
 
     private static bool IsPosition(string text) => ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out _);
 
-    /// <summary>The server with the slots that it still has. Null if the position is of no use there.</summary>
-    private ServerState? Kept(ServerState now) =>
-        Server is { } before && before.Node == now.Node && before.Run.MayBe(now.Run) && before.Slots.Intersect(now.Slots) is { IsEmpty: false } slots ? now with { Slots = slots } : null;
+    /// <summary>Returns the server with the slots that it still owns, or null if <see cref="Position"/> is no longer valid on it.</summary>
+    private ServerState? Kept(ServerState now)
+    {
+        if (Server is not { } before || before.Node != now.Node || !before.Run.MayBe(now.Run))
+            return null;
+
+        var slots = before.Slots.Intersect(now.Slots);
+        return slots.IsEmpty ? null : now with { Slots = slots };
+    }
 
     [GeneratedRegex(@"^(-|[^.~\s]{40})\.(?<position>[0-9]+)\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex FormerCursor();

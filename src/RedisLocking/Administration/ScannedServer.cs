@@ -5,36 +5,44 @@ using StackExchange.Redis;
 namespace RedisLocking.Administration;
 
 /// <summary>
-/// A server whose keys are scanned: a node of a Cluster, or the only endpoint. SCAN is never sent in a script, because a script sees
-/// only one of the shards behind an endpoint.
+/// Represents a server whose keys are scanned, which is either a Cluster node or the only endpoint. SCAN is never sent from a script, because a
+/// script can access only one of the shards behind an endpoint.
 /// </summary>
 internal sealed partial class ScannedServer
 {
-    // Client 3.x sends SCAN to a certain server only with a database. Client 2.8 lacks this overload, and needs none.
+    // StackExchange.Redis 3.x sends SCAN to a specific server only if a database is specified. Version 2.8 doesn't have or need this overload.
     private static readonly SendInDatabase? InDatabase = typeof(IServer)
-        .GetMethod(nameof(IServer.ExecuteAsync), [typeof(int?), typeof(string), typeof(ICollection<object>), typeof(CommandFlags)])?.CreateDelegate<SendInDatabase>();
+        .GetMethod(nameof(IServer.ExecuteAsync), [typeof(int?), typeof(string), typeof(ICollection<object>), typeof(CommandFlags)])
+        ?.CreateDelegate<SendInDatabase>();
 
     private readonly ScriptRunner _runner;
     private readonly IDatabase _database;
     private readonly TimeSpan _deadline;
     private IServer? _node;
 
-    private ScannedServer(ScriptRunner runner, IDatabase database, IServer? node, TimeSpan deadline) => (_runner, _database, _node, _deadline) = (runner, database, node, deadline);
+    private ScannedServer(ScriptRunner runner, IDatabase database, IServer? node, TimeSpan deadline)
+    {
+        _runner = runner;
+        _database = database;
+        _node = node;
+        _deadline = deadline;
+    }
 
     private delegate Task<RedisResult> SendInDatabase(IServer server, int? database, string command, ICollection<object> arguments, CommandFlags flags);
 
-    /// <summary>Finds the server that has a slot now. The client's map may be outdated, but a call with a key is redirected.</summary>
+    /// <summary>Finds the server that currently owns a slot. The client's slot map can be stale, but a call with a key is redirected.</summary>
     public static async Task<ScannedServer> OfSlotAsync(ScriptRunner runner, IConnectionMultiplexer client, int slot, TimeSpan deadline)
     {
         var database = client.GetDatabase();
         if (!runner.IsCluster())
             return new ScannedServer(runner, database, node: null, deadline);
-        var endPoint = await runner.AnswerAsync(database.IdentifyEndpointAsync(runner.Keys.TokenOfSlot(slot, cluster: true), ScriptRunner.OnPrimary), deadline).ConfigureAwait(false);
+        var keyInSlot = runner.Keys.TokenOfSlot(slot, cluster: true);
+        var endPoint = await runner.AnswerAsync(database.IdentifyEndpointAsync(keyInSlot, ScriptRunner.OnPrimary), deadline).ConfigureAwait(false);
         return new ScannedServer(runner, database, client.GetServer(endPoint!), deadline);
     }
 
-    /// <summary>Reads the state. Call it before the first step.</summary>
-    /// <param name="byConnection">Identifies the server's process if it does not tell its run id.</param>
+    /// <summary>Reads the server's state. Call this method before the first step.</summary>
+    /// <param name="byConnection">Identifies the server process if the server doesn't report its run ID.</param>
     public async Task<ServerState> ReadStateAsync(Func<ServerRun> byConnection)
     {
         var run = await ReadRunIdAsync().ConfigureAwait(false) is { } id ? new ServerRun(ServerRun.Server, id) : byConnection();
@@ -45,14 +53,14 @@ internal sealed partial class ScannedServer
         }
         catch (RedisServerException error) when (!ServerErrors.IsPassing(error) && !ServerErrors.IsMissingPermission(error) && !MayHaveOtherNodes(_node!))
         {
-            // The endpoint has slots, but does not show its shards.
+            // The endpoint has hash slots, but doesn't expose its shards.
             _node = null;
         }
 
         return new ServerState(ServerState.OnlyNode, SlotSet.All, run);
     }
 
-    /// <summary>Makes one step, adds the keys that it finds, and returns the next position.</summary>
+    /// <summary>Runs one SCAN step, adds the keys that it finds, and returns the next position.</summary>
     public async Task<string> ScanAsync(string position, string pattern, int count, HashSet<string> keys)
     {
         var reply = (RedisResult[])(await SendAsync("SCAN", [position, "MATCH", pattern, "COUNT", count]).ConfigureAwait(false))!;
@@ -67,7 +75,8 @@ internal sealed partial class ScannedServer
     {
         try
         {
-            return RunId().Match(await DescribeAsync("INFO", "server").ConfigureAwait(false)) is { Success: true } found ? found.Groups["id"].Value : null;
+            var info = await DescribeAsync("INFO", "server").ConfigureAwait(false);
+            return RunId().Match(info) is { Success: true } found ? found.Groups["id"].Value : null;
         }
         catch (RedisServerException error) when (!ServerErrors.IsPassing(error))
         {
@@ -87,12 +96,15 @@ internal sealed partial class ScannedServer
         }
     }
 
-    private Task<RedisResult> SendAsync(string command, ICollection<object> arguments) => _runner.AnswerAsync(
-        _node is null ? _database.ExecuteAsync(command, arguments, ScriptRunner.OnPrimary)
-        : InDatabase?.Invoke(_node, _database.Database, command, arguments, CommandFlags.None) ?? _node.ExecuteAsync(command, arguments),
-        _deadline);
+    private Task<RedisResult> SendAsync(string command, ICollection<object> arguments)
+    {
+        var call = _node is null
+            ? _database.ExecuteAsync(command, arguments, ScriptRunner.OnPrimary)
+            : InDatabase?.Invoke(_node, _database.Database, command, arguments, CommandFlags.None) ?? _node.ExecuteAsync(command, arguments);
+        return _runner.AnswerAsync(call, _deadline);
+    }
 
-    // Some proxies answer with zeros.
+    // The pattern excludes a run ID of all zeros, which some proxies return.
     [GeneratedRegex(@"\brun_id:(?<id>0*[1-9a-f][0-9a-f]*)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex RunId();
 }

@@ -2,29 +2,36 @@ using System.Globalization;
 
 namespace RedisLocking.Administration;
 
-/// <summary>What decides whether the keys of a server can be scanned, and whether a position in them still counts.</summary>
-/// <param name="Node">The id of the Cluster's node, or <see cref="OnlyNode"/>.</param>
-/// <param name="Slots">The hash slots of which the server has all keys. A slot that is being moved is in no server's set.</param>
-/// <param name="Run">Which process of the server this is. Each process has its keys in another order.</param>
+/// <summary>Contains the server state that determines which keys can be scanned and whether a scan position is still valid.</summary>
+/// <param name="Node">The ID of the Cluster node, or <see cref="OnlyNode"/>.</param>
+/// <param name="Slots">The hash slots for which the server has all keys. A slot that is being migrated isn't in any server's set.</param>
+/// <param name="Run">Identifies the server process. Each process returns its keys in a different order.</param>
 internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
 {
-    /// <summary>The node of an endpoint that scans all keys, also if it has shards behind it.</summary>
+    /// <summary>The node ID for an endpoint that scans all keys, even if it has shards behind it.</summary>
     public const string OnlyNode = "-";
 
-    private const int Address = 1, Flags = 2, FirstSlot = 8;
+    // The indexes of the fields in a line of CLUSTER NODES.
+    private const int Address = 1;
+    private const int Flags = 2;
+    private const int FirstSlot = 8;
 
-    /// <summary>Reads the answer of a node to CLUSTER NODES. It uses only what the node says about itself, because the rest may be outdated.</summary>
+    /// <summary>Parses a node's reply to CLUSTER NODES. Only the node's information about itself is used, because the rest can be stale.</summary>
     public static ServerState OfNode(string clusterNodes, ServerRun run)
     {
-        var nodes = clusterNodes.Split('\n', StringSplitOptions.TrimEntries).Select(line => line.Split(' ')).Where(node => node.Length >= FirstSlot).ToList();
+        var lines = clusterNodes.Split('\n', StringSplitOptions.TrimEntries);
+        var nodes = lines.Select(line => line.Split(' ')).Where(node => node.Length >= FirstSlot).ToList();
 
-        // A proxy may mark no line as its own, or have a line for each shard behind its address.
-        var own = nodes.Find(node => node[Flags].Contains("myself", StringComparison.Ordinal)) ?? (nodes.FindAll(node => node.Length > FirstSlot) is [var only] ? only : null);
+        // A proxy might not mark any line as "myself", or it might have one line for each shard behind its address.
+        var own = nodes.Find(node => node[Flags].Contains("myself", StringComparison.Ordinal))
+            ?? (nodes.FindAll(node => node.Length > FirstSlot) is [var only] ? only : null);
         if (own is null)
             return new ServerState(OnlyNode, SlotSet.None, run);
-        var slots = nodes.Where(node => node == own || (node[Address] == own[Address] && node[Flags] == "master")).SelectMany(node => node[FirstSlot..]).ToLookup(range => range.StartsWith('['));
 
-        // [7->-id] is a slot that leaves this node. [7-<-id] arrives, and is not among its ranges yet.
+        var shards = nodes.Where(node => node == own || (node[Address] == own[Address] && node[Flags] == "master"));
+        var slots = shards.SelectMany(node => node[FirstSlot..]).ToLookup(range => range.StartsWith('['));
+
+        // [7->-id] is a slot that is migrating from this node. [7-<-id] is a slot that is being imported, and isn't in the node's ranges yet.
         var open = SlotSet.Of(slots[true].Select(mark => Number(mark[1..].Split('-')[0])));
         return new ServerState(own[0], SlotSet.Of(slots[false].SelectMany(SlotsOf)).Except(open), run);
     }
@@ -38,15 +45,17 @@ internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
     private static int Number(string digits) => int.Parse(digits, CultureInfo.InvariantCulture);
 }
 
-/// <summary>Identifies a process of a server.</summary>
-/// <param name="Witness">The source of the id: <see cref="Server"/> for its run id, or a random text for a client that counts its connections.</param>
-/// <param name="Id">The id.</param>
+/// <summary>Identifies a server process.</summary>
+/// <param name="Witness">
+/// The source of the ID: <see cref="Server"/> for the server's run ID, or a random string for a client that counts its connection changes.
+/// </param>
+/// <param name="Id">The ID.</param>
 internal readonly record struct ServerRun(string Witness, string Id)
 {
     public const string Server = "run";
 
     public static ServerRun Unknown { get; } = new("", "");
 
-    /// <summary>Only the ids of one witness can be compared.</summary>
+    /// <summary>Returns whether both values might identify the same process. IDs from different sources can't be compared.</summary>
     public bool MayBe(ServerRun other) => Witness != other.Witness || Id == other.Id;
 }

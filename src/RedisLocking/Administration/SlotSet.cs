@@ -5,7 +5,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Administration;
 
-/// <summary>An immutable set of hash slots.</summary>
+/// <summary>Represents an immutable set of hash slots.</summary>
 internal sealed class SlotSet
 {
     private const int Bytes = HashSlot.Count / 8;
@@ -20,7 +20,7 @@ internal sealed class SlotSet
 
     public bool IsEmpty => !_slots.HasAnySet();
 
-    /// <summary>The slot in the middle of the set. Tools move slots from one end, so this one is seldom the next to move.</summary>
+    /// <summary>Gets the median slot. Tools migrate slots from one end of a range, so this slot is rarely the next one to move.</summary>
     public int Middle
     {
         get
@@ -38,21 +38,28 @@ internal sealed class SlotSet
         return new(bits);
     }
 
-    /// <summary>Reads the result of <see cref="ToString"/>. Null for any other text.</summary>
+    /// <summary>Parses the result of <see cref="ToString"/>. Returns null for any other string.</summary>
     public static SlotSet? TryParse(string text)
     {
+        if (!Base64Url.IsValid(text))
+            return null;
+
         var bytes = new byte[Bytes];
-        return Base64Url.IsValid(text) && BrotliDecoder.TryDecompress(Base64Url.DecodeFromChars(text), bytes, out var length) && length == Bytes ? new(new BitArray(bytes)) : null;
+        var isDecompressed = BrotliDecoder.TryDecompress(Base64Url.DecodeFromChars(text), bytes, out var length);
+        return isDecompressed && length == Bytes ? new(new BitArray(bytes)) : null;
     }
 
     public SlotSet Intersect(SlotSet other) => new(new BitArray(_slots).And(other._slots));
 
     public SlotSet Except(SlotSet other) => new(new BitArray(other._slots).Not().And(_slots));
 
-    /// <summary>A text for a URL. It is compressed, because a list of ranges would be too long after many moves of single slots.</summary>
+    /// <summary>
+    /// Returns a URL-safe string. It's a compressed bitmap, because a list of ranges would be too long after many single-slot migrations.
+    /// </summary>
     public override string ToString()
     {
-        var (bytes, packed) = (new byte[Bytes], new byte[BrotliEncoder.GetMaxCompressedLength(Bytes)]);
+        var bytes = new byte[Bytes];
+        var packed = new byte[BrotliEncoder.GetMaxCompressedLength(Bytes)];
         _slots.CopyTo(bytes, 0);
         BrotliEncoder.TryCompress(bytes, packed, out var length, quality: 2, window: 12);
         return Base64Url.EncodeToString(packed.AsSpan(0, length));

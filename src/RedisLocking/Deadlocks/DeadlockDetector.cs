@@ -8,30 +8,32 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Deadlocks;
 
 /// <summary>
-/// Reports the long waits of a provider to Redis, reads those of all other providers, and ends its own victims. It runs
-/// only while the provider has long waits, or waits that are about to time out.
+/// Reports a provider's long waits to Redis, reads the waits of all other providers, and aborts the deadlock victims that belong to this provider. It
+/// runs only while the provider has long waits or waits that are about to time out.
 /// </summary>
-/// <param name="stores">The servers. All providers must list them in the same order, and use the first one that answers.</param>
+/// <param name="stores">
+/// The servers that store the reports. All providers must list them in the same order, and they use the first one that responds.
+/// </param>
 /// <param name="host">The provider's clock, rules and logger.</param>
-/// <param name="provider">The random part of the provider's lease ids.</param>
+/// <param name="provider">The random part of the provider's lease IDs.</param>
 internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseHost host, string provider) : IDeadlockSearch
 {
-    /// <summary>Limits the size of a report. It has the oldest waits.</summary>
+    /// <summary>Limits the size of a report. The oldest waits are included first.</summary>
     private const int MaxHoldsPerReport = 10_000;
 
-    /// <summary>The traffic of all providers together. When waits pile up, the search slows down instead of Redis.</summary>
+    /// <summary>Limits the combined traffic of all providers, so that a buildup of waits slows down the detection instead of Redis.</summary>
     private const double MaxBytesPerSecond = 8_000_000;
 
-    // Waits that begin or end within this time share a call.
+    // Waits that start or complete within this interval share a call.
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(25);
 
-    // How often a provider without a report reads those of the others, if it watches for deadlocks.
+    // How often a provider that has no report reads the other reports while it watches for deadlocks.
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(500);
 
-    // How long a report outlives the time at which the next one is due.
+    // How long a report remains in Redis after the next one is due.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
 
-    // After this time, a provider of a quorum tries its first server again.
+    // How long a quorum provider uses a fallback server before it tries the first server again.
     private static readonly TimeSpan FallbackTime = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
@@ -41,7 +43,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private bool _hasNewWaits;
     private bool _isRunning;
 
-    // Only RunAsync uses these.
+    // These fields are accessed only by RunAsync.
     private ClockReading? _clock;
     private TimeSpan _refreshAt;
     private TimeSpan _watchAt;
@@ -52,10 +54,19 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
 
     public RecentDeadlocks Recent { get; } = new();
 
-    /// <summary>Short enough for every other report to be confirmed when a new wait searches for the first time.</summary>
-    private TimeSpan RefreshInterval => host.Rules.SearchAfter!.Value / 4 is var quarter && quarter < WaitTimes.AskEvery ? quarter : WaitTimes.AskEvery;
+    /// <summary>
+    /// Gets the interval between reports. It's short enough that every other report is confirmed by the time a new wait is first checked.
+    /// </summary>
+    private TimeSpan RefreshInterval
+    {
+        get
+        {
+            var quarter = host.Rules.SearchAfter!.Value / 4;
+            return quarter < WaitTimes.AskEvery ? quarter : WaitTimes.AskEvery;
+        }
+    }
 
-    /// <summary>Adds a waiter with the leases of its flow. It is removed when its wait has ended.</summary>
+    /// <summary>Adds a waiter together with the leases of its async flow. The waiter is removed when its wait completes.</summary>
     public void Add(Waiter waiter, LockLease[] held)
     {
         lock (_gate)
@@ -93,7 +104,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
             {
                 _refreshAt = host.Clock.Now + RefreshInterval;
 
-                // An answer of an unexpected form must not end all later searches.
+                // A reply in an unexpected format must not stop all later searches.
                 await SearchOrLogAsync(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
@@ -101,12 +112,12 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         }
     }
 
-    /// <summary>Returns false if there is nothing left to do.</summary>
-    /// <param name="now">The time.</param>
-    /// <param name="waits">The waits to report. Null if it is too early and nothing has changed.</param>
+    /// <summary>Determines the work for the next iteration. Returns false if there's nothing left to do.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="waits">The waits to report, or null if no report is due and nothing has changed.</param>
     private bool TryContinue(TimeSpan now, out LongWait[]? waits)
     {
-        // While a victim's lock is passed on, the rest of its cycle has no time for the usual interval.
+        // While a victim's lock is being handed off, the other waits in its cycle don't have time for the regular interval.
         var isDue = now >= _refreshAt || (_hasReport && Recent.IsHandingOver(now));
         lock (_gate)
         {
@@ -121,7 +132,11 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private async Task SearchOrLogAsync(LongWait[] waits)
     {
         if (_fallback.Index != 0 && host.Clock.Now >= _fallback.Until)
-            (_fallback, _clock) = (default, null);
+        {
+            _fallback = default;
+            _clock = null;
+        }
+
         try
         {
             await SearchAsync(stores[_fallback.Index], waits).ConfigureAwait(false);
@@ -130,7 +145,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         catch (StoreFailure failure)
         {
             Array.ForEach(waits, wait => wait.Spare());
-            _hasReport = false; // It ends by its TTL.
+            _hasReport = false; // The report expires by its TTL.
             _clock = null;
             _fallback = ((_fallback.Index + 1) % stores.Count, host.Clock.Now + FallbackTime);
             if (_hasFailed || host.IsClosing || waits.Length == 0)
@@ -166,8 +181,13 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
             wait.Spare();
         foreach (var cycle in cycles)
         {
-            if (cycle.Due > now && reply.Clock.Sent + (cycle.Due - now) is var due && due < _refreshAt)
-                _refreshAt = due;
+            if (cycle.Due > now)
+            {
+                var localDue = reply.Clock.Sent + (cycle.Due - now);
+                if (localDue < _refreshAt)
+                    _refreshAt = localDue;
+            }
+
             own[cycle.Victim].Choose(cycle, now);
         }
     }
@@ -182,7 +202,8 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private Dictionary<WaitRecord, LongWait> Describe(LongWait[] waits, ClockReading clock)
     {
         Dictionary<WaitRecord, LongWait> own = [];
-        var (now, holds) = (host.Clock.Now, 0);
+        var now = host.Clock.Now;
+        var holds = 0;
         for (var index = 0; index < waits.Length && holds < MaxHoldsPerReport; index++)
         {
             if (waits[index].Describe(clock, now) is not { } record)

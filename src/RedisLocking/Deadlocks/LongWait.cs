@@ -4,9 +4,9 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Deadlocks;
 
-/// <summary>A waiter of this process that takes part in the search for deadlocks. Only the search uses it.</summary>
+/// <summary>Represents a waiter in this process that participates in deadlock detection. Only the <see cref="DeadlockDetector"/> accesses it.</summary>
 /// <param name="waiter">The waiter.</param>
-/// <param name="held">The leases of its flow.</param>
+/// <param name="held">The leases of the waiter's async flow.</param>
 /// <param name="id">See <see cref="WaitRecord.Id"/>.</param>
 internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider, long Number) id)
 {
@@ -17,11 +17,14 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
 
     public bool HasEnded => waiter.HasEnded;
 
-    /// <summary>False if the flow has only leases of other providers, or waits for the first of several locks.</summary>
+    /// <summary>
+    /// Gets whether the waiter holds any leases. It's false if the async flow has only leases from other providers, or if it's
+    /// waiting for the first of multiple locks.
+    /// </summary>
     public bool HasLeases => held.Length > 0 || waiter.Queue.Describe(waiter) is { Taken.Length: > 0 };
 
-    /// <summary>Returns null if the waiter holds nothing, or is not known to wait for another holder.</summary>
-    /// <param name="clock">Redis' clock.</param>
+    /// <summary>Creates the record for the report. Returns null if the waiter holds no locks or isn't known to be blocked by another holder.</summary>
+    /// <param name="clock">A reading of the Redis clock.</param>
     /// <param name="now">A time before this call, on the provider's clock.</param>
     public WaitRecord? Describe(ClockReading clock, TimeSpan now)
     {
@@ -29,11 +32,12 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         if (queue.Describe(waiter) is not { } blocked)
             return null;
 
-        // A waiter for several locks begins a new wait with each grant. The times of a wait never change afterwards,
-        // because two processes could otherwise each take its own wait for the victim.
+        // A waiter for multiple locks starts a new wait with each acquisition. The times of a wait never change afterward, because two processes
+        // could otherwise each choose their own wait as the victim.
         if (queue != _queue)
         {
-            (_queue, _isCounted) = (queue, false);
+            _queue = queue;
+            _isCounted = false;
             _since = clock.Latest(blocked.Taken is [.., var last] ? last.GrantedAt : waiter.Began);
             _due = WaitRecord.DueAfter(waiter.Wait) is { } after ? clock.Earliest(waiter.Began + after) : null;
         }
@@ -55,9 +59,9 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         };
     }
 
-    /// <summary>Makes the wait that was described last the victim of a cycle, and ends it if the cycle is due.</summary>
+    /// <summary>Makes the most recently described wait the victim of a cycle, and aborts it if the cycle is due.</summary>
     /// <param name="cycle">The cycle.</param>
-    /// <param name="now">The time on Redis' clock.</param>
+    /// <param name="now">The current time on the Redis clock.</param>
     public void Choose(WaitCycle cycle, TimeSpan now)
     {
         var queue = _queue!;
@@ -76,6 +80,6 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
             Abort();
     }
 
-    /// <summary>Lets the wait time out like any other, because it is not known to be a victim now.</summary>
+    /// <summary>Lets the wait time out normally, because it's no longer known to be a victim.</summary>
     public void Spare() => waiter.BeforeTimeout = null;
 }

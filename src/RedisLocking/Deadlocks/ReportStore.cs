@@ -5,17 +5,17 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Deadlocks;
 
-/// <summary>The reports of all providers about their long waits, in one key of a Redis server.</summary>
+/// <summary>Stores the long-wait reports of all providers in a single Redis key.</summary>
 internal sealed class ReportStore(ScriptRunner runner, TimeSpan operationDeadline)
 {
     private static readonly RedisScript Script = RedisScript.Load("Deadlocks/report.lua");
 
     /// <summary>Reads the waits of all providers.</summary>
-    /// <exception cref="StoreFailure">Redis did not answer.</exception>
+    /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     public Task<Reply> ReadAsync() => ExchangeAsync(provider: "", [], TimeSpan.Zero);
 
-    /// <summary>Replaces the waits of a provider, and reads those of all others.</summary>
-    /// <exception cref="StoreFailure">Redis did not answer.</exception>
+    /// <summary>Replaces the report of a provider, and reads the waits of all other providers.</summary>
+    /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     public async Task<Reply> ExchangeAsync(string provider, IReadOnlyList<WaitRecord> waits, TimeSpan ttl)
     {
         var report = waits.Count == 0 ? "" : WaitReport.Write(waits);
@@ -28,9 +28,9 @@ internal sealed class ReportStore(ScriptRunner runner, TimeSpan operationDeadlin
         return new Reply(clock, [.. others.SelectMany(member => WaitReport.Read(member!))], bytes * (others.Length + 1));
     }
 
-    /// <summary>The answer of Redis.</summary>
-    /// <param name="Clock">Its clock.</param>
+    /// <summary>Represents the reply of <c>report.lua</c>.</summary>
+    /// <param name="Clock">A reading of the Redis clock.</param>
     /// <param name="Waits">The waits of the other providers.</param>
-    /// <param name="Traffic">How many bytes Redis transfers if each provider with a report makes this call once.</param>
+    /// <param name="Traffic">The number of bytes that Redis transfers if every provider that has a report makes this call once.</param>
     public sealed record Reply(ClockReading Clock, IReadOnlyList<WaitRecord> Waits, long Traffic);
 }

@@ -4,12 +4,13 @@ using RedisLocking.Core.Locks.Deadlocks;
 
 namespace RedisLocking.Deadlocks;
 
-/// <summary>The long waits of one provider as JSON, in version 1 of the format. Times are microseconds on Redis' clock.</summary>
+/// <summary>Serializes the long waits of one provider as JSON, in version 1 of the format. Times are in microseconds on the Redis clock.</summary>
 internal static class WaitReport
 {
     private const int Version = 1;
 
-    /// <param name="waits">At least one wait. All were confirmed at the same time.</param>
+    /// <summary>Serializes a report.</summary>
+    /// <param name="waits">One or more waits, which were all confirmed at the same time.</param>
     public static string Write(IReadOnlyList<WaitRecord> waits) => new JsonObject
     {
         ["version"] = Version,
@@ -19,7 +20,7 @@ internal static class WaitReport
         ["waits"] = new JsonArray([.. waits.Select(Write)]),
     }.ToJsonString();
 
-    /// <summary>Reads a member of the set of reports. Returns no waits if it is damaged or has another version.</summary>
+    /// <summary>Parses a member of the sorted set of reports. Returns no waits if the report is malformed or has a different version.</summary>
     public static WaitRecord[] Read(string member)
     {
         if (member.Split(' ', 2) is not [var provider, var json])
@@ -68,7 +69,7 @@ internal static class WaitReport
         ProcessId = report.GetProperty("pid").GetInt32(),
     };
 
-    // The second release neither writes nor reads "quick", "try" and "due".
+    // Older library versions don't write or read "quick", "try" and "due".
     private static VictimRule RuleOf(JsonElement wait)
     {
         if (!wait.TryGetProperty("quick", out var quick))

@@ -4,33 +4,33 @@ using StackExchange.Redis;
 namespace RedisLocking.HoldOffs;
 
 /// <summary>
-/// Writes the marks of <see cref="RedisLockOptions.RestartHoldOff"/> in all hash slots. In a Cluster each slot has its own, because a
-/// script sees no other. Each slot would therefore begin its wait when it is first used, maybe days after the failover.
+/// Writes the markers for <see cref="RedisLockOptions.RestartHoldOff"/> in all hash slots. In a Cluster, each slot has separate markers, because a
+/// script can't access other slots. Without this class, each slot would start its hold-off when it's first used, possibly days after the failover.
 /// </summary>
 /// <remarks>
-/// The first refusal begins the wait in all slots that need it. This only saves time: a slot that is missed waits at its first use.
-/// Processes share the work. The first and the last slot of a block are asked, and the process that begins the wait there does
-/// the rest of the block.
+/// The first rejection starts the hold-off in all slots that need it. This is only an optimization: a slot that is missed starts its hold-off on
+/// first use. To share the work between processes, each process calls the first and last slot of a block, and only a process that starts the hold-off
+/// in one of them processes the rest of that block.
 /// </remarks>
 internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan operationDeadline)
 {
     private const int BlockSize = 64;
 
-    // Their calls keep a server busy for about 10 ms, and other calls wait behind them.
+    // The calls for this many blocks keep a server busy for about 10 ms, which delays other calls.
     private const int BlocksAtOnce = 4;
 
-    // Resharding brings one new wait after the other.
+    // The minimum time between two passes over the slots, because resharding starts one new hold-off after another.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly RedisScript _firstUse = RedisScript.LoadGranting(length, "HoldOffs/firstuse.lua");
     private readonly RedisScript _begin = RedisScript.LoadGranting(length, "HoldOffs/begin.lua");
     private readonly Lock _gate = new();
 
-    /// <summary>When this process last ended going through the slots. The greatest value while it does.</summary>
+    /// <summary>The time at which this process last finished a pass over the slots, or <see cref="TimeSpan.MaxValue"/> during a pass.</summary>
     private TimeSpan? _spreadUntil;
 
-    /// <summary>Lets an unused server grant at once.</summary>
-    /// <exception cref="StoreFailure">The server did not answer.</exception>
+    /// <summary>Lets an unused server grant locks immediately.</summary>
+    /// <exception cref="StoreFailure">The server didn't respond.</exception>
     public async Task InitializeAsync(CancellationToken cancellationToken)
     {
         await runner.OpenAsync(runner.Clock.Now + operationDeadline).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -39,13 +39,14 @@ internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan ope
             await MarkAsync(slot).WaitAsync(stopped).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
-    /// <summary>Called when a slot of a Cluster has refused a grant, for this remaining time.</summary>
+    /// <summary>Called when a Cluster slot has rejected an acquisition because <paramref name="left"/> of its hold-off remains.</summary>
     public void OnRefused(TimeSpan left)
     {
         var now = runner.Clock.Now;
         lock (_gate)
         {
-            if (now - (length - left) <= _spreadUntil || now - Pause <= _spreadUntil)
+            var holdOffStartedAt = now - (length - left);
+            if (holdOffStartedAt <= _spreadUntil || now - Pause <= _spreadUntil)
                 return;
             _spreadUntil = TimeSpan.MaxValue;
         }
@@ -53,7 +54,8 @@ internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan ope
         _ = SpreadAsync();
     }
 
-    // Among thousands of calls, StackExchange.Redis 2.8 can fail to write one. That says nothing about the server, unlike a broken connection.
+    // Among thousands of calls, StackExchange.Redis 2.8 can fail to write one. Unlike a broken connection, that doesn't indicate a
+    // server problem, so retry once.
     private async Task MarkAsync(int slot)
     {
         try
@@ -71,14 +73,15 @@ internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan ope
         await Parallel.ForAsync(0, HashSlot.Count / BlockSize, new ParallelOptions { MaxDegreeOfParallelism = BlocksAtOnce }, async (block, _) =>
         {
             var first = block * BlockSize;
-            if ((await Task.WhenAll(BeginAsync(first), BeginAsync(first + BlockSize - 1)).ConfigureAwait(false)).Contains(value: true))
+            var started = await Task.WhenAll(BeginAsync(first), BeginAsync(first + BlockSize - 1)).ConfigureAwait(false);
+            if (started.Contains(value: true))
                 await Task.WhenAll(Enumerable.Range(first + 1, BlockSize - 2).Select(BeginAsync)).ConfigureAwait(false);
         }).ConfigureAwait(false);
         lock (_gate)
             _spreadUntil = runner.Clock.Now;
     }
 
-    /// <summary>Returns whether this call has begun the wait of the slot.</summary>
+    /// <summary>Starts the hold-off in a slot if it needs one, and returns whether this call started it.</summary>
     private async Task<bool> BeginAsync(int slot)
     {
         try
@@ -91,6 +94,9 @@ internal sealed class HoldOff(TimeSpan length, ScriptRunner runner, TimeSpan ope
         }
     }
 
-    private async Task<int> RunAsync(RedisScript script, int slot) =>
-        (int)await runner.RunAsync(script, cluster => [runner.Keys.TokenOfSlot(slot, cluster)], [], runner.Clock.Now + operationDeadline).ConfigureAwait(false);
+    private async Task<int> RunAsync(RedisScript script, int slot)
+    {
+        var deadline = runner.Clock.Now + operationDeadline;
+        return (int)await runner.RunAsync(script, cluster => [runner.Keys.TokenOfSlot(slot, cluster)], [], deadline).ConfigureAwait(false);
+    }
 }

@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Idempotency;
 
-/// <summary>Stores answers beside the locks of their requests. A record has the hash slot of its lock.</summary>
+/// <summary>Stores the responses to idempotent requests in the same Redis server as their locks. Each record is in the hash slot of its lock.</summary>
 internal sealed class RedisAnswerStore(ScriptRunner runner, LockKind mutexes, TimeSpan? holdOff) : IAnswerStore, IAnswersBesideLocks
 {
     private static readonly RedisScript Begin = RedisScript.Load("Idempotency/begin.lua");
@@ -20,7 +20,7 @@ internal sealed class RedisAnswerStore(ScriptRunner runner, LockKind mutexes, Ti
 
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken)
     {
-        // In a Cluster, the records are in different hash slots.
+        // The combined script can't be used in a Cluster, where the records are in different hash slots.
         var beginning = mutex is RedisLock { SharesHeld: false } own && own.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeNoCluster
             ? new RequestLock(own, records, _acquire, runner)
             : null;
@@ -28,7 +28,8 @@ internal sealed class RedisAnswerStore(ScriptRunner runner, LockKind mutexes, Ti
         return new KeyAttempt(lease, beginning?.FindRecords(lease, wait));
     }
 
-    public async ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
+    public async ValueTask<AnswerRecord> BeginAsync(
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         var record = await RunAsync(Begin, name, [token.Value, request, RecordFormat.Milliseconds(keepFor)], cancellationToken).ConfigureAwait(false);
         return RecordFormat.Read(name, record)!;
@@ -60,7 +61,7 @@ internal sealed class RedisAnswerStore(ScriptRunner runner, LockKind mutexes, Ti
         }
         catch (StoreFailure failure)
         {
-            throw new LockUnavailableException(name, $"The answer of '{name}' could not be read or stored: {failure.Message}.", failure);
+            throw new LockUnavailableException(name, $"The stored response for '{name}' could not be read or written: {failure.Message}.", failure);
         }
     }
 }

@@ -6,12 +6,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Idempotency;
 
 /// <summary>
-/// The mutex of one idempotent request. Its first attempt also begins the records. Everything else is as for any mutex: the wait, the
-/// question after a lost answer, the renewals and the release.
+/// Represents the mutex of an idempotent request, whose first acquire attempt also starts the idempotency records. Waiting, recovery from a lost
+/// reply, renewal and release work as for any other mutex.
 /// </summary>
 internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, RedisScript acquire, ScriptRunner runner) : RedisLock(mutex), IFirstAttempt
 {
-    /// <summary>The token of the first attempt. Zero or less if it was refused, or has no answer.</summary>
+    /// <summary>The fencing token from the first attempt, or a value of 0 or less if the lock was held or no reply has arrived.</summary>
     private long _number;
     private AnswerRecord?[]? _found;
 
@@ -19,7 +19,7 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
 
     public void Send(BatchedCall call) => _ = SendAsync(call);
 
-    /// <summary>The records as the first attempt has left them. Null if another call has decided about the lock.</summary>
+    /// <summary>Returns the records as of the first attempt, or null if a later call determined the outcome of the acquisition.</summary>
     public AnswerRecord?[]? FindRecords(ILockLease? lease, TimeSpan wait)
     {
         var hasDecided = lease is null ? _number <= 0 && wait == TimeSpan.Zero : _number == lease.FencingToken.Value;
@@ -64,7 +64,8 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
             throw StoreFailure.OfChangedSlots();
 
         var keys = new RedisKey[2 + records.Length];
-        (keys[0], keys[1]) = (runner.CounterOf(Name, cluster: false), Keys.LockBytes);
+        keys[0] = runner.CounterOf(Name, cluster: false);
+        keys[1] = Keys.LockBytes;
         for (var index = 0; index < records.Length; index++)
             keys[2 + index] = runner.Keys.Of(records[index].Name).Answer;
         call.OnSending(runner.Clock.Now);
@@ -74,9 +75,14 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
     private RedisValue[] ArgumentsOf(BatchedCall call)
     {
         var arguments = new RedisValue[2 + (2 * records.Length)];
-        (arguments[0], arguments[1]) = (call.Terms.Milliseconds, call.Id);
+        arguments[0] = call.Terms.Milliseconds;
+        arguments[1] = call.Id;
         for (var index = 0; index < records.Length; index++)
-            (arguments[2 + (2 * index)], arguments[3 + (2 * index)]) = (records[index].Request, RecordFormat.Milliseconds(records[index].KeepFor));
+        {
+            arguments[2 + (2 * index)] = records[index].Request;
+            arguments[3 + (2 * index)] = RecordFormat.Milliseconds(records[index].KeepFor);
+        }
+
         return arguments;
     }
 }

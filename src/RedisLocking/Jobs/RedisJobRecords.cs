@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Jobs;
 
-/// <summary>Stores the record of a job beside its lock, in the same hash slot.</summary>
+/// <summary>Stores the record of a job in the same hash slot as its lock.</summary>
 internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, TimeSpan operationDeadline) : IJobRecords
 {
     private static readonly RedisScript Read = RedisScript.Load("Jobs/read.lua");
@@ -52,22 +52,26 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
 
         try
         {
-            // A failover would otherwise keep the lease and lose the completion. The caller repeats it on the new primary.
+            // Otherwise, a failover could keep the lease but lose the completion. If this fails, the caller retries on the new primary.
             await acks.WaitAsync(runner.Keys.Of(lease.Name).Lock, HoldOf(lease)).ConfigureAwait(false);
             return true;
         }
         catch (StoreFailure failure)
         {
-            throw new LockUnavailableException(lease.Name, $"The completion of job '{lease.Name}' is recorded, but the replicas have not acknowledged it.", failure);
+            var message = $"The completion of job '{lease.Name}' is recorded, but the replicas have not acknowledged it.";
+            throw new LockUnavailableException(lease.Name, message, failure);
         }
     }
 
     public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken) =>
         await RunAsync(Cancel, lease.Name, [HoldOf(lease), lease.FencingToken.Value, attempt], cancellationToken).ConfigureAwait(false);
 
-    // Redis knows the id without the number of passes inside the process.
-    private static string HoldOf(JobLease lease) =>
-        lease.LeaseId.LastIndexOf('.') is var dot && dot > lease.LeaseId.LastIndexOf('/') ? lease.LeaseId[..dot] : lease.LeaseId;
+    // Redis stores the lease ID without the suffix that counts local passes.
+    private static string HoldOf(JobLease lease)
+    {
+        var dot = lease.LeaseId.LastIndexOf('.');
+        return dot > lease.LeaseId.LastIndexOf('/') ? lease.LeaseId[..dot] : lease.LeaseId;
+    }
 
     private static DateTimeOffset? FromSeconds(RedisValue time) => time.IsNull ? null : DateTimeOffset.FromUnixTimeSeconds((long)time);
 
@@ -86,12 +90,15 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         };
     }
 
-    private async Task<RedisValue[]> WriteAsync(RedisScript script, JobLease lease, DateTimeOffset occurrence, RedisValue[] more, CancellationToken cancellationToken)
+    private async Task<RedisValue[]> WriteAsync(
+        RedisScript script, JobLease lease, DateTimeOffset occurrence, RedisValue[] more, CancellationToken cancellationToken)
     {
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
         RedisValue[] arguments = [HoldOf(lease), lease.FencingToken.Value, occurrence.ToUnixTimeSeconds(), MostAhead, Lifetime, .. more];
         var reply = (RedisValue[])(await RunAsync(script, lease.Name, arguments, cancellationToken).ConfigureAwait(false))!;
-        return reply[0] == "ahead" ? throw Occurrences.TooFarAhead(occurrence, lease.Name, DateTimeOffset.FromUnixTimeMilliseconds((long)reply[1])) : reply;
+        if (reply[0] == "ahead")
+            throw Occurrences.TooFarAhead(occurrence, lease.Name, DateTimeOffset.FromUnixTimeMilliseconds((long)reply[1]));
+        return reply;
     }
 
     private async Task<RedisResult> RunAsync(RedisScript script, LockName name, RedisValue[] arguments, CancellationToken cancellationToken)

@@ -6,8 +6,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Replicas;
 
 /// <summary>
-/// Waits until enough replicas have a grant. <c>WAIT</c> blocks its connection, so this class has its own client. <c>WAIT</c>
-/// concerns the last write of the connection, so each round makes a small write first. Each primary has its own rounds.
+/// Waits until enough replicas have acknowledged an acquisition. <c>WAIT</c> blocks its connection, so this class uses a dedicated client.
+/// <c>WAIT</c> applies to the connection's last write, so each round makes a small write first. Each primary has separate rounds.
 /// </summary>
 internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
 {
@@ -30,21 +30,24 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         _runner = runner;
         _rounds = new(MostGrants, Send);
 
-        // A grant may have to wait for the WAIT of the round before its own.
+        // An acquisition might have to wait for the WAIT command of the previous round.
         _timeout = patience + operationDeadline;
     }
 
     public ScriptRunner Runner => _runner;
 
-    /// <summary>Completes when enough replicas have the grant of this lease.</summary>
-    /// <exception cref="StoreFailure">Too few replicas have it, or this is unknown. The caller must give the grant back.</exception>
+    /// <summary>Waits until enough replicas have acknowledged the specified lease.</summary>
+    /// <exception cref="StoreFailure">Too few replicas acknowledged the lease, or the outcome is unknown. The caller must release the lock.</exception>
     public async Task WaitAsync(string lockKey, string leaseId)
     {
         var answer = await AskAsync(new PendingGrant(lockKey, leaseId, _runner.Clock.Now + _timeout)).ConfigureAwait(false);
         if (!answer.IsHeld)
-            throw Refusal("the server whose replicas were asked does not know the lease");
+            throw Refusal("the server whose replicas were checked does not have the lease");
         if (answer.Replicas < _replicas)
-            throw Refusal(string.Create(CultureInfo.InvariantCulture, $"only {answer.Replicas} of {_replicas} replicas acknowledged it within {_milliseconds} ms"));
+        {
+            throw Refusal(string.Create(
+                CultureInfo.InvariantCulture, $"only {answer.Replicas} of {_replicas} replicas acknowledged it within {_milliseconds} ms"));
+        }
     }
 
     public void Dispose() => _runner.Connection.Dispose();
@@ -62,7 +65,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
             }
             catch (StoreFailure failure)
             {
-                // Repeating the call does no harm.
+                // The call is safe to retry.
                 if (!failure.MayHaveRun || _runner.Clock.Now >= grant.Deadline - ScriptRunner.TooShort)
                     throw Refusal("it is unknown whether replicas have acknowledged it: " + failure.Message, failure);
             }
@@ -82,7 +85,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         }
     }
 
-    // All commands are sent together: one script for each hash slot, and then WAIT.
+    // All commands are pipelined: one script for each hash slot, followed by WAIT.
     private IEnumerable<Task<Answer?>> Send(IServer primary, List<PendingGrant> round)
     {
         var sockets = SocketsOf(primary);
@@ -95,10 +98,14 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         }
 
         var replicas = CountReplicasAsync(primary, sockets);
-        return round.Select(grant => _runner.AnswerAsync(AnswerAsync(confirmations[grant].Held, confirmations[grant].Index, replicas), grant.Deadline));
+        return round.Select(grant =>
+        {
+            var (held, index) = confirmations[grant];
+            return _runner.AnswerAsync(AnswerAsync(held, index, replicas), grant.Deadline);
+        });
     }
 
-    /// <summary>Grants with the same result can share a script call. Null if the server has no hash slots.</summary>
+    /// <summary>Returns the hash tag by which acquisitions are grouped into script calls, or null if the server has no hash slots.</summary>
     private string? SharedTagOf(PendingGrant grant) => _runner.Connection.Cluster switch
     {
         { NeedsEqualTags: true } => HashSlot.TagIn(grant.LockKey),
@@ -106,7 +113,10 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         _ => null,
     };
 
-    /// <summary>A '1' for each lease that the server knows. Null if the client may have sent the script to another primary.</summary>
+    /// <summary>
+    /// Returns one character per lease, which is '1' if the server has that lease. Returns null if the client might have sent the
+    /// script to another primary.
+    /// </summary>
     private static async Task<string?> ConfirmAsync(IServer primary, RedisKey written, PendingGrant[] grants)
     {
         RedisKey[] keys = [written, .. grants.Select(grant => (RedisKey)grant.LockKey)];
@@ -117,12 +127,13 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
             : database.ScriptEvaluateAsync(Confirm.Hash, keys, arguments, OnThisPrimary);
         var reached = PrimaryOf.KeyAsync(primary.Multiplexer, keys[1]);
         await Task.WhenAll(held, reached).ConfigureAwait(false);
-        return (await reached.ConfigureAwait(false)).EndPoint.Equals(primary.EndPoint) ? (string?)await held.ConfigureAwait(false) : null;
+        var reachedServer = await reached.ConfigureAwait(false);
+        return reachedServer.EndPoint.Equals(primary.EndPoint) ? (string?)await held.ConfigureAwait(false) : null;
     }
 
     /// <summary>
-    /// The number of replicas that have the writes of this round. Null if the client has reconnected since the first of them: a new
-    /// connection has no write to wait for, and Redis would answer at once with the number of its replicas.
+    /// Returns the number of replicas that have this round's writes. Returns null if the client has reconnected since the first write, because a new
+    /// connection has no write to wait for, and Redis would immediately return its total number of replicas.
     /// </summary>
     private async Task<int?> CountReplicasAsync(IServer primary, long socketsBefore)
     {
@@ -130,22 +141,28 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         return SocketsOf(primary) == socketsBefore ? replicas : null;
     }
 
-    // The error of the script comes first, because it tells whether another server may take the call.
+    // The script's error takes precedence, because it indicates whether the call can be retried on another server.
     private static async Task<Answer?> AnswerAsync(Task<string?> confirmed, int index, Task<int?> counted)
     {
         await ((Task)counted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return await confirmed.ConfigureAwait(false) is { } held && await counted.ConfigureAwait(false) is { } replicas ? new Answer(held[index] == '1', replicas) : null;
+        if (await confirmed.ConfigureAwait(false) is not { } held)
+            return null;
+        return await counted.ConfigureAwait(false) is { } replicas ? new Answer(held[index] == '1', replicas) : null;
     }
 
-    // The client counts them itself. Some services refuse CLIENT ID.
+    // Use the client's socket counter, because some managed services reject CLIENT ID.
     private static long SocketsOf(IServer server) => server.GetCounters().Interactive.SocketCount;
 
     private static StoreFailure Refusal(string why, StoreFailure? failure = null) =>
-        new($"it was granted, but released again, because {why}", mayHaveRun: true, failure) { OfLock = $"was granted, but released again, because {why}", IsLasting = failure?.IsLasting ?? true };
+        new($"it was granted, but released again, because {why}", mayHaveRun: true, failure)
+        {
+            OfLock = $"was granted, but released again, because {why}",
+            IsLasting = failure?.IsLasting ?? true,
+        };
 
     private sealed record PendingGrant(string LockKey, string LeaseId, TimeSpan Deadline, bool SendsScript = false);
 
-    /// <param name="IsHeld">Whether the server knows the lease.</param>
-    /// <param name="Replicas">The number of replicas that have the lease and everything before it.</param>
+    /// <param name="IsHeld">Whether the server has the lease.</param>
+    /// <param name="Replicas">The number of replicas that have the lease and all previous writes.</param>
     private sealed record Answer(bool IsHeld, int Replicas);
 }
