@@ -1,5 +1,4 @@
 using RedisLocking.Core.Locks.DetachedLeases;
-using RedisLocking.Diagnostics;
 using RedisLocking.Leases;
 using RedisLocking.Waiting;
 using StackExchange.Redis;

@@ -33,11 +33,16 @@ internal sealed class LockStore : ILockStore
         _session = session is { } key ? [key] : [];
         OperationDeadline = operationDeadline;
 
-        var acquire = new BatchedScript(
-            scripts.Acquire, TakesToken: true, TakesQueue: scripts.AcquireArguments > 2, scripts.AcquireArguments, FillAcquire) { Session = session };
+        var takesQueue = scripts.AcquireArguments > 2;
+        var acquire = new BatchedScript(scripts.Acquire, TakesToken: true, TakesQueue: takesQueue, scripts.AcquireArguments, FillAcquire)
+        {
+            Session = session,
+        };
         var release = new BatchedScript(scripts.Release, TakesToken: true, TakesQueue: true, CommonCount: 2, FillRelease, TakesLeader: scripts.TakesLeader);
-        var stay = new BatchedScript(
-            scripts.Stay, TakesToken: true, TakesQueue: true, CommonCount: 2, FillStay, InBackground: true) { Session = session };
+        var stay = new BatchedScript(scripts.Stay, TakesToken: true, TakesQueue: true, CommonCount: 2, FillStay, InBackground: true)
+        {
+            Session = session,
+        };
         Acquires = Share(acquire);
         Releases = Share(release);
         Renewals = Share(BatchedScript.ForRenewals(scripts.Renew, scripts.TakesLeader));
