@@ -14,13 +14,13 @@ internal static class EntryKey
     {
         ArgumentNullException.ThrowIfNull(key, parameter);
         if (key.Length == 0)
-            throw new ArgumentException($"A {what} must not be empty: it is 1 to 1,024 bytes of UTF-8.", parameter);
+            throw new ArgumentException($"A {what} must not be empty. It must be 1 to 1,024 bytes of UTF-8.", parameter);
         try
         {
             var bytes = StrictUtf8.GetByteCount(key);
             return bytes <= StoreLimits.MaxKeyBytes
                 ? key
-                : throw new ArgumentException($"A {what} is 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Text(key, 64)}'.", parameter);
+                : throw new ArgumentException($"A {what} must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Text(key, 64)}'.", parameter);
         }
         catch (EncoderFallbackException half)
         {

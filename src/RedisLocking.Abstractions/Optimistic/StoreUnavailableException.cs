@@ -3,30 +3,33 @@ using RedisLocking.Names;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// The store did not answer, or answered with an error. This exception is never thrown for a conflict, and an unavailable
+/// The exception that is thrown when the store doesn't respond or returns an error. It's never thrown for a conflict, and an unavailable
 /// store is never reported as a conflict.
 /// </summary>
 public sealed class StoreUnavailableException : Exception
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes a new instance of the <see cref="StoreUnavailableException"/> class.</summary>
     /// <param name="key">See <see cref="Key"/>.</param>
-    /// <param name="why">What happened, as a sentence without its full stop.</param>
+    /// <param name="why">A description of the failure, without a trailing period.</param>
     /// <param name="mayHaveHappened">See <see cref="MayHaveHappened"/>.</param>
     /// <param name="innerException">The client's exception, or null if there is none.</param>
     public StoreUnavailableException(string key, string why, bool mayHaveHappened, Exception? innerException = null)
-        : base($"The store could not be asked for '{Printable.Text(key)}': {why}. {(mayHaveHappened ? "It is unknown whether the request was executed." : "Nothing was changed.")}", innerException)
+        : base(
+            $"The store request for '{Printable.Text(key)}' failed: {why}. "
+            + $"{(mayHaveHappened ? "It is unknown whether the request was executed." : "Nothing was changed.")}",
+            innerException)
     {
         Key = key;
         MayHaveHappened = mayHaveHappened;
     }
 
-    /// <summary>The requested key, or the first of several. For a sequence, its name.</summary>
+    /// <summary>Gets the requested key, or the first key if the request has more than one. For a sequence, this is its name.</summary>
     public string Key { get; }
 
     /// <summary>
-    /// False if nothing was changed. True if the request may have been executed, or may still be executed, as a whole and
-    /// only once. It is true only if the store did not answer within the timeout, because a lost answer is requested
-    /// again until then.
+    /// Gets a value indicating whether the request might have been executed or might still be executed, atomically and at most once. If
+    /// false, nothing was changed. The value is true only if the store didn't respond within the timeout, because a request whose reply is
+    /// lost is resent until then.
     /// </summary>
     public bool MayHaveHappened { get; }
 }

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The version of a group and some of its members, read at one moment.</summary>
+/// <summary>Represents the version of a group and some of its members, read atomically.</summary>
 public sealed class GroupSnapshot
 {
     private readonly Dictionary<string, StoredEntry?> _members;
@@ -15,17 +15,21 @@ public sealed class GroupSnapshot
         _members = members.Zip(entries).ToDictionary(one => one.First, one => one.Second, StringComparer.Ordinal);
     }
 
-    /// <summary>The version of the group. 0 if it has no members.</summary>
+    /// <summary>Gets the version of the group, or 0 if it has no members.</summary>
     public long Version { get; }
 
-    /// <summary>Gets a member. Returns null if it does not exist.</summary>
+    /// <summary>Gets a member, or null if it does not exist.</summary>
     /// <param name="member">The member, as it was passed to <see cref="VersionGroup.ReadAsync"/>.</param>
     /// <exception cref="ArgumentException">The member was not read.</exception>
     public Entry<T>? Member<T>(string member)
     {
         ArgumentNullException.ThrowIfNull(member);
         if (!_members.TryGetValue(member, out var entry))
-            throw new ArgumentException($"'{member}' was not read.", nameof(member));
+        {
+            throw new ArgumentException(
+                $"'{member}' is not part of this snapshot, because it was not read. Pass it to VersionGroup.ReadAsync.", nameof(member));
+        }
+
         return entry is null ? null : JsonValues.Read<T>(entry, _options);
     }
 }

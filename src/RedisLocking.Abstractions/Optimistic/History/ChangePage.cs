@@ -1,28 +1,28 @@
 namespace RedisLocking.Optimistic;
 
-/// <summary>A page of changes as the store keeps them.</summary>
+/// <summary>Represents a page of changes whose values haven't been deserialized.</summary>
 /// <param name="Changes">The changes, in the order in which they were made.</param>
 /// <param name="HasMore">Whether there are more changes after this page.</param>
 public sealed record ChangePage(IReadOnlyList<StoredChange> Changes, bool HasMore)
 {
     /// <summary>
-    /// Where the page ends, which can be after changes of other entries. To continue after the page, pass it as <c>after</c>. Each page of
-    /// an <see cref="IRangeHistory"/> has it.
+    /// Gets the position at which the page ends, which can be after changes to other entries. To continue after the page, pass it as
+    /// <c>after</c>. An <see cref="IRangeHistory"/> sets this property on every page.
     /// </summary>
     public ChangePosition? Position { get; init; }
 }
 
-/// <summary>A change as the store keeps it.</summary>
+/// <summary>Represents a change whose value hasn't been deserialized.</summary>
 /// <param name="Key">The key of the entry.</param>
 /// <param name="Position">The position of the change in the history.</param>
-/// <param name="Entry">The entry after the change. Null if the change deleted it.</param>
+/// <param name="Entry">The entry after the change, or null if the change deleted it.</param>
 public sealed record StoredChange(string Key, ChangePosition Position, StoredEntry? Entry);
 
-/// <summary>The position of a change in the history.</summary>
+/// <summary>Represents the position of a change in the history.</summary>
 /// <param name="Revision">The revision of the transaction that made the change.</param>
-/// <param name="Number">The number of the change in its transaction, which is 1 for the first.</param>
+/// <param name="Number">The one-based number of the change within its transaction.</param>
 public readonly record struct ChangePosition(long Revision, int Number)
 {
-    /// <summary>The position after all changes of a revision.</summary>
+    /// <summary>Returns the position after all changes of a revision.</summary>
     public static ChangePosition EndOf(long revision) => new(revision, int.MaxValue);
 }

@@ -2,20 +2,26 @@ using System.Globalization;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The history does not go back to the requested revision, or the store has lost changes that the reader has seen.</summary>
+/// <summary>
+/// The exception that is thrown when the history no longer contains the requested revision, or when the store has lost changes that the
+/// reader has already seen.
+/// </summary>
 public sealed class HistoryCompactedException : Exception
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes a new instance of the <see cref="HistoryCompactedException"/> class.</summary>
     /// <param name="oldestRevision">See <see cref="OldestRevision"/>.</param>
     public HistoryCompactedException(long oldestRevision)
-        : base(string.Create(CultureInfo.InvariantCulture, $"The history of these entries begins with revision {oldestRevision}. Earlier states are no longer kept.")) => OldestRevision = oldestRevision;
+        : base(
+            string.Create(
+                CultureInfo.InvariantCulture, $"The history of these entries starts at revision {oldestRevision}. Earlier states are no longer retained.")) =>
+            OldestRevision = oldestRevision;
 
-    /// <summary>Creates the exception with a message of its own.</summary>
+    /// <summary>Initializes a new instance of the <see cref="HistoryCompactedException"/> class with the specified message.</summary>
     /// <param name="oldestRevision">See <see cref="OldestRevision"/>.</param>
-    /// <param name="message">Why the reader cannot go on.</param>
+    /// <param name="message">A message that explains why the reader can't continue.</param>
     public HistoryCompactedException(long oldestRevision, string message)
         : base(message) => OldestRevision = oldestRevision;
 
-    /// <summary>The oldest revision at which the requested entries can be read, and after which all changes are kept.</summary>
+    /// <summary>Gets the oldest revision at which the requested entries can be read, and after which all changes are retained.</summary>
     public long OldestRevision { get; }
 }

@@ -1,14 +1,14 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// How much of the history is kept. Later writes remove what is beyond a limit, several states at once. So some states stay
-/// longer. Without limits, only <see cref="IStoreHistory.CompactAsync"/> removes anything.
+/// Specifies how much history is retained. States that exceed a limit are removed in batches by later writes, so some are retained longer.
+/// Without limits, only <see cref="IStoreHistory.CompactAsync"/> removes states.
 /// </summary>
 public sealed record HistoryLimits
 {
     private static readonly TimeSpan LongestAge = TimeSpan.FromDays(3650);
 
-    /// <summary>How long earlier states are kept: 1 s to 3,650 days.</summary>
+    /// <summary>Gets the time for which previous states are retained, from 1 s to 3,650 days.</summary>
     /// <value>Default: null, no limit.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of range.</exception>
     public TimeSpan? MaxAge
@@ -20,10 +20,10 @@ public sealed record HistoryLimits
     }
 
     /// <summary>
-    /// How long the states of an entry are kept after it was deleted or has ended: 1 min to 3,650 days. Then all of them are removed, whatever
-    /// the other limits say.
+    /// Gets the time for which the states of an entry are retained after the entry is deleted or expires, from 1 min to 3,650 days. After
+    /// this time, all of its states are removed, regardless of the other limits.
     /// </summary>
-    /// <value>Default: null, they are kept like those of other entries.</value>
+    /// <value>Default: null, which applies the same limits as for other entries.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of range.</exception>
     public TimeSpan? MaxAgeOfDeleted
     {
@@ -33,7 +33,10 @@ public sealed record HistoryLimits
             : throw new ArgumentOutOfRangeException(nameof(value), value, $"{nameof(MaxAgeOfDeleted)} must be between 1 min and 3,650 days, or null.");
     }
 
-    /// <summary>How many earlier states of each entry are kept: 1 to 1,000,000. Those of the last minute are always kept, because watches may not have read them yet.</summary>
+    /// <summary>
+    /// Gets the number of previous states that are retained for each entry, from 1 to 1,000,000. States from the last minute are always
+    /// retained, because watches might not have read them yet.
+    /// </summary>
     /// <value>Default: null, no limit.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of range.</exception>
     public int? MaxVersions

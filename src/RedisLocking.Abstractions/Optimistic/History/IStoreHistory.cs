@@ -1,66 +1,78 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// The history of a store. It is switched on for the whole store, and the store itself remembers that, so every process that
-/// writes adds to it. To read it, applications use <see cref="HistoryExtensions"/>.
+/// Represents the change history of a store. The history is enabled for the entire store and the setting is saved in the store, so every
+/// process that writes adds to it. To read the history, applications use <see cref="HistoryExtensions"/>.
 /// </summary>
 public interface IStoreHistory
 {
-    /// <summary>Switches the history on. If it is on, this changes its limits. It begins with the present state of the entries.</summary>
-    /// <param name="limits">How much is kept.</param>
-    /// <param name="cancellationToken">Checked before the request is sent.</param>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
-    /// <exception cref="ArgumentException">The entries are in several hash slots of a Redis Cluster. The store needs a partition.</exception>
+    /// <summary>
+    /// Enables the history, starting with the current state of the entries. If the history is already enabled, this method updates its
+    /// limits.
+    /// </summary>
+    /// <param name="limits">The retention limits.</param>
+    /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
+    /// <exception cref="ArgumentException">The entries are in multiple hash slots of a Redis Cluster. The store needs a partition.</exception>
     ValueTask EnableAsync(HistoryLimits limits, CancellationToken cancellationToken = default);
 
-    /// <summary>Switches the history off and removes it. The entries stay as they are.</summary>
-    /// <param name="cancellationToken">Checked before the request is sent.</param>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <summary>Disables and deletes the history. The entries aren't changed.</summary>
+    /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     ValueTask DisableAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Removes what is needed only to read revisions before this one.</summary>
-    /// <param name="revision">The oldest revision that can be read afterwards. A later one than the last counts as the last.</param>
-    /// <param name="cancellationToken">Checked between the steps.</param>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
-    /// <exception cref="InvalidOperationException">The store has no history.</exception>
+    /// <summary>Removes the states that are needed only to read revisions before the specified revision.</summary>
+    /// <param name="revision">
+    /// The oldest revision that remains readable. A value greater than the latest revision is treated as the latest revision.
+    /// </param>
+    /// <param name="cancellationToken">A cancellation token that is checked between the steps.</param>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
+    /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     ValueTask CompactAsync(long revision, CancellationToken cancellationToken = default);
 
     /// <summary>Reads entries as they were at a revision.</summary>
-    /// <param name="keys">1 to 1,000 keys. In a Redis Cluster, they must be in one hash slot.</param>
+    /// <param name="keys">The keys of 1 to 1,000 entries. In a Redis Cluster, they must be in one hash slot.</param>
     /// <param name="revision">The revision.</param>
-    /// <param name="cancellationToken">Checked before the request is sent.</param>
-    /// <returns>The entries in the order of the keys. Null for an entry that did not exist.</returns>
-    /// <exception cref="HistoryCompactedException">The history does not go back so far.</exception>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
-    /// <exception cref="InvalidOperationException">The store has no history.</exception>
+    /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
+    /// <returns>The entries in the order of the keys, with null for each entry that didn't exist.</returns>
+    /// <exception cref="HistoryCompactedException">The history no longer contains the requested revision.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
+    /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     ValueTask<IReadOnlyList<StoredEntry?>> ReadAsync(IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads entries as they were at a time. An entry whose time was over then is absent, even if a later revision removed it.</summary>
-    /// <param name="keys">1 to 1,000 keys. In a Redis Cluster, they must be in one hash slot.</param>
-    /// <param name="unixMicroseconds">The time by the clock of the server, in microseconds since 1970.</param>
-    /// <param name="cancellationToken">Checked before the request is sent.</param>
+    /// <summary>
+    /// Reads entries as they were at the specified time. An entry that had expired by then is treated as absent, even if it was removed in
+    /// a later revision.
+    /// </summary>
+    /// <param name="keys">The keys of 1 to 1,000 entries. In a Redis Cluster, they must be in one hash slot.</param>
+    /// <param name="unixMicroseconds">The Unix time in microseconds, according to the server's clock.</param>
+    /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
     /// <inheritdoc cref="ReadAsync"/>
     ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
         ReadAsync(keys, unixMicroseconds, cancellationToken);
 
     /// <summary>Reads a page of changes, in the order in which they were made.</summary>
-    /// <param name="after">The last change that the caller has. The page begins after it.</param>
+    /// <param name="after">The position of the last change that the caller has received. The page begins after it.</param>
     /// <param name="last">The last revision to read.</param>
-    /// <param name="limit">The largest number of changes: 1 to 1,000. A page also ends after about 1 MB of values.</param>
-    /// <param name="cancellationToken">Checked before the request is sent.</param>
-    /// <exception cref="HistoryCompactedException">Some of the changes are no longer kept.</exception>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
-    /// <exception cref="InvalidOperationException">The store has no history.</exception>
+    /// <param name="limit">The maximum number of changes: 1 to 1,000. A page is also limited to about 1 MB of values.</param>
+    /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
+    /// <exception cref="HistoryCompactedException">Some of the changes are no longer retained.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
+    /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Watches the store: returns pages of changes, in the order in which they were made, and waits for more. Each change is
-    /// returned once, also if the connection breaks or another server takes over.
+    /// Returns pages of changes in the order in which they were made, and waits for more. Each change is returned once, even after a
+    /// connection failure or a failover.
     /// </summary>
-    /// <param name="after">The last change that the caller has. Null begins with the next change.</param>
-    /// <param name="cancellationToken">Ends the watch.</param>
-    /// <exception cref="HistoryCompactedException">Some of the next changes are no longer kept, or the store has lost one that the watch has returned.</exception>
-    /// <exception cref="StoreUnavailableException">The store did not answer at the beginning, or refuses the watch. Later, the watch waits for an answer.</exception>
-    /// <exception cref="InvalidOperationException">The store has no history.</exception>
+    /// <param name="after">The position of the last change that the caller has received. If null, the watch starts with the next change.</param>
+    /// <param name="cancellationToken">A cancellation token that stops the watch.</param>
+    /// <exception cref="HistoryCompactedException">
+    /// Some of the unread changes are no longer retained, or the store has lost a change that the watch has returned.
+    /// </exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The store did not respond when the watch started, or it rejects the watch. After the watch has started, it waits out outages.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default);
 }

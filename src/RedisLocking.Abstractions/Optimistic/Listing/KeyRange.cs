@@ -4,37 +4,44 @@ using RedisLocking.Names;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The entries with a common prefix, the members of a group, or a single entry.</summary>
+/// <summary>Represents the entries with a common prefix, the members of a group, or a single entry.</summary>
 public sealed class KeyRange
 {
-    private KeyRange(string? keyPrefix, string? groupName, bool isSingle = false) => (KeyPrefix, GroupName, IsSingle) = (keyPrefix, groupName, isSingle);
+    private KeyRange(string? keyPrefix, string? groupName, bool isSingle = false)
+    {
+        KeyPrefix = keyPrefix;
+        GroupName = groupName;
+        IsSingle = isSingle;
+    }
 
-    /// <summary>All entries of the store.</summary>
+    /// <summary>Gets the range that contains all entries of the store.</summary>
     public static KeyRange All { get; } = new("", null);
 
-    /// <summary>The prefix of the keys, or the key of a single entry. Null for a group.</summary>
+    /// <summary>Gets the key prefix, or the key if the range is a single entry. The value is null for a group.</summary>
     public string? KeyPrefix { get; }
 
-    /// <summary>The name of the group. Null for a prefix.</summary>
+    /// <summary>Gets the name of the group, or null for a prefix.</summary>
     public string? GroupName { get; }
 
-    /// <summary>Whether the range is a single entry.</summary>
+    /// <summary>Gets a value indicating whether the range is a single entry.</summary>
     public bool IsSingle { get; }
 
-    /// <summary>The entry with this key.</summary>
+    /// <summary>Returns a range that contains only the entry with the specified key.</summary>
     /// <exception cref="ArgumentException">The key is empty or too long, or contains an unpaired surrogate.</exception>
     public static KeyRange Key(string key) => new(EntryKey.Checked(key), null, isSingle: true);
 
-    /// <summary>The entries whose keys begin with this text.</summary>
-    /// <exception cref="ArgumentException">The prefix is empty (use <see cref="All"/>), or cannot begin a key.</exception>
+    /// <summary>Returns a range that contains the entries whose keys start with the specified prefix.</summary>
+    /// <exception cref="ArgumentException">
+    /// The prefix is empty or isn't a valid start of a key. To select all entries, use <see cref="All"/>.
+    /// </exception>
     public static KeyRange Prefix(string prefix) => new(EntryKey.Checked(prefix, "prefix", nameof(prefix)), null);
 
-    /// <summary>The members of a group (see <see cref="VersionGroup"/>).</summary>
-    /// <exception cref="ArgumentException">The name cannot be that of a group.</exception>
+    /// <summary>Returns a range that contains the members of a <see cref="VersionGroup"/>.</summary>
+    /// <exception cref="ArgumentException">The name isn't a valid group name.</exception>
     [SuppressMessage("Naming", "CA1716", Justification = "Group is the usual word.")]
     public static KeyRange Group(string name) => new(null, VersionGroup.CheckedName(name));
 
-    /// <summary>Whether an entry with this key belongs to the range.</summary>
+    /// <summary>Determines whether an entry with this key belongs to the range.</summary>
     public bool Contains(string key)
     {
         ArgumentNullException.ThrowIfNull(key);

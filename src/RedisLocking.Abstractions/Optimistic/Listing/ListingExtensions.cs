@@ -2,22 +2,23 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Finds entries without knowing their keys.</summary>
+/// <summary>Provides extension methods that list and count entries.</summary>
 /// <remarks>
-/// The first listing builds an index of the keys, which takes longer the more keys the server has. After that, the cost
-/// depends on the entries that are returned.
+/// The first listing builds an index of the keys, and its duration depends on the number of keys on the server. The cost of later listings
+/// depends only on the entries that are returned.
 /// </remarks>
 public static class ListingExtensions
 {
     /// <summary>Reads a page of the entries of a range, in the order of the UTF-8 bytes of their keys.</summary>
     /// <param name="store">The store.</param>
     /// <param name="range">The entries: <c>KeyRange.Prefix("order:")</c>, <see cref="KeyRange.Group"/> or <see cref="KeyRange.All"/>.</param>
-    /// <param name="after">The <see cref="EntryPage{T}.Next"/> of the page before. Null begins with the first entry.</param>
-    /// <param name="limit">The largest number of entries: 1 to 1,000. A page also ends after about 1 MB of values.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
-    /// <exception cref="ArgumentException">The key is not in the range, or the range is in several hash slots of a Redis Cluster.</exception>
-    public static async ValueTask<EntryPage<T>> ListAsync<T>(this IVersionedStore store, KeyRange range, string? after = null, int limit = 100, CancellationToken cancellationToken = default)
+    /// <param name="after">The <see cref="EntryPage{T}.Next"/> value of the previous page. If null, the page starts with the first entry.</param>
+    /// <param name="limit">The maximum number of entries: 1 to 1,000. A page is also limited to about 1 MB of values.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the wait.</param>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
+    /// <exception cref="ArgumentException">The key is not in the range, or the range is in multiple hash slots of a Redis Cluster.</exception>
+    public static async ValueTask<EntryPage<T>> ListAsync<T>(
+        this IVersionedStore store, KeyRange range, string? after = null, int limit = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
@@ -30,12 +31,13 @@ public static class ListingExtensions
     }
 
     /// <summary>
-    /// Reads all entries of a range, page by page. Each page is read at another moment, so a change in between can be seen
-    /// or not. An entry that exists all the time is returned once.
+    /// Reads all entries of a range, one page at a time. Pages are read at different times, so concurrent changes might not be included. An
+    /// entry that exists throughout the enumeration is returned exactly once.
     /// </summary>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
-    /// <exception cref="ArgumentException">The range is in several hash slots of a Redis Cluster.</exception>
-    public static async IAsyncEnumerable<Entry<T>> ListAllAsync<T>(this IVersionedStore store, KeyRange range, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
+    /// <exception cref="ArgumentException">The range is in multiple hash slots of a Redis Cluster.</exception>
+    public static async IAsyncEnumerable<Entry<T>> ListAllAsync<T>(
+        this IVersionedStore store, KeyRange range, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         string? after = null;
         do
@@ -49,8 +51,8 @@ public static class ListingExtensions
     }
 
     /// <summary>Counts the entries of a range.</summary>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
-    /// <exception cref="ArgumentException">The range is in several hash slots of a Redis Cluster.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
+    /// <exception cref="ArgumentException">The range is in multiple hash slots of a Redis Cluster.</exception>
     public static async ValueTask<long> CountAsync(this IVersionedStore store, KeyRange range, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);

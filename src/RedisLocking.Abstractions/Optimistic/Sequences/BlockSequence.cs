@@ -3,9 +3,9 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Takes numbers from the underlying sequence in blocks and gives them out. The first caller that finds the block empty
-/// fetches the next one, and the others wait for it. A request for more numbers than the block has left goes directly to
-/// the underlying sequence, and the rest of the block stays for smaller requests.
+/// Allocates blocks of numbers from the underlying sequence and issues them locally. The first caller that finds the block empty fetches
+/// the next block while the others wait. A request for more numbers than remain in the block goes directly to the underlying sequence, and
+/// the rest of the block remains available for smaller requests.
 /// </summary>
 internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
 {
@@ -14,8 +14,8 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
     private int _taken;
     private int _epoch;
 
-    // The result is true if there was another block. All waiting callers are woken at once. If they were woken one after
-    // the other, the last might find the block empty again.
+    // The fetch in progress, whose result is true if it got a block. All waiting callers are resumed together. If they were resumed one at
+    // a time, the last one might find the block empty again.
     private TaskCompletionSource<bool>? _fetch;
 
     public string Name => sequence.Name;
@@ -65,7 +65,12 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
     {
         lock (_gate)
         {
-            if (numbers.Count > 0 && !_block.Cycles && _taken >= numbers.Count && _block[_taken - numbers.Count] == numbers.First && _block[_taken - 1] == numbers.Last)
+            var isLastTaken = numbers.Count > 0
+                && !_block.Cycles
+                && _taken >= numbers.Count
+                && _block[_taken - numbers.Count] == numbers.First
+                && _block[_taken - 1] == numbers.Last;
+            if (isLastTaken)
             {
                 _taken -= numbers.Count;
                 return new(true);
@@ -97,7 +102,8 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
                     break;
                 if (_fetch is null)
                     _fetch = mine = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                (fetch, epoch) = (_fetch.Task, _epoch);
+                fetch = _fetch.Task;
+                epoch = _epoch;
             }
 
             if (mine is not null && await FetchAsync(mine, count, epoch).ConfigureAwait(false) is { } first)
@@ -110,8 +116,8 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
     }
 
     /// <summary>
-    /// Fetches a block and returns its first numbers. Returns null if there was none, and passes the reason to the
-    /// waiting callers. The fetch has no cancellation token, because other callers wait for it too.
+    /// Fetches a block and returns its first numbers. If no block can be fetched, passes the reason to the waiting callers and returns
+    /// null. The fetch can't be canceled, because other callers also wait for it.
     /// </summary>
     private async ValueTask<SequenceRange?> FetchAsync(TaskCompletionSource<bool> fetch, int count, int epoch)
     {
@@ -122,7 +128,11 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
             {
                 // If the sequence was set after this block was requested, the rest of the block becomes a gap.
                 if (epoch == _epoch)
-                    (_block, _taken) = (block, count);
+                {
+                    _block = block;
+                    _taken = count;
+                }
+
                 _fetch = null;
             }
 
@@ -131,7 +141,7 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
         }
         catch (Exception tooMany) when (tooMany is SequenceExhaustedException or ArgumentOutOfRangeException)
         {
-            // The end of a range, or a small cycling range, may have less than a block, but still enough for this request.
+            // A nearly exhausted range or a small cycling range can have less than a block left, but still enough for this request.
             EndFetch(fetch).SetResult(false);
         }
         catch (Exception failure)
@@ -161,7 +171,8 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
         lock (_gate)
         {
             _epoch++;
-            (_block, _taken) = (default, 0);
+            _block = default;
+            _taken = 0;
         }
     }
 }

@@ -2,16 +2,16 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Takes numbers in blocks, so that most calls need no round trip.</summary>
+/// <summary>Provides extension methods for <see cref="ISequence"/>.</summary>
 public static class SequenceExtensions
 {
     /// <summary>
-    /// Takes a block of numbers at once and gives them out in this process, without a round trip for each. No number is
-    /// given twice. In return, the numbers of two processes are not in the order of their requests, and up to one block
-    /// becomes a gap whenever a process ends or the sequence is set.
+    /// Returns a sequence that allocates numbers in blocks and issues them in this process, so that most calls need no round trip. No
+    /// number is issued twice. However, numbers in different processes aren't issued in request order, and up to one block is skipped
+    /// whenever a process exits or the sequence is set.
     /// </summary>
-    /// <param name="sequence">The sequence. Keep and reuse the result, because each result has its own block.</param>
-    /// <param name="size">The size of a block: 2 to 1,000,000. At most this many numbers are lost.</param>
+    /// <param name="sequence">The underlying sequence. Reuse the returned object, because each one has a separate block.</param>
+    /// <param name="size">The block size, from 2 to 1,000,000. This is the maximum count of numbers that are skipped.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="size"/> is out of range, or larger than the range of a cycling sequence.</exception>
     public static ISequence InBlocksOf(this ISequence sequence, int size)
     {

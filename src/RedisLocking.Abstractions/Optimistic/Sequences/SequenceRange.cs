@@ -2,16 +2,16 @@ using System.Runtime.InteropServices;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Consecutive numbers from a sequence. In a cycling sequence, the first number of the range follows the last.</summary>
+/// <summary>Represents consecutive numbers from a sequence. In a cycling sequence, the numbers wrap around from the maximum to the minimum.</summary>
 [StructLayout(LayoutKind.Auto)]
 public readonly record struct SequenceRange
 {
     private readonly SequenceOptions _options;
 
-    /// <summary>Creates a range.</summary>
+    /// <summary>Initializes a new instance of the <see cref="SequenceRange"/> struct.</summary>
     /// <param name="first">The first number.</param>
-    /// <param name="count">How many numbers it has, 1 or more.</param>
-    /// <param name="options">The range of the sequence, which says where a cycle ends.</param>
+    /// <param name="count">The count of numbers, which must be at least 1.</param>
+    /// <param name="options">The range of the sequence, which determines where the numbers wrap around.</param>
     public SequenceRange(long first, int count, SequenceOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -21,13 +21,13 @@ public readonly record struct SequenceRange
         _options = options;
     }
 
-    /// <summary>The first number.</summary>
+    /// <summary>Gets the first number.</summary>
     public long First { get; }
 
-    /// <summary>How many numbers there are.</summary>
+    /// <summary>Gets the count of numbers.</summary>
     public int Count { get; }
 
-    /// <summary>The last number. In a cycling sequence it may be smaller than the first.</summary>
+    /// <summary>Gets the last number. In a cycling sequence it may be smaller than the first.</summary>
     public long Last => this[Count - 1];
 
     /// <summary>Gets a number by its index.</summary>
@@ -43,14 +43,14 @@ public readonly record struct SequenceRange
         }
     }
 
-    /// <summary>All numbers in order.</summary>
+    /// <summary>Returns all numbers in order.</summary>
     public IEnumerable<long> Numbers()
     {
         for (var index = 0; index < Count; index++)
             yield return this[index];
     }
 
-    /// <summary>Whether the sequence cycles. False without numbers.</summary>
+    /// <summary>Gets a value indicating whether the sequence cycles. The value is false for a default instance.</summary>
     internal bool Cycles => _options is { Cycle: true };
 
     /// <summary>Gets a part of the range.</summary>

@@ -1,20 +1,23 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Lets a commit depend on leases. They are the conditions of an outer transaction. So its reply tells a lost lease from an
-/// entry that has changed.
+/// Makes a commit conditional on leases. The leases are compared in an outer transaction, so that the reply distinguishes a lost lease from
+/// a changed entry.
 /// </summary>
 internal static class HeldLeases
 {
-    public static TransactionRequest Guard(IReadOnlyList<ILockLease> leases, IReadOnlyList<Comparison> comparisons, IReadOnlyList<Operation> then, IReadOnlyList<Operation> otherwise)
+    public static TransactionRequest Guard(
+        IReadOnlyList<ILockLease> leases, IReadOnlyList<Comparison> comparisons, IReadOnlyList<Operation> then, IReadOnlyList<Operation> otherwise)
     {
         if (leases.Count == 0)
             return new TransactionRequest(comparisons, then, otherwise);
         var isEmpty = comparisons.Count == 0 && then.Count == 0;
-        return new TransactionRequest([.. leases.Select(LeaseComparison.IsHeld)], isEmpty ? [] : [Operation.Nested(new TransactionRequest(comparisons, then, otherwise))], []);
+        var leaseComparisons = leases.Select(LeaseComparison.IsHeld).ToList();
+        Operation[] inner = isEmpty ? [] : [Operation.Nested(new TransactionRequest(comparisons, then, otherwise))];
+        return new TransactionRequest(leaseComparisons, inner, []);
     }
 
-    /// <summary>The reply of the inner transaction.</summary>
+    /// <summary>Returns the reply of the inner transaction.</summary>
     /// <exception cref="LockLostException">A lease is not held.</exception>
     public static TransactionReply Guarded(IReadOnlyList<ILockLease> leases, TransactionReply reply)
     {
@@ -25,6 +28,7 @@ internal static class HeldLeases
         foreach (var lease in leases)
             lease.ThrowIfLost();
         var name = leases[0].Name;
-        throw new LockLostException(name, $"The lease of lock '{name}'{(leases.Count > 1 ? $", or one of {leases.Count - 1} others," : "")} does not hold its lock any more. The transaction has written nothing.");
+        var others = leases.Count > 1 ? $", or one of {leases.Count - 1} others," : "";
+        throw new LockLostException(name, $"The lease on lock '{name}'{others} is no longer valid. Nothing was written.");
     }
 }

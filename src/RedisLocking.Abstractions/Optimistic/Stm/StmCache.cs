@@ -6,20 +6,20 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Caches the entries that transactions of this process have recently read or written. A transaction starts with the
-/// cached entries, and its commit checks them. This saves the first read. If a cached entry is outdated, the store
-/// refuses the commit and returns the current entries, so this takes no more requests than reading first.
+/// Caches the entries that transactions in this process recently read or wrote. A transaction starts with the cached entries and validates
+/// them when it commits, which saves the first read. If a cached entry is outdated, the store rejects the commit and returns the current
+/// entries, so this requires no more requests than reading first.
 /// </summary>
 /// <remarks>
-/// An entry that was seen at one revision had the same value at every revision since its last change. Cached entries can
-/// therefore be combined if there is a revision that lies in the span of each. See <see cref="StmReads"/>.
+/// An entry that was read at some revision had the same value at every revision since its last change. Cached entries therefore form a
+/// consistent snapshot if these revision intervals overlap. See <see cref="StmReads"/>.
 /// </remarks>
 internal sealed class StmCache(TimeProvider time)
 {
-    // An older entry has probably changed, and a body should not see a value that is long outdated.
+    // An older entry has probably changed, and a body shouldn't see a value that has been outdated for a long time.
     private static readonly TimeSpan Freshness = TimeSpan.FromSeconds(1);
 
-    // A generation ends after this many entries. Two generations take at most 8 MB per store.
+    // The number of entries after which a new generation starts. The two generations use at most 8 MB per store.
     private const int GenerationSize = 2048;
     private const int MaxValueBytes = 2048;
 
@@ -29,7 +29,7 @@ internal sealed class StmCache(TimeProvider time)
     private ConcurrentDictionary<StmKey, CachedEntry> _old = new();
     private int _count;
 
-    /// <summary>The commits in progress.</summary>
+    /// <summary>Gets the commits in progress.</summary>
     public StmCommits Commits { get; } = new();
 
     public static StmCache Of(IVersionedStore store) => Caches.GetValue(store, static store => new StmCache(store.TimeProvider));
@@ -49,10 +49,13 @@ internal sealed class StmCache(TimeProvider time)
 
         _young[key] = new CachedEntry(state, revision, time.GetTimestamp());
         if (Interlocked.Increment(ref _count) % GenerationSize == 0)
-            (_old, _young) = (_young, new());
+        {
+            _old = _young;
+            _young = new();
+        }
     }
 
-    /// <summary>An entry was written, which has changed the version of its group.</summary>
+    /// <summary>Removes the group of an entry from the cache, because writing the entry has changed the version of the group.</summary>
     public void RemoveGroupOf(string key)
     {
         if (EntryNames.GroupOf(key) is { } group)
@@ -65,10 +68,10 @@ internal sealed class StmCache(TimeProvider time)
         _old.TryRemove(key, out _);
     }
 
-    /// <summary>A state, the revision at which it was seen, and the time.</summary>
+    /// <summary>Represents a cached state, with the revision and the timestamp at which it was read.</summary>
     internal sealed record CachedEntry(StmState State, long Revision, long At)
     {
-        /// <summary>The first revision at which it had this state.</summary>
+        /// <summary>Gets the first revision at which the item had this state.</summary>
         public long From => State.ModifyRevision > 0 ? State.ModifyRevision : Revision;
     }
 }

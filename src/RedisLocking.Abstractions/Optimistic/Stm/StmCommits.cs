@@ -1,16 +1,18 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// The commits of this process that are in progress. If a transaction has read an entry that a commit is writing, the
-/// store would refuse it. It therefore waits for the result of that commit and starts again with it, which saves a
-/// request. A waiting transaction holds nothing, and a commit waits for no other transaction, so there is no deadlock.
+/// Tracks the commits that are in progress in this process. The store would reject a transaction that has read an entry that another commit
+/// is writing, so the transaction waits for that commit and restarts with its result, which saves a request. This can't deadlock, because a
+/// waiting transaction holds nothing and a commit never waits for another transaction.
 /// </summary>
 internal sealed class StmCommits
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<StmKey, Commit> _writing = [];
 
-    /// <summary>Completes when the commit that writes this entry has ended. Completes at once if there is none.</summary>
+    /// <summary>
+    /// Returns a task that completes when the commit that is writing the entry completes, or a completed task if there is no such commit.
+    /// </summary>
     public Task WaitForWriterAsync(StmKey key)
     {
         lock (_gate)
@@ -20,7 +22,7 @@ internal sealed class StmCommits
     /// <summary>Starts a commit. Returns null if a commit in progress writes one of these entries.</summary>
     /// <param name="read">The entries that the commit depends on.</param>
     /// <param name="written">The entries that it writes.</param>
-    /// <param name="other">Completes when the other commit has ended.</param>
+    /// <param name="other">A task that completes when the conflicting commit completes.</param>
     public Commit? TryBegin(IReadOnlyCollection<StmKey> read, IReadOnlyCollection<StmKey> written, out Task other)
     {
         lock (_gate)
@@ -42,12 +44,12 @@ internal sealed class StmCommits
         }
     }
 
-    /// <summary>A commit in progress. It ends when it is disposed.</summary>
+    /// <summary>Represents a commit in progress. Dispose it when the commit has completed.</summary>
     internal sealed class Commit(StmCommits commits, IReadOnlyCollection<StmKey> written) : IDisposable
     {
         private TaskCompletionSource? _ended;
 
-        // Created for the first waiter, with the gate held.
+        // The task is created for the first waiter, while the gate is held.
         public Task Ended => (_ended ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
         public void Dispose()

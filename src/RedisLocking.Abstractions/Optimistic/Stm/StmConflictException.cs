@@ -3,23 +3,31 @@ using RedisLocking.Names;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The body ran as often as allowed, and each time another transaction had changed an entry that it had read. Nothing was written.</summary>
+/// <summary>
+/// The exception that is thrown when every allowed attempt of a transaction failed because another transaction changed an entry that it had
+/// read. Nothing was written.
+/// </summary>
 public sealed class StmConflictException : Exception
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes a new instance of the <see cref="StmConflictException"/> class.</summary>
     /// <param name="attempts">See <see cref="Attempts"/>.</param>
     /// <param name="hottestKey">See <see cref="HottestKey"/>.</param>
-    /// <param name="conflicts">How many attempts failed because of that entry.</param>
+    /// <param name="conflicts">The number of attempts that failed because of that entry.</param>
     public StmConflictException(int attempts, string hottestKey, int conflicts)
-        : base(string.Create(CultureInfo.InvariantCulture, $"The transaction was run {attempts} times, and each time somebody else had changed what it read: {conflicts} times it was '{Printable.Text(hottestKey)}'. Nothing was written. If so many callers write one entry, use a lock."))
+        : base(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"The transaction was run {attempts} times, and each time another caller changed an entry that it had read. "
+                + $"'{Printable.Text(hottestKey)}' caused {conflicts} of the conflicts. Nothing was written. "
+                + $"Use a lock for an entry with this much contention."))
     {
         Attempts = attempts;
         HottestKey = hottestKey;
     }
 
-    /// <summary>How often the body ran.</summary>
+    /// <summary>Gets the number of times that the body ran.</summary>
     public int Attempts { get; }
 
-    /// <summary>The entry that caused the most conflicts.</summary>
+    /// <summary>Gets the entry that caused the most conflicts.</summary>
     public string HottestKey { get; }
 }

@@ -1,40 +1,53 @@
 namespace RedisLocking.Optimistic;
 
-/// <summary>Software transactional memory: code reads and writes entries as if it ran alone.</summary>
+/// <summary>Provides software transactional memory (STM), which lets code read and write entries as if no other code ran concurrently.</summary>
 public static class StmExtensions
 {
     /// <summary>
-    /// Runs the body and commits its writes in one step, if no entry that it has read has changed. Otherwise the body
-    /// runs again, so it must have no side effects. If the body throws, nothing is written.
+    /// Runs the body and atomically commits its writes if no entry that it read has changed. Otherwise, the body runs again, so it must not
+    /// have side effects. If the body throws, nothing is written.
     /// </summary>
     /// <remarks>
-    /// With the two snapshot levels, the first run may use entries that this process saw up to a second ago, all of them
-    /// at one revision. The commit checks whether they are still current. Only then do the writes, the result or the
-    /// exception of the body count. Otherwise the body runs again, and the first run does not count as an attempt.
-    /// Repeated access to an entry therefore takes one request instead of two. Bodies in one process that use the same
-    /// entry run one after the other, and never conflict with each other.
+    /// At the two snapshot isolation levels, the first run can use a consistent set of entries that this process cached up to a second ago.
+    /// The writes, result or exception of the body take effect only if the commit confirms that these entries are still current. Otherwise,
+    /// the body runs again, and the first run doesn't count as an attempt. Repeated access to an entry therefore requires one request
+    /// instead of two. Bodies in the same process that use the same entry run sequentially and never conflict with each other.
     /// </remarks>
     /// <param name="store">The store.</param>
     /// <param name="body">The code to run. It must read and write only through its argument.</param>
-    /// <param name="isolation">Which changes of other transactions the body can see.</param>
-    /// <param name="cancellationToken">Checked before each attempt and each request. A commit that was sent is not abandoned.</param>
+    /// <param name="isolation">The isolation level, which determines which changes by other transactions the body can see.</param>
+    /// <param name="cancellationToken">
+    /// A cancellation token that is checked before each attempt and each request. It doesn't cancel a commit that was already sent.
+    /// </param>
     /// <exception cref="StmConflictException">The body ran 100 times without success.</exception>
     /// <exception cref="VersionConflictException">
-    /// The body has put a value that carries a version, and the entry has another version that this attempt has not read.
+    /// The body put a value that contains a version, and the entry has a different version that this attempt hasn't read.
     /// </exception>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="ArgumentException">
     /// A value is larger than 1 MB, the body reads or writes more than 1,000 keys, or keys are in different hash slots of a Cluster.
     /// </exception>
-    public static Task RunAsync(this IVersionedStore store, Func<StmTransaction, Task> body, StmIsolation isolation = StmIsolation.SerializableSnapshot, CancellationToken cancellationToken = default) =>
+    public static Task RunAsync(
+        this IVersionedStore store,
+        Func<StmTransaction, Task> body,
+        StmIsolation isolation = StmIsolation.SerializableSnapshot,
+        CancellationToken cancellationToken = default) =>
         store.RunAsync(body, new StmOptions { Isolation = isolation }, cancellationToken);
 
-    /// <summary>Same, for a body that returns a result.</summary>
+    /// <summary>
+    /// Runs the body as a transaction that is retried after a conflict, and returns its result. The body must not have side effects.
+    /// </summary>
     /// <inheritdoc cref="RunAsync(IVersionedStore, Func{StmTransaction, Task}, StmIsolation, CancellationToken)"/>
-    public static Task<TResult> RunAsync<TResult>(this IVersionedStore store, Func<StmTransaction, Task<TResult>> body, StmIsolation isolation = StmIsolation.SerializableSnapshot, CancellationToken cancellationToken = default) =>
+    public static Task<TResult> RunAsync<TResult>(
+        this IVersionedStore store,
+        Func<StmTransaction, Task<TResult>> body,
+        StmIsolation isolation = StmIsolation.SerializableSnapshot,
+        CancellationToken cancellationToken = default) =>
         store.RunAsync(body, new StmOptions { Isolation = isolation }, cancellationToken);
 
-    /// <summary>Same, with other options.</summary>
+    /// <summary>
+    /// Runs the body as a transaction that is retried after a conflict, using the specified options. The body must not have side effects.
+    /// </summary>
     /// <inheritdoc cref="RunAsync(IVersionedStore, Func{StmTransaction, Task}, StmIsolation, CancellationToken)"/>
     public static Task RunAsync(this IVersionedStore store, Func<StmTransaction, Task> body, StmOptions options, CancellationToken cancellationToken = default)
     {
@@ -49,9 +62,13 @@ public static class StmExtensions
             cancellationToken);
     }
 
-    /// <summary>Same, for a body that returns a result, with other options.</summary>
+    /// <summary>
+    /// Runs the body as a transaction that is retried after a conflict, using the specified options, and returns its result. The body must
+    /// not have side effects.
+    /// </summary>
     /// <inheritdoc cref="RunAsync(IVersionedStore, Func{StmTransaction, Task}, StmIsolation, CancellationToken)"/>
-    public static Task<TResult> RunAsync<TResult>(this IVersionedStore store, Func<StmTransaction, Task<TResult>> body, StmOptions options, CancellationToken cancellationToken = default)
+    public static Task<TResult> RunAsync<TResult>(
+        this IVersionedStore store, Func<StmTransaction, Task<TResult>> body, StmOptions options, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(body);

@@ -1,23 +1,26 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Which changes of other transactions a body of <see cref="StmExtensions"/> can see, from the strictest level to the
-/// loosest. They are named after those of etcd.
+/// Specifies which changes by other transactions the body of an <see cref="StmExtensions"/> transaction can see. The levels are ordered
+/// from strictest to weakest, and have the same names as in etcd.
 /// </summary>
 public enum StmIsolation
 {
     /// <summary>
-    /// All entries are read at one revision, and none of them may have changed at the commit. Entries that are written
-    /// without having been read must not have changed either. This is the default.
+    /// All entries are read at one revision, and the commit succeeds only if none of them has changed. It also fails if an entry that was
+    /// written without being read has changed. This is the default.
     /// </summary>
     SerializableSnapshot,
 
-    /// <summary>Like <see cref="SerializableSnapshot"/>, but an entry that is written without having been read may have changed. It is overwritten.</summary>
+    /// <summary>
+    /// Like <see cref="SerializableSnapshot"/>, but an entry that is written without being read is overwritten even if it has changed.
+    /// </summary>
     Serializable,
 
     /// <summary>
-    /// Each entry keeps the value that was read first, and none may have changed at the commit. Two entries may be read
-    /// at two revisions, so a body can see a state that never existed. Its results are then neither written nor returned.
+    /// Repeated reads of an entry return the same value, and the commit succeeds only if no entry that was read has changed. Different
+    /// entries can be read at different revisions, so a body can see a state that never existed. In that case, its results are neither
+    /// written nor returned.
     /// </summary>
     RepeatableReads,
 

@@ -1,9 +1,9 @@
 namespace RedisLocking.Optimistic;
 
-/// <summary>Something that a body reads or writes: an entry, the version of a group, or the next number of a sequence.</summary>
-/// <param name="Kind">What it is: the kind of the operation that reads it.</param>
+/// <summary>Identifies an item that a body reads or writes: an entry, the version of a group, or the next number of a sequence.</summary>
+/// <param name="Kind">The type of the item, expressed as the kind of operation that reads it.</param>
 /// <param name="Name">The key or the name.</param>
-/// <param name="Range">The range of a sequence, if the body named one.</param>
+/// <param name="Range">The range of a sequence, if the body specified one.</param>
 internal readonly record struct StmKey(OperationKind Kind, string Name, SequenceOptions? Range = null)
 {
     public static StmKey Entry(string key) => new(OperationKind.Get, EntryKey.Checked(key));
@@ -12,7 +12,7 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
 
     public static StmKey Sequence(string name, SequenceOptions? range = null) => new(OperationKind.Next, name, range);
 
-    /// <summary>The operation that reads it.</summary>
+    /// <summary>Gets the operation that reads the item.</summary>
     public Operation Read => Kind switch
     {
         OperationKind.Get => Operation.Get(Name),
@@ -21,8 +21,8 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
     };
 
     /// <summary>
-    /// The condition that it still has the version of this state. For a sequence, the next number must be the same. If its range has changed,
-    /// the store throws <see cref="SequenceRangeException"/>.
+    /// Returns a comparison that checks whether the item still has the version in the state. For a sequence, it checks the next number, and
+    /// the store throws <see cref="SequenceRangeException"/> if the range has changed.
     /// </summary>
     public Comparison Is(StmState state) => Kind switch
     {
@@ -31,7 +31,10 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
         _ => Compare.NextNumber(Name, state.Range).Equal(state.Version),
     };
 
-    /// <summary>The condition that an entry or a group has this state or a later one. If the state is absent, it must still be absent.</summary>
+    /// <summary>
+    /// Returns a comparison that checks whether an entry or group has the specified state or a later one. If the item was absent, it must
+    /// still be absent.
+    /// </summary>
     public Comparison IsNotOlderThan(StmState state)
     {
         if (state.Version == 0)
@@ -40,7 +43,7 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
         return revision.Greater(state.ModifyRevision - 1);
     }
 
-    /// <summary>The state in the reply of <see cref="Read"/>, or of a write of an entry.</summary>
+    /// <summary>Returns the state in the reply of <see cref="Read"/>, or of a write of an entry.</summary>
     public StmState StateIn(OperationReply reply) => Kind switch
     {
         OperationKind.Get => StmState.Of(reply.Entry),
@@ -48,26 +51,29 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
         _ => new StmState(reply.NextNumber, 0) { Range = reply.Range ?? Range ?? SequenceOptions.Unbounded, NamedRange = Range },
     };
 
-    /// <summary>Two ranges of one sequence do not make two sequences.</summary>
+    /// <summary>Compares the kind and the name. The range is ignored, because it doesn't identify a sequence.</summary>
     public bool Equals(StmKey other) => Kind == other.Kind && string.Equals(Name, other.Name, StringComparison.Ordinal);
 
     public override int GetHashCode() => HashCode.Combine(Kind, Name);
 }
 
-/// <summary>What a transaction knows of a <see cref="StmKey"/>.</summary>
-/// <param name="Version">The version, 0 if it does not exist. For a sequence, the next number.</param>
-/// <param name="ModifyRevision">The revision of its last change. 0 if it does not exist, and for a sequence.</param>
+/// <summary>Represents the state of a <see cref="StmKey"/> that a transaction has read.</summary>
+/// <param name="Version">The version, or 0 if the item doesn't exist. For a sequence, this is the next number.</param>
+/// <param name="ModifyRevision">The revision of the last change, or 0 if the item doesn't exist or is a sequence.</param>
 internal sealed record StmState(long Version, long ModifyRevision)
 {
     private static readonly StmState Absent = new(0, 0);
 
-    /// <summary>The entry, if it is one and exists.</summary>
+    /// <summary>Gets the entry, or null if the item isn't an entry or doesn't exist.</summary>
     public StoredEntry? Entry { get; private init; }
 
-    /// <summary>The range of a sequence.</summary>
+    /// <summary>Gets the range of a sequence.</summary>
     public SequenceOptions? Range { get; init; }
 
-    /// <summary>The range that the body named when it read the sequence. Without a range in the store, another body may name another one.</summary>
+    /// <summary>
+    /// Gets the range that the body specified when it read the sequence. If the store has no range for it, another body can specify a
+    /// different range.
+    /// </summary>
     public SequenceOptions? NamedRange { get; init; }
 
     public static StmState Of(StoredEntry? entry) => entry is null ? Absent : new(entry.Version, entry.ModifyRevision) { Entry = entry };

@@ -1,14 +1,15 @@
 namespace RedisLocking.Optimistic;
 
-/// <content>The commit.</content>
+/// <content>Contains the commit logic.</content>
 internal sealed partial class StmReads
 {
-    /// <summary>Writes, if the entries that were read have not changed. If they have, it returns false and the attempt has ended.</summary>
+    /// <summary>Commits the writes if the entries that were read haven't changed. Otherwise, returns false, and the attempt has failed.</summary>
     /// <param name="writes">The changes.</param>
     /// <param name="leases">The leases that must be held.</param>
-    /// <param name="cancellationToken">Checked before the request is sent.</param>
+    /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
     /// <exception cref="LockLostException">A lease is not held. Nothing was written.</exception>
-    public async ValueTask<bool> CommitAsync(IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
+    public async ValueTask<bool> CommitAsync(
+        IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
     {
         // All reads were consistent at one revision. A transaction that writes nothing can be regarded as having run at
         // that revision.
@@ -44,29 +45,35 @@ internal sealed partial class StmReads
     }
 
     /// <summary>
-    /// At the levels that do not compare the reads, a value can still carry the version that was read. If that version is
-    /// outdated, the body runs again.
+    /// Commits at a level that doesn't maintain a snapshot. A value can still contain the version that was read, and if that version is
+    /// outdated, this method returns false so that the body runs again.
     /// </summary>
-    private async ValueTask<bool> WriteOrRestartAsync(StmKey[] read, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
+    private async ValueTask<bool> WriteOrRestartAsync(
+        StmKey[] read, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
     {
         try
         {
             return await WriteAsync(read, writes, leases, cancellationToken).ConfigureAwait(false);
         }
-        catch (VersionConflictException stale) when (stale.Conflicts.All(one => _known.TryGetValue(StmKey.Entry(one.Key), out var known) && one.Expected == known.Version))
+        catch (VersionConflictException conflict) when (conflict.Conflicts.All(ExpectsKnownVersion))
         {
-            _changed.UnionWith(stale.Conflicts.Select(one => StmKey.Entry(one.Key)));
+            _changed.UnionWith(conflict.Conflicts.Select(item => StmKey.Entry(item.Key)));
             return false;
         }
     }
 
-    private async ValueTask<bool> WriteAsync(StmKey[] read, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
+    private async ValueTask<bool> WriteAsync(
+        StmKey[] read, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
     {
-        StmKey[] blind = _isolation == StmIsolation.SerializableSnapshot && _firstRevision is not null ? [.. writes.Keys.Where(key => !_seen.Contains(key))] : [];
+        var checksBlindWrites = _isolation == StmIsolation.SerializableSnapshot && _firstRevision is not null;
+        StmKey[] blind = checksBlindWrites ? [.. writes.Keys.Where(key => !_seen.Contains(key))] : [];
         StmLimits.ThrowIfTooManyChecks(read.Length + blind.Length + leases.Count);
-        var answer = await TryExecuteAsync(
-            HeldLeases.Guard(leases, [.. read.Select(Unchanged), .. blind.Select(key => Compare.ModifyRevision(key.Name).Less(_firstRevision!.Value + 1))], [.. writes.Values.Select(write => write.Operation)], [.. read.Concat(blind).Select(key => key.Read)]),
-            cancellationToken).ConfigureAwait(false);
+        var request = HeldLeases.Guard(
+            leases,
+            [.. read.Select(Unchanged), .. blind.Select(key => Compare.ModifyRevision(key.Name).Less(_firstRevision!.Value + 1))],
+            [.. writes.Values.Select(write => write.Operation)],
+            [.. read.Concat(blind).Select(key => key.Read)]);
+        var answer = await TryExecuteAsync(request, cancellationToken).ConfigureAwait(false);
         if (answer is null)
             return false;
         var reply = HeldLeases.Guarded(leases, answer);
@@ -80,14 +87,18 @@ internal sealed partial class StmReads
                     write.OnWritten?.Invoke(entry);
             }
 
-            // The writes may have changed the groups, and the reply does not tell their new versions.
+            // The writes might have changed the groups, and the reply doesn't contain their new versions.
             foreach (var key in read.Where(key => key.Kind != OperationKind.GetGroup && !writes.ContainsKey(key)))
                 UpdateCache(key, _known[key]);
             return true;
         }
 
-        foreach (var key in blind.Zip(reply.Replies.Skip(read.Length)).Where(one => one.Second.Entry?.ModifyRevision > _firstRevision).Select(one => one.First))
-            _changed.Add(key);
+        foreach (var (key, result) in blind.Zip(reply.Replies.Skip(read.Length)))
+        {
+            if (result.Entry?.ModifyRevision > _firstRevision)
+                _changed.Add(key);
+        }
+
         AddKnown(read.Concat(blind), reply);
         foreach (var older in _known.Keys.Except(read.Concat(blind)).ToList())
             _known.Remove(older);
@@ -95,5 +106,9 @@ internal sealed partial class StmReads
         return false;
     }
 
-    private bool HasNewerVersionInCache(StmKey key) => _cache.TryGet(key, out var cached) && cached.Revision > _revision && cached.State.Version != _known[key].Version;
+    private bool ExpectsKnownVersion(VersionConflict conflict) =>
+        _known.TryGetValue(StmKey.Entry(conflict.Key), out var known) && conflict.Expected == known.Version;
+
+    private bool HasNewerVersionInCache(StmKey key) =>
+        _cache.TryGet(key, out var cached) && cached.Revision > _revision && cached.State.Version != _known[key].Version;
 }

@@ -1,6 +1,6 @@
 namespace RedisLocking.Optimistic;
 
-/// <content>Reads at the snapshot levels.</content>
+/// <content>Contains the read logic for the snapshot isolation levels.</content>
 internal sealed partial class StmReads
 {
     // Up to this number, checking all known entries with each read is cheaper than risking a second round trip.
@@ -63,8 +63,10 @@ internal sealed partial class StmReads
         var revision = _known.Count == 0 ? cached.Revision : Math.Min(_revision, cached.Revision);
         if (lastChange > revision)
             return false;
-        (_lastChange, _revision) = (lastChange, revision);
-        (HasUsedCache, IsUnconfirmed) = (true, true);
+        _lastChange = lastChange;
+        _revision = revision;
+        HasUsedCache = true;
+        IsUnconfirmed = true;
         _known[key] = cached.State;
         return true;
     }

@@ -1,7 +1,7 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// <para>The entries that one attempt has read, and the requests that check whether they are still current.</para>
+/// <para>Tracks the entries that one attempt has read, and sends the requests that check whether they are still current.</para>
 /// <para>
 /// At the snapshot levels, all known entries belong to one revision. An entry that was last modified at or before that revision
 /// is added without checking the others. Otherwise the attempt must advance to the current revision, so a request checks whether
@@ -10,8 +10,8 @@ namespace RedisLocking.Optimistic;
 /// </para>
 /// <para>
 /// The first attempt starts with the entries in <see cref="StmCache"/> and uses them until it sends its first request.
-/// These entries belong to one revision too, but they may be outdated. The results of the body therefore count only after
-/// the store has confirmed the entries.
+/// These entries also belong to one revision, but they might be outdated. The results of the body therefore take effect only after the
+/// store has confirmed the entries.
 /// </para>
 /// </summary>
 internal sealed partial class StmReads
@@ -36,7 +36,7 @@ internal sealed partial class StmReads
     /// <param name="store">The store.</param>
     /// <param name="cache">The cached entries of this store.</param>
     /// <param name="isolation">Which changes of other transactions are visible.</param>
-    /// <param name="snapshot">The entries that the previous attempt returned. Null starts with the cached entries.</param>
+    /// <param name="snapshot">The entries that the previous attempt returned, or null to start with the cached entries.</param>
     public StmReads(IVersionedStore store, StmCache cache, StmIsolation isolation, StmSnapshot? snapshot)
     {
         _store = store;
@@ -47,25 +47,25 @@ internal sealed partial class StmReads
         _canUseCache = KeepsOneRevision && snapshot is null;
     }
 
-    /// <summary>The body has read an entry that has changed since.</summary>
+    /// <summary>Gets a value indicating whether the body has read an entry that has since changed.</summary>
     public bool IsStale { get; private set; }
 
-    /// <summary>The attempt started with cached entries.</summary>
+    /// <summary>Gets a value indicating whether the attempt started with cached entries.</summary>
     public bool HasUsedCache { get; private set; }
 
-    /// <summary>The store has not confirmed the cached entries yet.</summary>
+    /// <summary>Gets a value indicating whether the attempt uses cached entries that the store hasn't confirmed yet.</summary>
     public bool IsUnconfirmed { get; private set; }
 
     /// <summary>
-    /// Another transaction of this process has written an entry that this one has read. No request was needed to find
-    /// out, and the next attempt starts with the new value.
+    /// Gets a value indicating whether another transaction in this process has written an entry that this attempt read. The conflict was
+    /// detected without a request, and the next attempt starts with the new value.
     /// </summary>
     public bool HasLocalConflict { get; private set; }
 
-    /// <summary>The entries that changed during this attempt.</summary>
+    /// <summary>Gets the entries that changed during this attempt.</summary>
     public IReadOnlyCollection<StmKey> Changed => _changed;
 
-    /// <summary>The known entries for the next attempt, or null if it must read them again.</summary>
+    /// <summary>Gets the known entries for the next attempt, or null if it must read them again.</summary>
     public StmSnapshot? Snapshot => KeepsOneRevision || _isReadOnlyConflict ? new(_revision, _known) : null;
 
     private bool KeepsOneRevision => _isolation is StmIsolation.SerializableSnapshot or StmIsolation.Serializable;
@@ -75,7 +75,7 @@ internal sealed partial class StmReads
 
     /// <summary>Reads the keys as this attempt sees them.</summary>
     /// <param name="keys">One or more distinct keys of the same kind.</param>
-    /// <param name="cancellationToken">Checked before each request.</param>
+    /// <param name="cancellationToken">A cancellation token that is checked before each request.</param>
     /// <exception cref="StmRestartException">An entry that this attempt has read has changed.</exception>
     /// <exception cref="ArgumentException">The attempt would exceed the read limit.</exception>
     public async ValueTask ReadAsync(IReadOnlyList<StmKey> keys, CancellationToken cancellationToken)
@@ -83,7 +83,7 @@ internal sealed partial class StmReads
         // The known entries of a stale attempt belong to a later revision than the entries that the body has already used.
         ThrowIfStale();
 
-        // The commit compares the next number of a sequence at every level. Otherwise a number could be given twice.
+        // The commit compares the next number of a sequence at every level. Otherwise a number could be issued twice.
         if (_isolation == StmIsolation.ReadCommitted && keys[0].Kind != OperationKind.Next)
         {
             StmLimits.ThrowIfTooManyKeysInCall(keys.Count);
@@ -139,8 +139,8 @@ internal sealed partial class StmReads
     }
 
     /// <summary>
-    /// Same as <see cref="ExecuteAsync"/>, but returns null if a known sequence has another range now. The store has then
-    /// compared nothing else, so the next attempt reads everything again.
+    /// Calls <see cref="ExecuteAsync"/>, but returns null if the range of a known sequence has changed. The store doesn't evaluate the
+    /// other comparisons in that case, so the next attempt reads everything again.
     /// </summary>
     private async ValueTask<TransactionReply?> TryExecuteAsync(TransactionRequest request, CancellationToken cancellationToken)
     {
@@ -156,12 +156,16 @@ internal sealed partial class StmReads
         }
     }
 
-    /// <summary>All entries in the reply are at its revision. Known entries are too, if they were compared and have not changed.</summary>
+    /// <summary>
+    /// Executes a request and advances to the revision of its reply. Known entries are valid at that revision only if the request compared
+    /// them and they haven't changed.
+    /// </summary>
     private async ValueTask<TransactionReply> ExecuteAsync(TransactionRequest request, CancellationToken cancellationToken)
     {
         _canUseCache = false;
         var reply = await _store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
-        (_revision, IsUnconfirmed) = (reply.Revision, false);
+        _revision = reply.Revision;
+        IsUnconfirmed = false;
         return reply;
     }
 

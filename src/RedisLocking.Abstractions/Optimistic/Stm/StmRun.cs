@@ -24,8 +24,8 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
 
             snapshot = reads.HasLocalConflict ? null : reads.Snapshot;
 
-            // This run replaced a read, so it does not count as an attempt. The next run starts with the entries in the
-            // refusal.
+            // A run with cached entries only replaced a read, so it doesn't count as an attempt. The next run starts with the entries that
+            // the store returned when it rejected the commit.
             if (reads.HasUsedCache && !reads.HasLocalConflict)
                 continue;
 
@@ -51,12 +51,12 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
         }
         catch (Exception) when (reads.IsStale)
         {
-            // The body has read an outdated entry, so it runs again, whatever it threw when it was stopped.
+            // The body has read an outdated entry, so it runs again regardless of the exception that it threw.
             return default;
         }
         catch (Exception failure) when (reads.IsUnconfirmed && failure is not StoreUnavailableException and not OperationCanceledException)
         {
-            // The exception may be caused by an outdated cached entry. Only if the entries are current does it count.
+            // An outdated cached entry might have caused the exception, so rethrow it only if the entries are current.
             if (await reads.CommitAsync(NoWrites, [], cancellationToken).ConfigureAwait(false))
                 throw;
             return default;
@@ -66,13 +66,17 @@ internal sealed class StmRun(IVersionedStore store, StmOptions options)
             transaction.End();
         }
 
-        return !reads.IsStale && await reads.CommitAsync(transaction.Writes, transaction.Leases, cancellationToken).ConfigureAwait(false) ? (true, result) : default;
+        if (reads.IsStale)
+            return default;
+
+        var committed = await reads.CommitAsync(transaction.Writes, transaction.Leases, cancellationToken).ConfigureAwait(false);
+        return committed ? (true, result) : default;
     }
 
     private async Task PauseAsync(int attempt, CancellationToken cancellationToken)
     {
-        // The refusal has just returned the current entries, so the second attempt starts at once. If it fails too, a
-        // random pause separates the competing transactions.
+        // The rejected commit has just returned the current entries, so the second attempt starts immediately. If that attempt also fails,
+        // a random delay separates the competing transactions.
         if (attempt == 1)
             return;
         var longest = Math.Min(options.MaxPause.TotalMilliseconds, FirstPause.TotalMilliseconds * Math.Pow(2, Math.Min(attempt - 2, 30)));

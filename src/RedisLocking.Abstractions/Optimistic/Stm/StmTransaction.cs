@@ -4,7 +4,9 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>One attempt of a transaction. The body reads and writes through this object, which ends when the body returns.</summary>
+/// <summary>
+/// Represents one attempt of a transaction. The body reads and writes through this object, which can't be used after the body returns.
+/// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A SemaphoreSlim without a wait handle holds no resources.")]
 public sealed class StmTransaction
 {
@@ -28,17 +30,17 @@ public sealed class StmTransaction
     internal IReadOnlyList<ILockLease> Leases => _leases;
 
     /// <summary>Gets the value of an entry, or the value that this attempt has put. Returns the type's default if there is none.</summary>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="OperationCanceledException">
     /// An entry that this attempt has read has changed. The body runs again, even if it catches this exception.
     /// </exception>
     public async ValueTask<T?> GetAsync<T>(string key) => await GetEntryAsync<T>(key).ConfigureAwait(false) is { } entry ? entry.Value : default;
 
     /// <summary>
-    /// Gets an entry with its version. Returns null if there is none. An entry that this attempt has put has the version
-    /// 0, because it is not written yet.
+    /// Gets an entry with its version, or null if there is none. An entry that this attempt has put has the version 0, because it is not
+    /// written yet.
     /// </summary>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="OperationCanceledException">
     /// An entry that this attempt has read has changed. The body runs again, even if it catches this exception.
     /// </exception>
@@ -72,7 +74,7 @@ public sealed class StmTransaction
     /// no members. Writes of this attempt do not change it.
     /// </summary>
     /// <param name="name">The name of the group, without braces.</param>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="OperationCanceledException">
     /// An entry that this attempt has read has changed. The body runs again, even if it catches this exception.
     /// </exception>
@@ -80,14 +82,14 @@ public sealed class StmTransaction
         await ReadAsync(StmKey.Group(VersionGroup.CheckedName(name)), static state => state.Version).ConfigureAwait(false);
 
     /// <summary>
-    /// Takes the next numbers of a sequence when the attempt commits. The body can use them in keys and values. If the body
-    /// throws, no number is taken, so there are no gaps.
+    /// Allocates the next numbers of a sequence when the attempt commits. The body can use them in keys and values. If the body throws, no
+    /// number is allocated, so there are no gaps.
     /// </summary>
-    /// <param name="sequence">The name of the sequence. In a Cluster, the entries need it as their hash tag.</param>
-    /// <param name="count">How many numbers to take.</param>
-    /// <param name="range">The range, as for <see cref="IVersionedStore.Sequence"/>.</param>
+    /// <param name="sequence">The name of the sequence. In a Redis Cluster, the entries must use this name as their hash tag.</param>
+    /// <param name="count">The count of numbers to allocate.</param>
+    /// <param name="range">The range of the sequence. See <see cref="IVersionedStore.Sequence"/>.</param>
     /// <exception cref="SequenceExhaustedException">There are not enough numbers left.</exception>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="OperationCanceledException">
     /// An entry that this attempt has read has changed. The body runs again, even if it catches this exception.
     /// </exception>
@@ -97,21 +99,28 @@ public sealed class StmTransaction
         var key = StmKey.Sequence(Operation.Next(sequence, count, range).Key, range);
         return await ReadAsync(key, state =>
         {
-            var (own, taken) = (state.Range!, _writes.GetValueOrDefault(key)?.Operation.Count ?? 0);
-            var all = (long)taken + count <= int.MaxValue ? taken + count : throw SequenceSteps.TooFew(own, sequence, state.Version, int.MaxValue);
-            if (SequenceSteps.After(own, state.Version, all) is null)
-                throw SequenceSteps.TooFew(own, sequence, state.Version, all);
-            _writes[key] = new StmWrite(Operation.Next(sequence, all, own));
-            return new SequenceRange(SequenceSteps.Wrapped(own, state.Version + taken), count, own);
+            var effectiveRange = state.Range!;
+            var allocated = _writes.GetValueOrDefault(key)?.Operation.Count ?? 0;
+            if ((long)allocated + count > int.MaxValue)
+                throw SequenceSteps.TooFew(effectiveRange, sequence, state.Version, int.MaxValue);
+
+            var total = allocated + count;
+            if (SequenceSteps.After(effectiveRange, state.Version, total) is null)
+                throw SequenceSteps.TooFew(effectiveRange, sequence, state.Version, total);
+
+            _writes[key] = new StmWrite(Operation.Next(sequence, total, effectiveRange));
+            return new SequenceRange(SequenceSteps.Wrapped(effectiveRange, state.Version + allocated), count, effectiveRange);
         }).ConfigureAwait(false);
     }
 
     /// <summary>
-    /// Lets the commit depend on a lock. If the lease does not hold its lock at that moment,
-    /// <see cref="StmExtensions.RunAsync(IVersionedStore, Func{StmTransaction, Task}, StmIsolation, CancellationToken)"/>
-    /// throws <see cref="LockLostException"/>, and nothing is written.
+    /// Makes the commit conditional on a lease. If the lease doesn't hold its lock at the time of the commit,
+    /// <see cref="StmExtensions.RunAsync(IVersionedStore, Func{StmTransaction, Task}, StmIsolation, CancellationToken)"/> throws
+    /// <see cref="LockLostException"/> and nothing is written.
     /// </summary>
-    /// <param name="lease">A lease as for <see cref="LeaseComparison.IsHeld"/>, or one of several locks.</param>
+    /// <param name="lease">
+    /// A lease that meets the requirements of <see cref="LeaseComparison.IsHeld"/>, or a lease that represents multiple such locks.
+    /// </param>
     public void RequireHeld(ILockLease lease)
     {
         ArgumentNullException.ThrowIfNull(lease);
@@ -124,13 +133,13 @@ public sealed class StmTransaction
 
     /// <summary>
     /// Writes a value when the attempt commits. The value is serialized now. If its type has a property with
-    /// <see cref="VersionAttribute"/>, the entry must still have the version that the value carries (0: it must not
-    /// exist), as for <c>PutAsync</c>.
+    /// <see cref="VersionAttribute"/>, the entry must still have the version in that property (where 0 means that the entry must not
+    /// exist), as with <c>PutAsync</c>.
     /// </summary>
     /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON.</exception>
     public void Put<T>(string key, T value) => PutCore(key, value, lifetime: null);
 
-    /// <summary>Same as <see cref="Put{T}(string, T)"/>, but the entry ends by itself.</summary>
+    /// <summary>Writes a value like <see cref="Put{T}(string, T)"/>, with a lifetime after which the entry expires automatically.</summary>
     /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON.</exception>
     public void Put<T>(string key, T value, Lifetime lifetime)
     {
@@ -141,7 +150,7 @@ public sealed class StmTransaction
     /// <summary>Deletes an entry, if it exists, when the attempt commits.</summary>
     public void Delete(string key) => Write(key, new StmWrite(Operation.Delete(key)));
 
-    /// <summary>Later calls throw.</summary>
+    /// <summary>Marks the attempt as completed, so that later calls throw.</summary>
     internal void End() => _ended = true;
 
     private void PutCore<T>(string key, T value, Lifetime? lifetime)
@@ -209,6 +218,9 @@ public sealed class StmTransaction
     private void ThrowIfEnded()
     {
         if (_ended)
-            throw new InvalidOperationException("The body of this transaction has already returned. It must await its reads, and must not use the transaction after it returns.");
+        {
+            throw new InvalidOperationException(
+                "The body of this transaction has already returned. It must await its reads, and must not use the transaction after it returns.");
+        }
     }
 }

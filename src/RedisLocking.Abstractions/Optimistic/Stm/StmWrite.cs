@@ -2,12 +2,12 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>A write of a transaction.</summary>
+/// <summary>Represents a write of a transaction.</summary>
 /// <param name="Operation">The change.</param>
 /// <param name="OnWritten">Called with the new entry after the commit.</param>
 internal sealed record StmWrite(Operation Operation, Action<StoredEntry>? OnWritten = null)
 {
-    /// <summary>The state after the commit.</summary>
+    /// <summary>Returns the state after the commit.</summary>
     public StmState StateAfter(StmKey key, OperationReply reply)
     {
         var state = key.StateIn(reply);

@@ -25,39 +25,45 @@ public static class Compare
 
     /// <summary>Compares the next number of a sequence. It is one above the maximum if the sequence is exhausted.</summary>
     /// <param name="sequence">The name of the sequence.</param>
-    /// <param name="range">The range, as for <see cref="IVersionedStore.Sequence"/>.</param>
+    /// <param name="range">The range of the sequence. See <see cref="IVersionedStore.Sequence"/>.</param>
     public static NumberComparison NextNumber(string sequence, SequenceOptions? range = null) => new(ComparisonTarget.NextNumber, sequence, range);
 
     /// <summary>Compares the value of an entry.</summary>
     public static ValueComparison Value(string key) => new(key);
 
-    /// <summary>The entry exists.</summary>
+    /// <summary>Creates a condition that the entry exists.</summary>
     public static Comparison Exists(string key) => Version(key).NotEqual(0);
 
-    /// <summary>The entry does not exist.</summary>
+    /// <summary>Creates a condition that the entry doesn't exist.</summary>
     public static Comparison Absent(string key) => Version(key).Equal(0);
 }
 
-/// <summary>A version or a revision, which can be compared with a number from 0 to 2^53 − 1.</summary>
+/// <summary>Represents a version or a revision, which can be compared with a number from 0 to 2^53 − 1.</summary>
 public readonly struct NumberComparison
 {
     private readonly ComparisonTarget _target;
     private readonly string _key;
     private readonly SequenceOptions? _range;
 
-    internal NumberComparison(ComparisonTarget target, string key, SequenceOptions? range = null) => (_target, _key, _range) = (target, key, range);
+    internal NumberComparison(ComparisonTarget target, string key, SequenceOptions? range = null)
+    {
+        _target = target;
+        _key = key;
+        _range = range;
+    }
 
-    /// <summary>It is equal to the number.</summary>
+    /// <summary>Creates a condition that the value is equal to the number.</summary>
     public Comparison Equal(long number) => With(ComparisonOperator.Equal, number);
 
-    /// <summary>It is not equal to the number.</summary>
+    /// <summary>Creates a condition that the value is not equal to the number.</summary>
     public Comparison NotEqual(long number) => With(ComparisonOperator.NotEqual, number);
 
-    /// <summary>It is greater than the number.</summary>
+    /// <summary>Creates a condition that the value is greater than the number.</summary>
     public Comparison Greater(long number) => With(ComparisonOperator.Greater, number);
 
-    /// <summary>It is less than the number.</summary>
+    /// <summary>Creates a condition that the value is less than the number.</summary>
     public Comparison Less(long number) => With(ComparisonOperator.Less, number);
 
-    private Comparison With(ComparisonOperator @operator, long number) => new(_target, _key, @operator, number.ToString(CultureInfo.InvariantCulture)) { Range = _range };
+    private Comparison With(ComparisonOperator @operator, long number) =>
+        new(_target, _key, @operator, number.ToString(CultureInfo.InvariantCulture)) { Range = _range };
 }

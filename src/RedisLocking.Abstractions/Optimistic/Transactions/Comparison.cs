@@ -5,7 +5,7 @@ using RedisLocking.Names;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The property that a comparison examines. If an entry does not exist, its version and revisions are 0.</summary>
+/// <summary>Specifies the property that a comparison examines. If an entry does not exist, its version and revisions are 0.</summary>
 public enum ComparisonTarget
 {
     /// <summary>The version of an entry.</summary>
@@ -26,15 +26,14 @@ public enum ComparisonTarget
     /// <summary>The value as a number: a JSON number, compared as a double.</summary>
     Number,
 
-    /// <summary>Whether a lease still holds its lock. The key is the name of the lock, and the operand is the id of the lease.</summary>
+    /// <summary>Whether a lease still holds its lock. The key is the name of the lock, and the operand is the ID of the lease.</summary>
     Lease,
 
-    /// <summary>How many transactions have written an entry since it was created. etcd calls this the version.</summary>
+    /// <summary>The number of transactions that have written an entry since it was created. etcd calls this the version.</summary>
     ChangeCount,
 
     /// <summary>
-    /// The value as JSON: <see langword="true"/>, an object, or any other value. Only for equal and not equal. Spaces and
-    /// the order of properties do not matter.
+    /// The value as JSON of any type, ignoring white space and property order. This target supports only the equal and not-equal operators.
     /// </summary>
     Json,
 
@@ -42,38 +41,42 @@ public enum ComparisonTarget
     NextNumber,
 }
 
-/// <summary>The operator of a comparison.</summary>
+/// <summary>Specifies the operator of a comparison.</summary>
 public enum ComparisonOperator
 {
-    /// <summary>=</summary>
+    /// <summary>Equal to.</summary>
     Equal,
 
-    /// <summary>≠</summary>
+    /// <summary>Not equal to.</summary>
     NotEqual,
 
-    /// <summary>&gt;</summary>
+    /// <summary>Greater than.</summary>
     Greater,
 
-    /// <summary>&lt;</summary>
+    /// <summary>Less than.</summary>
     Less,
 }
 
-/// <summary>A condition of a transaction. <see cref="Compare"/> and <see cref="LeaseComparison.IsHeld"/> create it.</summary>
+/// <summary>Represents a condition of a transaction. <see cref="Compare"/> and <see cref="LeaseComparison.IsHeld"/> create it.</summary>
 public sealed class Comparison
 {
     // Set if the operand is a value that only a store can convert to JSON.
     private readonly Func<JsonSerializerOptions, string>? _value;
 
-    /// <summary>Creates a comparison. For remote stores. Applications use <see cref="Compare"/>.</summary>
+    /// <summary>
+    /// Initializes a new instance of the <see cref="Comparison"/> class. This constructor is intended for remote stores. Applications use
+    /// <see cref="Compare"/> instead.
+    /// </summary>
     /// <param name="target">The property to examine. For a lease, use <see cref="LeaseComparison.IsHeld"/>.</param>
     /// <param name="key">The key of the entry, or the name of the group.</param>
     /// <param name="operator">The operator.</param>
     /// <param name="operand">The value to compare with: a string, or a number in decimal digits.</param>
-    /// <exception cref="ArgumentException">The operand does not fit the target.</exception>
+    /// <exception cref="ArgumentException">The operand isn't valid for the target.</exception>
     public Comparison(ComparisonTarget target, string key, ComparisonOperator @operator, string operand)
         : this(target, key, @operator, operand, lease: null) => ThrowIfInvalid();
 
-    private Comparison(ComparisonTarget target, string key, ComparisonOperator @operator, string operand, ILockLease? lease, Func<JsonSerializerOptions, string>? value = null)
+    private Comparison(
+        ComparisonTarget target, string key, ComparisonOperator @operator, string operand, ILockLease? lease, Func<JsonSerializerOptions, string>? value = null)
     {
         ArgumentNullException.ThrowIfNull(operand);
         Target = target;
@@ -84,32 +87,32 @@ public sealed class Comparison
         _value = value;
     }
 
-    /// <summary>The property that is examined.</summary>
+    /// <summary>Gets the property that is examined.</summary>
     public ComparisonTarget Target { get; }
 
-    /// <summary>The key of the entry, or the name of the group, the lock or the sequence.</summary>
+    /// <summary>Gets the key of the entry, or the name of the group, the lock or the sequence.</summary>
     public string Key { get; }
 
-    /// <summary>The operator.</summary>
+    /// <summary>Gets the operator.</summary>
     public ComparisonOperator Operator { get; }
 
-    /// <summary>The value to compare with: a string, a number in decimal digits, JSON, or the id of a lease.</summary>
+    /// <summary>Gets the value to compare with: a string, a number in decimal digits, JSON, or the ID of a lease.</summary>
     public string Operand { get; }
 
-    /// <summary>The lease, if the comparison is about a lease. Otherwise null.</summary>
+    /// <summary>Gets the lease if the target is a lease; otherwise, null.</summary>
     public ILockLease? Lease { get; }
 
-    /// <summary>The range of the sequence, if the comparison is about a sequence and the caller named one. Otherwise null.</summary>
+    /// <summary>Gets the range if the target is a sequence and the caller specified a range; otherwise, null.</summary>
     public SequenceOptions? Range { get; internal init; }
 
-    /// <summary>Whether the operand is a value that is converted to JSON when the transaction is committed.</summary>
+    /// <summary>Gets a value indicating whether the operand is a value that is converted to JSON when the transaction is committed.</summary>
     internal bool IsOfValue => _value is not null;
 
-    /// <summary>Compares with a value of the application's own type.</summary>
+    /// <summary>Creates a comparison with a value of an application-defined type.</summary>
     internal static Comparison OfValue<T>(string key, ComparisonOperator @operator, T value) => new(
         ComparisonTarget.Json, key, @operator, "", lease: null, options => Encoding.UTF8.GetString(JsonValues.Write(key, value, options)));
 
-    /// <summary>The comparison that a store can execute.</summary>
+    /// <summary>Returns a comparison that a store can execute, serializing the operand if necessary.</summary>
     internal Comparison With(JsonSerializerOptions options) => _value is null ? this : new(Target, Key, Operator, _value(options));
 
     internal static Comparison OfLease(ILockLease lease) => new(ComparisonTarget.Lease, lease.Name.Value, ComparisonOperator.Equal, lease.LeaseId, lease);
@@ -120,34 +123,57 @@ public sealed class Comparison
     private void ThrowIfInvalid()
     {
         if (!Enum.IsDefined(Operator))
-            throw new ArgumentException($"{Operator} is not an operator of a comparison.", "operator");
+            throw new ArgumentException($"{Operator} is not a valid comparison operator.", "operator");
         switch (Target)
         {
-            case ComparisonTarget.Version or ComparisonTarget.CreateRevision or ComparisonTarget.ModifyRevision or ComparisonTarget.GroupVersion or ComparisonTarget.ChangeCount or ComparisonTarget.NextNumber:
+            case ComparisonTarget.Version or ComparisonTarget.CreateRevision or ComparisonTarget.ModifyRevision:
+            case ComparisonTarget.GroupVersion or ComparisonTarget.ChangeCount or ComparisonTarget.NextNumber:
                 if (!long.TryParse(Operand, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > StoreLimits.MaxNumber)
-                    throw new ArgumentOutOfRangeException("operand", Operand, $"The {Target} of '{Printable.Text(Key)}' is compared with a whole number from 0 to 2^53 − 1.");
+                {
+                    throw new ArgumentOutOfRangeException(
+                        "operand", Operand, $"The {Target} of '{Printable.Text(Key)}' must be compared with an integer from 0 to 2^53 − 1.");
+                }
+
                 break;
             case ComparisonTarget.Number:
                 if (!double.TryParse(Operand, NumberStyles.Float, CultureInfo.InvariantCulture, out var real) || !double.IsFinite(real))
-                    throw new ArgumentOutOfRangeException("operand", Operand, $"The value of '{Printable.Text(Key)}' is compared with a finite number.");
+                    throw new ArgumentOutOfRangeException("operand", Operand, $"The value of '{Printable.Text(Key)}' must be compared with a finite number.");
 
-                // A larger long was rounded when it was converted, and would be equal to its neighbours.
+                // A larger integer was rounded when it was converted to a double, so it would compare equal to adjacent integers.
                 if (Math.Abs(real) > StoreLimits.MaxNumber && Math.Floor(real) == real)
-                    throw new ArgumentOutOfRangeException("operand", Operand, $"The value of '{Printable.Text(Key)}' is compared as a double, in which whole numbers beyond 2^53 − 1 are not exact.");
+                {
+                    throw new ArgumentOutOfRangeException(
+                        "operand",
+                        Operand,
+                        $"The value of '{Printable.Text(Key)}' is compared as a double, which cannot represent integers beyond 2^53 − 1 exactly.");
+                }
+
                 break;
             case ComparisonTarget.Json:
                 if (Operator is ComparisonOperator.Greater or ComparisonOperator.Less)
-                    throw new ArgumentException($"The value of '{Printable.Text(Key)}' is compared as JSON, which is equal or not equal, but never greater or less.", "operator");
+                {
+                    throw new ArgumentException(
+                        $"The value of '{Printable.Text(Key)}' is compared as JSON, which supports only Equal and NotEqual.", "operator");
+                }
+
                 if (!JsonValues.IsJson(Operand))
-                    throw new ArgumentException($"The value of '{Printable.Text(Key)}' is compared with JSON; this is none: '{Printable.Text(Operand, 64)}'.", "operand");
+                {
+                    throw new ArgumentException(
+                        $"The value of '{Printable.Text(Key)}' is compared as JSON, but the operand is not valid JSON: '{Printable.Text(Operand, 64)}'.",
+                        "operand");
+                }
+
                 JsonValues.ThrowIfTooLarge(Key, Encoding.UTF8.GetByteCount(Operand));
                 break;
             case ComparisonTarget.Text:
                 break;
             case ComparisonTarget.Lease:
-                throw new ArgumentException($"Compare a lease with lease.{nameof(LeaseComparison.IsHeld)}(), because only the lease object knows whether the lock has passed to another caller.", "target");
+                throw new ArgumentException(
+                    $"Compare a lease with lease.{nameof(LeaseComparison.IsHeld)}(), "
+                    + "because only the lease object knows whether the lock has passed to another caller.",
+                    "target");
             default:
-                throw new ArgumentException($"{Target} is not a target of a comparison.", "target");
+                throw new ArgumentException($"{Target} is not a valid comparison target.", "target");
         }
     }
 }

@@ -12,58 +12,62 @@ public static class Op
         _ => Operation.Get(key), (reply, options) => reply.Entry is { } entry ? JsonValues.Read<T>(entry, options) : null);
 
     /// <summary>
-    /// Writes an entry. If the value's type has a property with <see cref="VersionAttribute"/>, the entry must still have
-    /// the version that the value carries (0: it must not exist), as for <c>PutAsync</c>. Otherwise any existing entry is
-    /// overwritten, and only the conditions of the transaction apply.
+    /// Writes an entry. If the value's type has a property with <see cref="VersionAttribute"/>, the entry must still have the version in
+    /// that property (where 0 means that the entry must not exist), as with <c>PutAsync</c>. Otherwise any existing entry is overwritten,
+    /// and only the conditions of the transaction apply.
     /// </summary>
-    public static Op<Entry<T>> Put<T>(string key, T value) => new(
-        options => Operation.Put(key, JsonValues.Write(key, value, options), JsonValues.GetExpected(value, options)?.ExactVersion), (reply, options) => JsonValues.ToEntry(reply.Entry!, value, options));
+    public static Op<Entry<T>> Put<T>(string key, T value) => CreatePut(key, value, lifetime: null);
 
-    /// <summary>Same as <see cref="Put{T}(string, T)"/>, but the entry ends by itself.</summary>
+    /// <summary>Writes an entry like <see cref="Put{T}(string, T)"/>, with a lifetime after which the entry expires automatically.</summary>
     public static Op<Entry<T>> Put<T>(string key, T value, Lifetime lifetime)
     {
         ArgumentNullException.ThrowIfNull(lifetime);
-        return new(
-            options => Operation.Put(key, JsonValues.Write(key, value, options), JsonValues.GetExpected(value, options)?.ExactVersion, lifetime), (reply, options) => JsonValues.ToEntry(reply.Entry!, value, options));
+        return CreatePut(key, value, lifetime);
     }
 
-    /// <summary>Deletes an entry. The result says whether it existed.</summary>
+    /// <summary>Deletes an entry. The result indicates whether it existed.</summary>
     public static Op<bool> Delete(string key) => new(_ => Operation.Delete(key), static (reply, _) => reply.DeletedVersion != 0);
 
     /// <summary>Reads the version of a group. The result is 0 if the group has no members.</summary>
     public static Op<long> GroupVersion(string name) => new(_ => Operation.GetGroup(name), static (reply, _) => reply.GroupVersion);
 
     /// <summary>
-    /// Takes the next numbers of a sequence together with the changes of the transaction. If nothing is changed, no number
-    /// is taken. To use a number in a key or a value of the same transaction, see <see cref="StmTransaction.NextAsync"/>.
+    /// Allocates the next numbers of a sequence atomically with the changes of the transaction. If nothing is changed, no number is
+    /// allocated. To use a number in a key or value of the same transaction, see <see cref="StmTransaction.NextAsync"/>.
     /// </summary>
-    /// <param name="sequence">The name of the sequence. In a Cluster, the entries need it as their hash tag.</param>
-    /// <param name="count">How many numbers to take.</param>
-    /// <param name="range">The range, as for <see cref="IVersionedStore.Sequence"/>.</param>
+    /// <param name="sequence">The name of the sequence. In a Redis Cluster, the entries must use this name as their hash tag.</param>
+    /// <param name="count">The count of numbers to allocate.</param>
+    /// <param name="range">The range of the sequence. See <see cref="IVersionedStore.Sequence"/>.</param>
     [SuppressMessage("Naming", "CA1716", Justification = "Next is the usual name.")]
     public static Op<SequenceRange> Next(string sequence, int count = 1, SequenceOptions? range = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
-        return new(_ => Operation.Next(sequence, count, range), (reply, _) => new SequenceRange(reply.NextNumber, count, reply.Range ?? range ?? SequenceOptions.Unbounded));
+        return new(
+            _ => Operation.Next(sequence, count, range),
+            (reply, _) => new SequenceRange(reply.NextNumber, count, reply.Range ?? range ?? SequenceOptions.Unbounded));
     }
 
-    /// <summary>Executes a nested transaction in the same step. It sees the writes of the operations before it.</summary>
+    /// <summary>Executes a nested transaction as part of the same atomic step. It sees the writes of the preceding operations.</summary>
     /// <param name="comparisons">The conditions.</param>
-    /// <param name="then">Executed if all conditions are met.</param>
-    /// <param name="otherwise">Executed if a condition is not met. Null does nothing.</param>
+    /// <param name="then">The operations to execute if all conditions are met.</param>
+    /// <param name="otherwise">The operations to execute if a condition isn't met, or null for none.</param>
     [SuppressMessage("Naming", "CA1716", Justification = "Txn and its parts have the usual names.")]
     public static Op<TransactionResult> Txn(IReadOnlyList<Comparison> comparisons, IReadOnlyList<IOp> then, IReadOnlyList<IOp>? otherwise = null)
     {
         var parts = new TransactionParts(comparisons, then, otherwise ?? []);
         return new(parts);
     }
+
+    private static Op<Entry<T>> CreatePut<T>(string key, T value, Lifetime? lifetime) => new(
+        options => Operation.Put(key, JsonValues.Write(key, value, options), JsonValues.GetExpected(value, options)?.ExactVersion, lifetime),
+        (reply, options) => JsonValues.ToEntry(reply.Entry!, value, options));
 }
 
-/// <summary>An operation with any type of result. <see cref="Op"/> creates it.</summary>
+/// <summary>Represents an operation with any type of result. <see cref="Op"/> creates it.</summary>
 [SuppressMessage("Naming", "CA1715", Justification = "Op is the usual short form.")]
 public interface IOp
 {
-    /// <summary>The nested transaction, if this operation executes one.</summary>
+    /// <summary>Gets the nested transaction, if this operation executes one.</summary>
     internal TransactionParts? Nested { get; }
 
     /// <summary>Converts this to an operation that a store can execute.</summary>
@@ -73,7 +77,7 @@ public interface IOp
     internal void Read(OperationReply reply, JsonSerializerOptions options, Dictionary<IOp, object?> results);
 }
 
-/// <summary>An operation with a result of type <typeparamref name="TResult"/>. <see cref="Op"/> creates it.</summary>
+/// <summary>Represents an operation with a result of type <typeparamref name="TResult"/>. <see cref="Op"/> creates it.</summary>
 /// <typeparam name="TResult">The type of the result.</typeparam>
 public sealed class Op<TResult> : IOp
 {

@@ -4,7 +4,7 @@ using RedisLocking.Names;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The kind of an operation.</summary>
+/// <summary>Specifies the kind of an operation.</summary>
 public enum OperationKind
 {
     /// <summary>Reads an entry.</summary>
@@ -22,14 +22,23 @@ public enum OperationKind
     /// <summary>Executes a nested transaction in the same step.</summary>
     Transaction,
 
-    /// <summary>Takes the next numbers of a sequence. The key is the name of the sequence.</summary>
+    /// <summary>Allocates the next numbers of a sequence. The key is the name of the sequence.</summary>
     Next,
 }
 
-/// <summary>An operation that a store can execute. Applications use <see cref="Op"/>. Each operation sees the writes of those before it.</summary>
+/// <summary>
+/// Represents an operation that a store can execute. Each operation sees the writes of the preceding operations. Applications use
+/// <see cref="Op"/> instead.
+/// </summary>
 public sealed class Operation
 {
-    private Operation(OperationKind kind, string key, ReadOnlyMemory<byte> value = default, TransactionRequest? transaction = null, long? expectedVersion = null, Lifetime? lifetime = null)
+    private Operation(
+        OperationKind kind,
+        string key,
+        ReadOnlyMemory<byte> value = default,
+        TransactionRequest? transaction = null,
+        long? expectedVersion = null,
+        Lifetime? lifetime = null)
     {
         Kind = kind;
         Key = key;
@@ -39,32 +48,32 @@ public sealed class Operation
         Lifetime = lifetime;
     }
 
-    /// <summary>The kind of the operation.</summary>
+    /// <summary>Gets the kind of the operation.</summary>
     public OperationKind Kind { get; }
 
-    /// <summary>The key of the entry, or the name of the group or the sequence. Empty for a transaction.</summary>
+    /// <summary>Gets the key of the entry, or the name of the group or the sequence. Empty for a transaction.</summary>
     public string Key { get; }
 
-    /// <summary>The value that a put writes.</summary>
+    /// <summary>Gets the value that a put writes.</summary>
     public ReadOnlyMemory<byte> Value { get; }
 
     /// <summary>
-    /// The version that the entry must have for a put, either before the transaction or at this point of it. 0 means that
-    /// the entry must not exist. Null allows any state. If the version differs, the whole transaction changes nothing,
-    /// and the store throws <see cref="VersionConflictException"/>.
+    /// Gets the version that the entry must have for a put, either before the transaction or at this point in it. A value of 0 means that
+    /// the entry must not exist, and null allows any state. If the version differs, the transaction changes nothing and the store throws
+    /// <see cref="VersionConflictException"/>.
     /// </summary>
     public long? ExpectedVersion { get; }
 
-    /// <summary>How long the entry of a put lasts. Null for an entry that stays until it is deleted.</summary>
+    /// <summary>Gets the lifetime of the entry that a put writes, or null if the entry exists until it's deleted.</summary>
     public Lifetime? Lifetime { get; }
 
-    /// <summary>The nested transaction, or null.</summary>
+    /// <summary>Gets the nested transaction, or null.</summary>
     public TransactionRequest? Transaction { get; }
 
-    /// <summary>How many numbers of a sequence are taken. 0 reads the next number and leaves it.</summary>
+    /// <summary>Gets the count of numbers to allocate from a sequence. A value of 0 reads the next number without allocating it.</summary>
     public int Count { get; private init; }
 
-    /// <summary>The range of the sequence, if the caller named one. Otherwise null.</summary>
+    /// <summary>Gets the range of the sequence if the caller specified one; otherwise, null.</summary>
     public SequenceOptions? Range { get; private init; }
 
     /// <summary>Reads an entry.</summary>
@@ -72,19 +81,19 @@ public sealed class Operation
     public static Operation Get(string key) => new(OperationKind.Get, EntryKey.Checked(key));
 
     /// <summary>Writes an entry.</summary>
-    /// <param name="key">Its key.</param>
-    /// <param name="value">JSON in UTF-8, up to 1 MB.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value as UTF-8 JSON, up to 1 MB.</param>
     public static Operation Put(string key, ReadOnlyMemory<byte> value) => Put(key, value, expectedVersion: null);
 
     /// <summary>Writes an entry that must have a certain version.</summary>
-    /// <param name="key">Its key.</param>
-    /// <param name="value">JSON in UTF-8, up to 1 MB.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value as UTF-8 JSON, up to 1 MB.</param>
     /// <param name="expectedVersion">See <see cref="ExpectedVersion"/>.</param>
     public static Operation Put(string key, ReadOnlyMemory<byte> value, long? expectedVersion) => Put(key, value, expectedVersion, lifetime: null);
 
-    /// <summary>Writes an entry that ends by itself.</summary>
-    /// <param name="key">Its key.</param>
-    /// <param name="value">JSON in UTF-8, up to 1 MB.</param>
+    /// <summary>Writes an entry that expires automatically.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value as UTF-8 JSON, up to 1 MB.</param>
     /// <param name="expectedVersion">See <see cref="ExpectedVersion"/>.</param>
     /// <param name="lifetime">See <see cref="Lifetime"/>.</param>
     public static Operation Put(string key, ReadOnlyMemory<byte> value, long? expectedVersion, Lifetime? lifetime)
@@ -93,7 +102,13 @@ public sealed class Operation
             throw new ArgumentException($"The value of '{Printable.Text(key)}' is empty; it must be JSON.", nameof(value));
         JsonValues.ThrowIfTooLarge(key, value.Length);
         if (expectedVersion is < 0 or > StoreLimits.MaxNumber)
-            throw new ArgumentOutOfRangeException(nameof(expectedVersion), expectedVersion, "An expected version is that of an entry that was read, or 0 for no entry.");
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(expectedVersion),
+                expectedVersion,
+                "The expected version must be the version of an entry that was read, or 0 if the entry must not exist.");
+        }
+
         return new(OperationKind.Put, EntryKey.Checked(key), value, expectedVersion: expectedVersion, lifetime: lifetime);
     }
 
@@ -103,13 +118,13 @@ public sealed class Operation
     /// <summary>Reads the version of a group.</summary>
     public static Operation GetGroup(string name) => new(OperationKind.GetGroup, VersionGroup.CheckedName(name));
 
-    /// <summary>Takes the next numbers of a sequence, if the whole transaction is executed.</summary>
+    /// <summary>Allocates the next numbers of a sequence, if the whole transaction is executed.</summary>
     /// <param name="sequence">The name of the sequence.</param>
-    /// <param name="count">How many numbers to take. 0 reads the next number and leaves it.</param>
-    /// <param name="range">The range, as for <see cref="IVersionedStore.Sequence"/>.</param>
+    /// <param name="count">The count of numbers to allocate, or 0 to read the next number without allocating it.</param>
+    /// <param name="range">The range of the sequence. See <see cref="IVersionedStore.Sequence"/>.</param>
     public static Operation Next(string sequence, int count = 1, SequenceOptions? range = null)
     {
-        EntryKey.Checked(sequence, "sequence's name", nameof(sequence));
+        EntryKey.Checked(sequence, "sequence name", nameof(sequence));
         ArgumentOutOfRangeException.ThrowIfNegative(count);
         SequenceSteps.ThrowIfMoreThanRange(range ?? SequenceOptions.Unbounded, sequence, Math.Max(count, 1));
         return new(OperationKind.Next, sequence) { Count = count, Range = range };

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The conditions and operations of a transaction, as the application specified them.</summary>
+/// <summary>Represents the conditions and operations of a transaction, as the application specified them.</summary>
 internal sealed class TransactionParts
 {
     public TransactionParts(IReadOnlyList<Comparison> comparisons, IReadOnlyList<IOp> then, IReadOnlyList<IOp> otherwise)
@@ -20,8 +20,14 @@ internal sealed class TransactionParts
 
     public IReadOnlyList<IOp> Else { get; }
 
-    public TransactionRequest ToRequest(JsonSerializerOptions options) => new(
-        Comparisons.Any(comparison => comparison.IsOfValue) ? [.. Comparisons.Select(comparison => comparison.With(options))] : Comparisons, [.. Then.Select(op => op.ToOperation(options))], [.. Else.Select(op => op.ToOperation(options))]);
+    public TransactionRequest ToRequest(JsonSerializerOptions options)
+    {
+        var needsSerialization = Comparisons.Any(comparison => comparison.IsOfValue);
+        return new TransactionRequest(
+            needsSerialization ? [.. Comparisons.Select(comparison => comparison.With(options))] : Comparisons,
+            [.. Then.Select(op => op.ToOperation(options))],
+            [.. Else.Select(op => op.ToOperation(options))]);
+    }
 
     public TransactionResult Read(TransactionReply reply, JsonSerializerOptions options, Dictionary<IOp, object?> results)
     {
@@ -31,7 +37,7 @@ internal sealed class TransactionParts
         return new TransactionResult(reply.Succeeded, reply.Revision, results);
     }
 
-    /// <summary>Throws if an operation occurs twice, because it would have two results and only one object to get them by.</summary>
+    /// <summary>Throws if an operation object occurs twice, because results are looked up by the operation object.</summary>
     /// <exception cref="ArgumentException">An operation occurs twice.</exception>
     public void ThrowIfShared(HashSet<IOp>? seen = null)
     {
@@ -39,7 +45,7 @@ internal sealed class TransactionParts
         foreach (var op in Then.Concat(Else))
         {
             if (!seen.Add(op))
-                throw new ArgumentException("The same operation occurs twice in a transaction. Create a separate operation for each place.", nameof(Then));
+                throw new ArgumentException("The same operation occurs twice in a transaction. Create a separate operation for each use.", nameof(Then));
             op.Nested?.ThrowIfShared(seen);
         }
     }

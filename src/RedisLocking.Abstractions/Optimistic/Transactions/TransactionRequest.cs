@@ -3,13 +3,16 @@ using RedisLocking.Names;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>A transaction that a store can execute. Applications use <see cref="TransactionExtensions.Txn"/>. The constructor checks the limits.</summary>
+/// <summary>
+/// Represents a transaction that a store can execute. Applications use <see cref="TransactionExtensions.Txn"/>. The constructor checks the
+/// limits.
+/// </summary>
 public sealed class TransactionRequest
 {
-    /// <summary>Creates a transaction.</summary>
+    /// <summary>Initializes a new instance of the <see cref="TransactionRequest"/> class.</summary>
     /// <param name="comparisons">The conditions. If all of them are met, or there are none, <paramref name="then"/> is executed.</param>
-    /// <param name="then">Executed in this order if all conditions are met.</param>
-    /// <param name="otherwise">Executed in this order if a condition is not met.</param>
+    /// <param name="then">The operations to execute in order if all conditions are met.</param>
+    /// <param name="otherwise">The operations to execute in order if a condition isn't met.</param>
     /// <exception cref="ArgumentException">The transaction has no key, or exceeds a limit of <see cref="StoreLimits"/>.</exception>
     public TransactionRequest(IReadOnlyList<Comparison> comparisons, IReadOnlyList<Operation> then, IReadOnlyList<Operation> otherwise)
     {
@@ -19,51 +22,60 @@ public sealed class TransactionRequest
         for (var index = 0; index < comparisons.Count; index++)
         {
             if (comparisons[index].IsOfValue)
-                throw new ArgumentException($"'{Printable.Text(comparisons[index].Key)}' is compared with a value of the application's own type. Use store.Txn(), which converts it to JSON.", nameof(comparisons));
+            {
+                throw new ArgumentException(
+                    $"'{Printable.Text(comparisons[index].Key)}' is compared with a value of an application-defined type. "
+                    + "Use store.Txn(), which converts it to JSON.",
+                    nameof(comparisons));
+            }
         }
 
         Comparisons = comparisons;
         Then = then;
         Else = otherwise;
-        var (one, other) = (Measure(then), Measure(otherwise));
-        OperationCount = Math.Max(one.Operations, other.Operations);
-        ComparisonCount = comparisons.Count + one.Comparisons + other.Comparisons;
-        Depth = 1 + Math.Max(one.Depth, other.Depth);
-        Writes = one.Writes || other.Writes;
-        FirstKey = comparisons.Count > 0 ? comparisons[0].Key : FirstKeyOf(then) ?? FirstKeyOf(otherwise)
-            ?? throw new ArgumentException("A transaction needs at least one comparison or operation.", nameof(then));
+        var thenSize = Measure(then);
+        var elseSize = Measure(otherwise);
+        OperationCount = Math.Max(thenSize.Operations, elseSize.Operations);
+        ComparisonCount = comparisons.Count + thenSize.Comparisons + elseSize.Comparisons;
+        Depth = 1 + Math.Max(thenSize.Depth, elseSize.Depth);
+        Writes = thenSize.Writes || elseSize.Writes;
+        var firstKey = comparisons.Count > 0 ? comparisons[0].Key : FirstKeyOf(then) ?? FirstKeyOf(otherwise);
+        FirstKey = firstKey ?? throw new ArgumentException("A transaction needs at least one comparison or operation.", nameof(then));
         ThrowIfAbove(OperationCount, StoreLimits.MaxOperations, "operations");
         ThrowIfAbove(ComparisonCount, StoreLimits.MaxOperations, "comparisons");
         ThrowIfAbove(Depth, StoreLimits.MaxDepth, "levels");
     }
 
-    /// <summary>The conditions.</summary>
+    /// <summary>Gets the conditions.</summary>
     public IReadOnlyList<Comparison> Comparisons { get; }
 
-    /// <summary>Executed if all conditions are met.</summary>
+    /// <summary>Gets the operations to execute if all conditions are met.</summary>
     public IReadOnlyList<Operation> Then { get; }
 
-    /// <summary>Executed if a condition is not met.</summary>
+    /// <summary>Gets the operations to execute if a condition isn't met.</summary>
     public IReadOnlyList<Operation> Else { get; }
 
-    /// <summary>The largest number of operations that can be executed, including nested ones.</summary>
+    /// <summary>Gets the maximum number of operations that can be executed, including nested ones.</summary>
     public int OperationCount { get; }
 
-    /// <summary>The number of comparisons, including nested ones.</summary>
+    /// <summary>Gets the number of comparisons, including nested ones.</summary>
     public int ComparisonCount { get; }
 
-    /// <summary>The number of levels. 1 if there is no nested transaction.</summary>
+    /// <summary>Gets the nesting depth, which is 1 if there is no nested transaction.</summary>
     public int Depth { get; }
 
-    /// <summary>Whether the transaction may change something.</summary>
+    /// <summary>Gets a value indicating whether the transaction may change something.</summary>
     public bool Writes { get; }
 
-    /// <summary>The first key. Errors and logs use it to name the transaction.</summary>
+    /// <summary>Gets the first key, which identifies the transaction in errors and logs.</summary>
     public string FirstKey { get; }
 
     private static (int Operations, int Comparisons, int Depth, bool Writes) Measure(IReadOnlyList<Operation> operations)
     {
-        var (count, comparisons, depth, writes) = (operations.Count, 0, 0, false);
+        var count = operations.Count;
+        var comparisons = 0;
+        var depth = 0;
+        var writes = false;
         for (var index = 0; index < operations.Count; index++)
         {
             var operation = operations[index];
@@ -85,6 +97,9 @@ public sealed class TransactionRequest
     private static void ThrowIfAbove(int count, int most, string what)
     {
         if (count > most)
-            throw new ArgumentException(string.Create(CultureInfo.InvariantCulture, $"The transaction has {count} {what}; at most {most} are allowed."), nameof(Then));
+        {
+            throw new ArgumentException(
+                string.Create(CultureInfo.InvariantCulture, $"The transaction has {count} {what}; at most {most} are allowed."), nameof(Then));
+        }
     }
 }

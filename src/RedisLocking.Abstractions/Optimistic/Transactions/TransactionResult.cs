@@ -1,6 +1,6 @@
 namespace RedisLocking.Optimistic;
 
-/// <summary>The result of a transaction.</summary>
+/// <summary>Represents the result of a transaction.</summary>
 public sealed class TransactionResult
 {
     private readonly Dictionary<IOp, object?> _results;
@@ -12,19 +12,25 @@ public sealed class TransactionResult
         _results = results;
     }
 
-    /// <summary>True if all conditions were met and Then was executed. False if Else was executed.</summary>
+    /// <summary>
+    /// Gets a value indicating whether all conditions were met. If true, the <c>Then</c> operations were executed; otherwise, the
+    /// <c>Else</c> operations were executed.
+    /// </summary>
     public bool Succeeded { get; }
 
-    /// <summary>The revision of the store after the transaction. If the transaction changed something, this is its own revision.</summary>
+    /// <summary>Gets the revision of the store after the transaction. If the transaction changed something, this is its own revision.</summary>
     public long Revision { get; }
 
-    /// <summary>Gets the result of an operation, also of a nested transaction. The operation must belong to the part that was executed.</summary>
+    /// <summary>
+    /// Gets the result of an operation, which can be part of a nested transaction. The operation must belong to the branch that was
+    /// executed.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The operation was not executed.</exception>
     public TResult Of<TResult>(Op<TResult> op)
     {
         ArgumentNullException.ThrowIfNull(op);
         return _results.TryGetValue(op, out var result)
             ? (TResult)result!
-            : throw new InvalidOperationException("This operation was not executed, because it belongs to the other part or to another transaction.");
+            : throw new InvalidOperationException("This operation was not executed, because it belongs to the other branch or to another transaction.");
     }
 }

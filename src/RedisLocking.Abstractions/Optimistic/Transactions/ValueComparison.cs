@@ -4,10 +4,10 @@ using System.Runtime.CompilerServices;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// The value of an entry. Strings are compared by their bytes, numbers as doubles, and all other values by their content
-/// as JSON. A value of another type, or a value that does not exist, is not equal. Only strings and numbers can be greater
-/// or less: if the value has another type, the transaction throws <see cref="InvalidOperationException"/> and changes
-/// nothing. If the value does not exist, greater and less are false.
+/// Creates conditions on the value of an entry. Strings are compared by their bytes, numbers as doubles, and all other values by their JSON
+/// content. A missing value or a value of a different type is never equal. Only strings and numbers support <c>Greater</c> and <c>Less</c>:
+/// for a value of a different type, the transaction throws <see cref="InvalidOperationException"/> and changes nothing. For a missing
+/// value, both conditions are false.
 /// </summary>
 public readonly struct ValueComparison
 {
@@ -15,10 +15,10 @@ public readonly struct ValueComparison
 
     internal ValueComparison(string key) => _key = key;
 
-    /// <summary>It is equal to the string.</summary>
+    /// <summary>Creates a condition that the value is equal to the string.</summary>
     public Comparison Equal(string text) => With(ComparisonOperator.Equal, text);
 
-    /// <summary>It is equal to the number.</summary>
+    /// <summary>Creates a condition that the value is equal to the number.</summary>
     public Comparison Equal(double number) => With(ComparisonOperator.Equal, number);
 
     /// <inheritdoc cref="Equal(double)"/>
@@ -32,20 +32,22 @@ public readonly struct ValueComparison
     /// <inheritdoc cref="Equal(double)"/>
     public Comparison Equal(ulong number) => With(ComparisonOperator.Equal, (double)number);
 
-    /// <summary>It is a string that consists of this character.</summary>
+    /// <summary>Creates a condition that the value is a string that consists of this character.</summary>
     public Comparison Equal(char character) => With(ComparisonOperator.Equal, character.ToString());
 
-    /// <summary>It is equal to the boolean.</summary>
+    /// <summary>Creates a condition that the value is equal to the Boolean.</summary>
     public Comparison Equal(bool flag) => new(ComparisonTarget.Json, _key, ComparisonOperator.Equal, flag ? "true" : "false");
 
-    /// <summary>It has the same content as the value: the same JSON, whatever its spaces and the order of its properties.</summary>
+    /// <summary>
+    /// Creates a condition that the value has the same JSON content as the specified value, ignoring white space and property order.
+    /// </summary>
     [OverloadResolutionPriority(-1)]
     public Comparison Equal<T>(T value) => Comparison.OfValue(_key, ComparisonOperator.Equal, value);
 
-    /// <summary>It is not equal to the string.</summary>
+    /// <summary>Creates a condition that the value is not equal to the string.</summary>
     public Comparison NotEqual(string text) => With(ComparisonOperator.NotEqual, text);
 
-    /// <summary>It is not equal to the number.</summary>
+    /// <summary>Creates a condition that the value is not equal to the number.</summary>
     public Comparison NotEqual(double number) => With(ComparisonOperator.NotEqual, number);
 
     /// <inheritdoc cref="NotEqual(double)"/>
@@ -57,20 +59,20 @@ public readonly struct ValueComparison
     /// <inheritdoc cref="NotEqual(double)"/>
     public Comparison NotEqual(ulong number) => With(ComparisonOperator.NotEqual, (double)number);
 
-    /// <summary>It is not a string that consists of this character.</summary>
+    /// <summary>Creates a condition that the value is not a string that consists of this character.</summary>
     public Comparison NotEqual(char character) => With(ComparisonOperator.NotEqual, character.ToString());
 
-    /// <summary>It is not equal to the boolean.</summary>
+    /// <summary>Creates a condition that the value is not equal to the Boolean.</summary>
     public Comparison NotEqual(bool flag) => new(ComparisonTarget.Json, _key, ComparisonOperator.NotEqual, flag ? "true" : "false");
 
-    /// <summary>It has another content than the value, or does not exist.</summary>
+    /// <summary>Creates a condition that the value doesn't exist or has different JSON content than the specified value.</summary>
     [OverloadResolutionPriority(-1)]
     public Comparison NotEqual<T>(T value) => Comparison.OfValue(_key, ComparisonOperator.NotEqual, value);
 
-    /// <summary>It is a string that sorts after this one.</summary>
+    /// <summary>Creates a condition that the value is a string that sorts after this one.</summary>
     public Comparison Greater(string text) => With(ComparisonOperator.Greater, text);
 
-    /// <summary>It is greater than the number.</summary>
+    /// <summary>Creates a condition that the value is greater than the number.</summary>
     public Comparison Greater(double number) => With(ComparisonOperator.Greater, number);
 
     /// <inheritdoc cref="Greater(double)"/>
@@ -82,13 +84,13 @@ public readonly struct ValueComparison
     /// <inheritdoc cref="Greater(double)"/>
     public Comparison Greater(ulong number) => With(ComparisonOperator.Greater, (double)number);
 
-    /// <summary>It is a string that sorts after this character.</summary>
+    /// <summary>Creates a condition that the value is a string that sorts after this character.</summary>
     public Comparison Greater(char character) => With(ComparisonOperator.Greater, character.ToString());
 
-    /// <summary>It is a string that sorts before this one.</summary>
+    /// <summary>Creates a condition that the value is a string that sorts before this one.</summary>
     public Comparison Less(string text) => With(ComparisonOperator.Less, text);
 
-    /// <summary>It is less than the number.</summary>
+    /// <summary>Creates a condition that the value is less than the number.</summary>
     public Comparison Less(double number) => With(ComparisonOperator.Less, number);
 
     /// <inheritdoc cref="Less(double)"/>
@@ -100,7 +102,7 @@ public readonly struct ValueComparison
     /// <inheritdoc cref="Less(double)"/>
     public Comparison Less(ulong number) => With(ComparisonOperator.Less, (double)number);
 
-    /// <summary>It is a string that sorts before this character.</summary>
+    /// <summary>Creates a condition that the value is a string that sorts before this character.</summary>
     public Comparison Less(char character) => With(ComparisonOperator.Less, character.ToString());
 
     private Comparison With(ComparisonOperator @operator, string text) => new(ComparisonTarget.Text, _key, @operator, text);

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// A change of one entry in a batch, with the state that the entry must have before it. See
+/// Represents a change of one entry in a batch, with the state that the entry must have before it. See
 /// <see cref="VersionedStoreExtensions.ChangeAllAsync"/>.
 /// </summary>
 public sealed class EntryChange
@@ -11,19 +11,20 @@ public sealed class EntryChange
     private readonly Func<JsonSerializerOptions, (Expected Expected, Operation Operation)> _make;
     private readonly Action<StoredEntry, JsonSerializerOptions>? _setVersion;
 
-    private EntryChange(string key, Func<JsonSerializerOptions, (Expected Expected, Operation Operation)> make, Action<StoredEntry, JsonSerializerOptions>? setVersion = null)
+    private EntryChange(
+        string key, Func<JsonSerializerOptions, (Expected Expected, Operation Operation)> make, Action<StoredEntry, JsonSerializerOptions>? setVersion = null)
     {
         Key = EntryKey.Checked(key);
         _make = make;
         _setVersion = setVersion;
     }
 
-    /// <summary>The key of the entry.</summary>
+    /// <summary>Gets the key of the entry.</summary>
     public string Key { get; }
 
     /// <summary>
-    /// Writes a value. If its type has a property with <see cref="VersionAttribute"/>, the entry must still have the
-    /// version that the value carries.
+    /// Writes a value. If its type has a property with <see cref="VersionAttribute"/>, the entry must still have the version in that
+    /// property.
     /// </summary>
     public static EntryChange Put<T>(string key, T value) => Put(key, value, options => JsonValues.GetExpected(value, options) ?? Expected.Any);
 

@@ -3,42 +3,53 @@ using System.Globalization;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The state that an entry must have before a change: a version, <see cref="Absent"/>, <see cref="Present"/>, or <see cref="Any"/>.</summary>
+/// <summary>
+/// Represents the state that an entry must have before a change: a version, <see cref="Absent"/>, <see cref="Present"/>, or
+/// <see cref="Any"/>.
+/// </summary>
 public readonly record struct Expected
 {
-    private const long IsPresent = -1, IsAnything = -2;
+    private const long IsPresent = -1;
+    private const long IsAnything = -2;
 
     // Stored as an offset, so that the default value is Any.
     private readonly long _offset;
 
     private Expected(long what) => _offset = what - IsAnything;
 
-    /// <summary>Any state. The change is always made.</summary>
+    /// <summary>Gets an expectation that any state meets, so the change is always made.</summary>
     public static Expected Any => default;
 
-    /// <summary>The entry must not exist. Same as version 0.</summary>
+    /// <summary>Gets an expectation that the entry doesn't exist. This is equivalent to version 0.</summary>
     public static Expected Absent => new(0);
 
-    /// <summary>The entry must exist, with any version.</summary>
+    /// <summary>Gets an expectation that the entry exists, with any version.</summary>
     public static Expected Present => new(IsPresent);
 
-    /// <summary>The required version, or 0 if the entry must not exist. Null for <see cref="Present"/> and <see cref="Any"/>.</summary>
+    /// <summary>
+    /// Gets the required version, where 0 means that the entry must not exist. The value is null for <see cref="Present"/> and
+    /// <see cref="Any"/>.
+    /// </summary>
     public long? ExactVersion => What >= 0 ? What : null;
 
     private long What => _offset + IsAnything;
 
-    /// <summary>The entry must have this version.</summary>
+    /// <summary>Creates an expectation that the entry has the specified version.</summary>
     /// <param name="version">The version of an entry that was read before. 0 means that the entry must not exist.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="version"/> is below 0 or above 2^53 − 1.</exception>
     public static Expected Version(long version)
     {
         if (version is < 0 or > StoreLimits.MaxNumber)
-            throw new ArgumentOutOfRangeException(nameof(version), version, "An expected version is that of an entry that was read, or 0 for no entry.");
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(version), version, "The expected version must be the version of an entry that was read, or 0 if the entry must not exist.");
+        }
+
         return new Expected(version);
     }
 
-    /// <summary>Same as <see cref="Version"/>.</summary>
-    [SuppressMessage("Usage", "CA2225", Justification = "The named twin of this conversion is Version.")]
+    /// <summary>Converts a version to an expectation. See <see cref="Version"/>.</summary>
+    [SuppressMessage("Usage", "CA2225", Justification = "Version is the named alternative to this conversion.")]
     public static implicit operator Expected(long version) => Version(version);
 
     /// <inheritdoc/>
@@ -58,7 +69,7 @@ public readonly record struct Expected
         _ => Compare.Version(key).Equal(What),
     };
 
-    /// <summary>Whether an entry, or its absence, matches this state.</summary>
+    /// <summary>Determines whether an entry, or its absence, matches this state.</summary>
     internal bool IsMetBy(StoredEntry? entry) => What switch
     {
         IsAnything => true,

@@ -30,11 +30,16 @@ internal static class JsonValues
         }
         catch (JsonException other)
         {
-            throw new JsonException($"The value of '{Printable.Text(entry.Key)}' cannot be read as {typeof(T).Name}: {other.Message}", other.Path, other.LineNumber, other.BytePositionInLine, other);
+            throw new JsonException(
+                $"The value of '{Printable.Text(entry.Key)}' cannot be read as {typeof(T).Name}: {other.Message}",
+                other.Path,
+                other.LineNumber,
+                other.BytePositionInLine,
+                other);
         }
     }
 
-    /// <summary>The entry after a write. It has the same object, or a copy if the object's version cannot be set.</summary>
+    /// <summary>Returns the entry after a write. It contains the same object, or a copy if the object's version can't be set.</summary>
     public static Entry<T> ToEntry<T>(StoredEntry entry, T value, JsonSerializerOptions options)
     {
         if (FindVersionProperty(value, options) is not { } property)
@@ -61,7 +66,7 @@ internal static class JsonValues
             property.SetVersion(value!, entry.Version);
     }
 
-    /// <summary>The version that a value carries. Null if its type has no version property.</summary>
+    /// <summary>Returns the version that a value contains, or null if its type has no version property.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The version is negative.</exception>
     public static Expected? GetExpected<T>(T value, JsonSerializerOptions options) =>
         FindVersionProperty(value, options) is { } property ? Expected.Version(property.GetVersion(value!)) : null;
@@ -82,7 +87,10 @@ internal static class JsonValues
     public static void ThrowIfTooLarge(string key, int bytes)
     {
         if (bytes > StoreLimits.MaxValueBytes)
-            throw new ArgumentException($"The value of '{Printable.Text(key)}' has {bytes:N0} bytes as JSON; at most {StoreLimits.MaxValueBytes:N0} (1 MB) are allowed.", "value");
+        {
+            throw new ArgumentException(
+                $"The value of '{Printable.Text(key)}' has {bytes:N0} bytes as JSON; at most {StoreLimits.MaxValueBytes:N0} (1 MB) are allowed.", "value");
+        }
     }
 
     private static T Read<T>(StoredEntry entry, JsonTypeInfo<T> type, JsonSerializerOptions options)

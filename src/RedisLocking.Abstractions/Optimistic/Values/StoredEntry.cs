@@ -1,6 +1,6 @@
 namespace RedisLocking.Optimistic;
 
-/// <summary>An entry as the store keeps it.</summary>
+/// <summary>Represents an entry whose value hasn't been deserialized.</summary>
 /// <param name="Key">The key of the entry.</param>
 /// <param name="Value">The value as JSON in UTF-8.</param>
 /// <param name="Version">See <see cref="Entry{T}.Version"/>.</param>

@@ -4,17 +4,20 @@ namespace RedisLocking.Optimistic;
 
 /// <summary>Gets and sets the <see cref="VersionAttribute"/> property of a value. Created by <see cref="VersionPropertyResolver"/>.</summary>
 /// <param name="name">The type and property name, for error messages.</param>
-/// <param name="getter">Gets the property value.</param>
-/// <param name="setter">Sets the property value. Null if only a constructor can set it.</param>
+/// <param name="getter">A delegate that gets the property value.</param>
+/// <param name="setter">A delegate that sets the property value, or null if only a constructor can set it.</param>
 internal sealed class VersionProperty(string name, Func<object, object?> getter, Action<object, object?>? setter)
 {
-    /// <summary>The name of the property in the serialized value, or null if the serializer omits it.</summary>
+    /// <summary>Gets the name of the property in the serialized value, or null if the serializer omits it.</summary>
     public string? JsonName { get; init; }
 
-    /// <summary>Whether the version can be set on an object that belongs to the application, which excludes <see langword="init"/> accessors.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the version can be set on an object that belongs to the application, which excludes
+    /// <see langword="init"/> accessors.
+    /// </summary>
     public bool IsMutable { get; init; }
 
-    /// <summary>Whether the property has a <see langword="set"/> or <see langword="init"/> accessor.</summary>
+    /// <summary>Gets a value indicating whether the property has a <see langword="set"/> or <see langword="init"/> accessor.</summary>
     public bool HasSetter => setter is not null;
 
     public static InvalidOperationException CreateNoSetterException(string name) =>

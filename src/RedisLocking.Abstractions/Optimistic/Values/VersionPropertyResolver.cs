@@ -34,7 +34,7 @@ internal sealed class VersionPropertyResolver
             ThrowIfNotInt64(GetDisplayName(contract.Type, _declared), _declared.PropertyType);
     }
 
-    /// <summary>The JSON name of the version property if it's part of the declared type's contract; otherwise, null.</summary>
+    /// <summary>Gets the JSON name of the version property if it's part of the declared type's contract; otherwise, null.</summary>
     public string? DeclaredJsonName => _declared?.Name;
 
     /// <exception cref="InvalidOperationException">The declared type uses the attribute incorrectly.</exception>

@@ -2,23 +2,28 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Reads and changes single entries and batches.</summary>
+/// <summary>Provides extension methods that read and change single entries and batches.</summary>
 public static class VersionedStoreExtensions
 {
-    /// <summary>Gets the current entry. Returns null if it does not exist.</summary>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <summary>Gets the current entry, or null if it does not exist.</summary>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     public static async ValueTask<Entry<T>?> GetAsync<T>(this IVersionedStore store, string key, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
-        return await GetStoredAsync(store, key, cancellationToken).ConfigureAwait(false) is { } entry ? JsonValues.Read<T>(entry, store.SerializerOptions) : null;
+        return await GetStoredAsync(store, key, cancellationToken).ConfigureAwait(false) is { } entry
+            ? JsonValues.Read<T>(entry, store.SerializerOptions)
+            : null;
     }
 
-    /// <summary>Gets an entry that must have the expected state. Fails at the read instead of at a later write.</summary>
+    /// <summary>
+    /// Gets an entry and verifies that it's in the expected state, so that a conflict is detected when reading instead of at a later write.
+    /// </summary>
     /// <returns>The entry, or null if none is expected.</returns>
-    /// <exception cref="VersionConflictException">The entry has another state.</exception>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="VersionConflictException">The entry is not in the expected state.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     [OverloadResolutionPriority(-1)]
-    public static async ValueTask<Entry<T>?> GetAsync<T>(this IVersionedStore store, string key, Expected expected, CancellationToken cancellationToken = default)
+    public static async ValueTask<Entry<T>?> GetAsync<T>(
+        this IVersionedStore store, string key, Expected expected, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
         var entry = await GetStoredAsync(store, key, cancellationToken).ConfigureAwait(false);
@@ -28,13 +33,14 @@ public static class VersionedStoreExtensions
     }
 
     /// <summary>Gets the value of an entry. Returns the type's default if there is none.</summary>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     public static async ValueTask<T?> GetValueAsync<T>(this IVersionedStore store, string key, CancellationToken cancellationToken = default) =>
         await store.GetAsync<T>(key, cancellationToken).ConfigureAwait(false) is { } entry ? entry.Value : default;
 
-    /// <summary>Gets several entries at one moment, in the order of the keys. Entries that do not exist are null.</summary>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
-    public static async ValueTask<IReadOnlyList<Entry<T>?>> GetAllAsync<T>(this IVersionedStore store, IEnumerable<string> keys, CancellationToken cancellationToken = default)
+    /// <summary>Atomically gets multiple entries, in the order of the keys. Entries that do not exist are null.</summary>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
+    public static async ValueTask<IReadOnlyList<Entry<T>?>> GetAllAsync<T>(
+        this IVersionedStore store, IEnumerable<string> keys, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(keys);
@@ -46,12 +52,12 @@ public static class VersionedStoreExtensions
     }
 
     /// <summary>
-    /// Writes a value. If its type has a property with <see cref="VersionAttribute"/>, the entry must still have the
-    /// version that the value carries (0: it must not exist). Otherwise any existing entry is overwritten.
+    /// Writes a value. If its type has a property with <see cref="VersionAttribute"/>, the entry must still have the version in that
+    /// property (where 0 means that the entry must not exist). Otherwise any existing entry is overwritten.
     /// </summary>
     /// <returns>The new entry.</returns>
-    /// <exception cref="VersionConflictException">The entry has another version.</exception>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="VersionConflictException">The entry has a different version.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON.</exception>
     public static ValueTask<Entry<T>> PutAsync<T>(this IVersionedStore store, string key, T value, CancellationToken cancellationToken = default)
     {
@@ -62,10 +68,11 @@ public static class VersionedStoreExtensions
     /// <summary>Writes a value if the entry has the expected state: a version, <see cref="Expected.Absent"/> or <see cref="Expected.Present"/>.</summary>
     /// <remarks>The expected state replaces the version in the value's <see cref="VersionAttribute"/> property, which isn't checked.</remarks>
     /// <returns>The new entry.</returns>
-    /// <exception cref="VersionConflictException">The entry has another state. The exception contains the current entry.</exception>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="VersionConflictException">The entry is not in the expected state. The exception contains the current entry.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON.</exception>
-    public static async ValueTask<Entry<T>> PutAsync<T>(this IVersionedStore store, string key, T value, Expected expected, CancellationToken cancellationToken = default)
+    public static async ValueTask<Entry<T>> PutAsync<T>(
+        this IVersionedStore store, string key, T value, Expected expected, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
         var put = Operation.Put(key, JsonValues.Write(EntryKey.Checked(key), value, store.SerializerOptions));
@@ -73,16 +80,16 @@ public static class VersionedStoreExtensions
         return JsonValues.ToEntry(reply.Entry!, value, store.SerializerOptions);
     }
 
-    /// <summary>Deletes an entry, whatever its version.</summary>
+    /// <summary>Deletes an entry, regardless of its version.</summary>
     /// <returns>Whether the entry existed.</returns>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     public static ValueTask<bool> DeleteAsync(this IVersionedStore store, string key, CancellationToken cancellationToken = default) =>
         store.DeleteAsync(key, Expected.Any, cancellationToken);
 
     /// <summary>Deletes an entry if it has the expected state: a version, or <see cref="Expected.Present"/>.</summary>
     /// <returns>Whether the entry existed.</returns>
-    /// <exception cref="VersionConflictException">The entry has another state. The exception contains the current entry.</exception>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="VersionConflictException">The entry is not in the expected state. The exception contains the current entry.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     public static async ValueTask<bool> DeleteAsync(this IVersionedStore store, string key, Expected expected, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
@@ -91,25 +98,30 @@ public static class VersionedStoreExtensions
 
     /// <summary>Makes up to 1,000 changes, each with the state that its entry must have. Either all changes are made, or none.</summary>
     /// <returns>The new versions of the entries, in the order of the changes. 0 for a deleted entry.</returns>
-    /// <exception cref="VersionConflictException">At least one entry has another state. The exception lists all such entries.</exception>
-    /// <exception cref="StoreUnavailableException">The store did not answer.</exception>
+    /// <exception cref="VersionConflictException">At least one entry is not in the expected state. The exception lists all such entries.</exception>
+    /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="ArgumentException">A key occurs twice, a value is too large, or there are more than 1,000 changes.</exception>
-    public static async ValueTask<IReadOnlyList<long>> ChangeAllAsync(this IVersionedStore store, IReadOnlyList<EntryChange> changes, CancellationToken cancellationToken = default)
+    public static async ValueTask<IReadOnlyList<long>> ChangeAllAsync(
+        this IVersionedStore store, IReadOnlyList<EntryChange> changes, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(changes);
-        if (changes.GroupBy(change => change.Key, StringComparer.Ordinal).FirstOrDefault(same => same.Count() > 1) is { } twice)
-            throw new ArgumentException($"The key '{twice.Key}' occurs {twice.Count()} times; a batch can change each entry only once.", nameof(changes));
+        var duplicate = changes.GroupBy(change => change.Key, StringComparer.Ordinal).FirstOrDefault(group => group.Count() > 1);
+        if (duplicate is not null)
+        {
+            throw new ArgumentException(
+                $"The key '{duplicate.Key}' occurs {duplicate.Count()} times; a batch can change each entry only once.", nameof(changes));
+        }
+
         if (changes.Count == 0)
             return [];
 
-        var made = changes.Select(change => change.Make(store.SerializerOptions)).ToList();
-        var reply = await store.ExecuteAsync(
-            new TransactionRequest(
-                [.. changes.Zip(made, (change, one) => one.Expected.On(change.Key)).OfType<Comparison>()],
-                [.. made.Select(one => one.Operation)],
-                [.. changes.Select(change => Operation.Get(change.Key))]),
-            cancellationToken).ConfigureAwait(false);
+        var prepared = changes.Select(change => change.Make(store.SerializerOptions)).ToList();
+        var request = new TransactionRequest(
+            [.. changes.Zip(prepared, (change, item) => item.Expected.On(change.Key)).OfType<Comparison>()],
+            [.. prepared.Select(item => item.Operation)],
+            [.. changes.Select(change => Operation.Get(change.Key))]);
+        var reply = await store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
         if (reply.Succeeded)
         {
             for (var index = 0; index < changes.Count; index++)
@@ -118,7 +130,7 @@ public static class VersionedStoreExtensions
         }
 
         throw new VersionConflictException(
-            [.. changes.Select((change, index) => new VersionConflict(change.Key, made[index].Expected, reply.Replies[index].Entry))
+            [.. changes.Select((change, index) => new VersionConflict(change.Key, prepared[index].Expected, reply.Replies[index].Entry))
                 .Where(conflict => !conflict.Expected.IsMetBy(conflict.Current))]);
     }
 
