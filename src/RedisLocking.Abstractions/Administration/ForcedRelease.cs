@@ -1,10 +1,12 @@
 namespace RedisLocking;
 
-/// <summary>The result of <see cref="ILockAdministration.ForceReleaseAsync"/>.</summary>
+/// <summary>Represents the result of <see cref="ILockAdministration.ForceReleaseAsync"/>.</summary>
 /// <param name="Name">The lock.</param>
-/// <param name="Holders">The holders that lost the lock, the earliest to expire first. At most <see cref="ILockAdministration.MaxHolders"/>.</param>
+/// <param name="Holders">
+/// The holders that lost the lock, ordered by expiration time and limited to <see cref="ILockAdministration.MaxHolders"/> items.
+/// </param>
 /// <param name="FencingToken">
-/// A token greater than those of all previous holders and smaller than every later one. A resource that has seen it
-/// refuses the previous holders' writes.
+/// A fencing token that is greater than the tokens of all previous holders and less than the tokens of all later holders. A resource that
+/// has recorded this token rejects writes from the previous holders.
 /// </param>
 public sealed record ForcedRelease(LockName Name, IReadOnlyList<LockHolder> Holders, FencingToken FencingToken);

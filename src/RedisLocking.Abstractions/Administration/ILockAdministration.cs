@@ -1,53 +1,57 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Shows which locks are held and by whom, and takes locks away. For administration pages and tools. It is registered
-/// beside <see cref="ILockProvider"/> as a separate service, so that code which only needs locks can do neither.
+/// Provides methods that administration pages and tools use to inspect and force-release locks. This service is registered separately from
+/// <see cref="ILockProvider"/>, so code that only acquires locks doesn't get these capabilities.
 /// </summary>
 public interface ILockAdministration
 {
-    /// <summary>The largest number of locks on a page: 1,000.</summary>
+    /// <summary>The maximum number of locks on a page: 1,000.</summary>
     const int MaxPageSize = 1_000;
 
     /// <summary>
-    /// The largest number of holders that are listed for one lock, the earliest to expire first: 100.
-    /// <see cref="LockInfo.HolderCount"/> has their total number.
+    /// The maximum number of holders that are listed for one lock: 100. The holders that expire first are listed, and
+    /// <see cref="LockInfo.HolderCount"/> contains the total.
     /// </summary>
     const int MaxHolders = 100;
 
     /// <summary>
-    /// The largest number of waiters that are listed for one lock, in the order of the queue: 100.
-    /// <see cref="LockInfo.Waiters"/> has their total number.
+    /// The maximum number of waiters that are listed for one lock: 100. Waiters are listed in queue order, and
+    /// <see cref="LockInfo.Waiters"/> contains the total.
     /// </summary>
     const int MaxWaiters = 100;
 
-    /// <summary>Finds one lock.</summary>
-    /// <param name="name">The lock.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>The holders and waiters of the lock. Null if there are none.</returns>
-    /// <exception cref="LockUnavailableException">The store did not answer, or the lock's key in it holds something else.</exception>
+    /// <summary>Gets the current state of a lock.</summary>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the call.</param>
+    /// <returns>The holders and waiters of the lock, or null if there are none.</returns>
+    /// <exception cref="LockUnavailableException">The store did not respond, or the key of the lock contains data that isn't a lock.</exception>
     ValueTask<LockInfo?> FindAsync(LockName name, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Lists the locks that are held, one page at a time, in no order. A lock that is held during the whole listing
-    /// occurs at least once, also after a failover or the move of a hash slot. A lock that is taken or released in the meantime may be missing.
+    /// Lists one page of the locks that are held, in no particular order. A lock that is held throughout the listing appears at least once,
+    /// even after a failover or a hash slot migration. A lock that is acquired or released during the listing might be missing.
     /// </summary>
-    /// <param name="prefix">The beginning of the names. No character has a special meaning. Empty lists all locks of the provider.</param>
-    /// <param name="cursor"><see cref="LockPage.Next"/> of the previous page. Null starts from the beginning.</param>
-    /// <param name="size">
-    /// 1 to <see cref="MaxPageSize"/>. A page may have fewer locks, or none, although more pages follow, because the
-    /// search for one page is bounded. It may also have slightly more, because locks that the store finds in one step
-    /// stay together.
+    /// <param name="prefix">
+    /// The prefix of the lock names to list. No character has a special meaning. An empty string lists all locks of the provider.
     /// </param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <exception cref="ArgumentException"><paramref name="cursor"/> does not come from a page.</exception>
+    /// <param name="cursor">The <see cref="LockPage.Next"/> value of the previous page, or null to get the first page.</param>
+    /// <param name="size">
+    /// The requested page size, from 1 to <see cref="MaxPageSize"/>. Because the search for each page is bounded, a page can contain fewer
+    /// locks, or none, even if more pages follow. A page can also contain slightly more locks, because locks that the store finds in one
+    /// step are returned together.
+    /// </param>
+    /// <param name="cancellationToken">A cancellation token that cancels the call.</param>
+    /// <exception cref="ArgumentException"><paramref name="cursor"/> wasn't returned by a previous page.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="size"/> is below 1 or above 1,000.</exception>
-    /// <exception cref="LockUnavailableException">The store did not answer. The exception's name is the prefix, or <c>*</c> if the prefix is empty.</exception>
+    /// <exception cref="LockUnavailableException">
+    /// The store did not respond. <see cref="LockException.Name"/> is the prefix, or <c>*</c> if the prefix is empty.
+    /// </exception>
     ValueTask<LockPage> ListAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Lists the locks that have waiters, one page at a time, in no order. If most locks have none, this costs the store
-    /// much less than a listing of all locks.
+    /// Lists one page of the locks that have waiters, in no particular order. If most locks have no waiters, this puts much less load on
+    /// the store than listing all locks.
     /// </summary>
     /// <inheritdoc cref="ListAsync"/>
     async ValueTask<LockPage> ListWaitedForAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
@@ -57,40 +61,48 @@ public interface ILockAdministration
     }
 
     /// <summary>
-    /// Shows who waits for whom: the callers that hold locks and have waited for another one for longer than their
-    /// <see cref="DeadlockOptions.SearchAfter"/>. For waiters that hold nothing, see <see cref="LockInfo.Queue"/>.
+    /// Lists the callers that hold locks and have been waiting for another lock for longer than their
+    /// <see cref="DeadlockOptions.SearchAfter"/>. For waiters that hold no lock, see <see cref="LockInfo.Queue"/>.
     /// </summary>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>The waits, the longest first. At most <see cref="MaxPageSize"/>.</returns>
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    /// <param name="cancellationToken">A cancellation token that cancels the call.</param>
+    /// <returns>Up to <see cref="MaxPageSize"/> waits, starting with the longest.</returns>
+    /// <exception cref="LockUnavailableException">The store did not respond.</exception>
     /// <exception cref="NotSupportedException">The provider does not support this method.</exception>
     ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not know which locks its waiters hold.");
+        throw new NotSupportedException($"{GetType().Name} does not support listing waits.");
 
     /// <summary>
-    /// Takes a lock away from all of its holders and gives it to the next waiter. Holders get a message, and their leases
-    /// are lost. Detached leases are found to have ended when they are used next. The holders' code continues to run:
-    /// only the fencing token lets a resource refuse its writes.
+    /// Revokes the leases of all holders of a lock and passes the lock to the next waiter. The holders are notified that their leases are
+    /// lost. The revocation of a detached lease is detected the next time it's used. The holders' code continues to run, so a resource can
+    /// reject its writes only by checking the fencing token.
     /// </summary>
-    /// <param name="name">The lock.</param>
-    /// <param name="cancellationToken">Checked before the request is sent. A sent request is not abandoned.</param>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="cancellationToken">
+    /// A cancellation token that is checked before the request is sent. It doesn't cancel a request that was already sent.
+    /// </param>
     /// <returns>
-    /// The previous holders, and a token greater than theirs, which you can use to raise a fence. Null if the lock had no
-    /// holder. In that case nothing was changed.
+    /// The previous holders and a fencing token that is greater than theirs, which you can use to advance a fence. If the lock had no
+    /// holder, nothing is changed and the result is null.
     /// </returns>
-    /// <exception cref="LockUnavailableException">The store did not answer, so the outcome is unknown.</exception>
+    /// <exception cref="LockUnavailableException">The store did not respond, so the outcome is unknown.</exception>
     ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Takes a lock away like <see cref="ForceReleaseAsync"/>, but only if a certain lease still holds it. The call
-    /// therefore never takes the lock from the next holder, even if it is repeated after a lost answer.
+    /// Force-releases a lock like <see cref="ForceReleaseAsync"/>, but only if the specified lease still holds it. The next holder is never
+    /// affected, even if the call is retried after a lost reply.
     /// </summary>
-    /// <param name="name">The lock.</param>
-    /// <param name="leaseId">The lease that was seen: <see cref="LockHolder.LeaseId"/>. If other leases hold the lock too, they lose it as well.</param>
-    /// <param name="cancellationToken">Checked before the request is sent. A sent request is not abandoned.</param>
-    /// <returns>The same as <see cref="ForceReleaseAsync"/>. Null if that lease does not hold the lock. In that case nothing was changed.</returns>
-    /// <exception cref="LockUnavailableException">The store did not answer, so the outcome is unknown.</exception>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="leaseId">
+    /// The <see cref="LockHolder.LeaseId"/> of the expected holder. If other leases also hold the lock, they are revoked too.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// A cancellation token that is checked before the request is sent. It doesn't cancel a request that was already sent.
+    /// </param>
+    /// <returns>
+    /// The same result as <see cref="ForceReleaseAsync"/>. If the lease doesn't hold the lock, nothing is changed and the result is null.
+    /// </returns>
+    /// <exception cref="LockUnavailableException">The store did not respond, so the outcome is unknown.</exception>
     /// <exception cref="NotSupportedException">The provider does not support this method.</exception>
     ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} cannot check which lease holds a lock before it takes the lock away.");
+        throw new NotSupportedException($"{GetType().Name} does not support force-releasing a lock from a specific lease.");
 }

@@ -2,12 +2,12 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking;
 
-/// <summary>Short forms of <see cref="ILockAdministration"/>.</summary>
+/// <summary>Provides extension methods for <see cref="ILockAdministration"/>.</summary>
 public static class LockAdministrationExtensions
 {
     /// <summary>
-    /// Lists all locks whose names begin with the prefix. Pages are loaded as the caller reads on. A lock may occur twice
-    /// if others are taken or released in the meantime.
+    /// Lists all locks whose names start with the prefix. Pages are loaded on demand during enumeration. A lock can appear twice if other
+    /// locks are acquired or released during the listing.
     /// </summary>
     /// <inheritdoc cref="ILockAdministration.ListAsync"/>
     public static async IAsyncEnumerable<LockInfo> ListAllAsync(

@@ -1,11 +1,11 @@
 namespace RedisLocking;
 
-/// <summary>The state of a lock at the time of the call.</summary>
+/// <summary>Represents the state of a lock at the time of the call.</summary>
 /// <param name="Name">The lock.</param>
-/// <param name="Type">The kind of lock. <see cref="LockType.Mutex"/> if the lock has only waiters left.</param>
+/// <param name="Type">The lock type. The value is <see cref="LockType.Mutex"/> if the lock has waiters but no holder.</param>
 /// <param name="Holders">
-/// The holders, the earliest to expire first. At most <see cref="ILockAdministration.MaxHolders"/>. Empty if the lock is
-/// free and about to pass to a waiter.
+/// The holders, ordered by expiration time and limited to <see cref="ILockAdministration.MaxHolders"/> items. The list is empty if the lock
+/// is free and about to pass to a waiter.
 /// </param>
 /// <param name="HolderCount">The total number of holders.</param>
 /// <param name="Waiters">
@@ -16,8 +16,8 @@ namespace RedisLocking;
 public sealed record LockInfo(LockName Name, LockType Type, IReadOnlyList<LockHolder> Holders, int HolderCount, int Waiters, int? Permits = null)
 {
     /// <summary>
-    /// The waiters in the order of the queue. At most <see cref="ILockAdministration.MaxWaiters"/>. Filled by
-    /// <see cref="ILockAdministration.FindAsync"/>, and empty in listings.
+    /// Gets up to <see cref="ILockAdministration.MaxWaiters"/> waiters in queue order. Only <see cref="ILockAdministration.FindAsync"/>
+    /// populates this list. It's empty in listings.
     /// </summary>
     public IReadOnlyList<QueuedWaiter> Queue { get; init; } = [];
 }

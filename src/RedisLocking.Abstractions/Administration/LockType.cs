@@ -2,19 +2,19 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking;
 
-/// <summary>The kind of a lock.</summary>
+/// <summary>Specifies the type of a lock.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<LockType>))]
 public enum LockType
 {
-    /// <summary><see cref="ILockProvider.Mutex"/>.</summary>
+    /// <summary>A mutex. See <see cref="ILockProvider.Mutex"/>.</summary>
     Mutex,
 
-    /// <summary><see cref="ILockProvider.ReadLock"/> and <see cref="ILockProvider.WriteLock"/>.</summary>
+    /// <summary>A reader-writer lock. See <see cref="ILockProvider.ReadLock"/> and <see cref="ILockProvider.WriteLock"/>.</summary>
     ReadWrite,
 
-    /// <summary><see cref="ILockProvider.Semaphore"/>.</summary>
+    /// <summary>A semaphore. See <see cref="ILockProvider.Semaphore"/>.</summary>
     Semaphore,
 
-    /// <summary><see cref="ILockProvider.Election"/>.</summary>
+    /// <summary>A leader election. See <see cref="ILockProvider.Election"/>.</summary>
     Election,
 }

@@ -1,9 +1,9 @@
 namespace RedisLocking;
 
-/// <summary>How a provider finds deadlocks, and which rules it applies to prevent them.</summary>
+/// <summary>Provides options for how a lock provider detects and prevents deadlocks.</summary>
 /// <remarks>
-/// An async flow holds the leases that it has acquired itself, those that its callers held when it began, and those of
-/// <see cref="ILockLeaseAccessor"/>. It does not hold a lease that another <c>async</c> method has acquired and returned.
+/// An async flow is considered to hold the leases that it acquired, the leases that its callers held when it started, and the leases in
+/// <see cref="ILockLeaseAccessor"/>. It isn't considered to hold a lease that another <c>async</c> method acquired and returned.
 /// </remarks>
 public sealed class DeadlockOptions
 {
@@ -12,8 +12,8 @@ public sealed class DeadlockOptions
     private readonly Setting<bool> _quickVictim = new();
 
     /// <summary>
-    /// How long a caller that holds other locks waits before it searches for a deadlock. Setting it changes the default of
-    /// <see cref="QuickVictim"/>.
+    /// Gets or sets how long a caller that holds other locks waits before it searches for a deadlock. Setting this property changes the
+    /// default of <see cref="QuickVictim"/>.
     /// </summary>
     /// <value>10 ms to 1 h. Default: 1 s. Ignored if <see cref="Detect"/> is false.</value>
     public TimeSpan SearchAfter
@@ -23,8 +23,8 @@ public sealed class DeadlockOptions
     }
 
     /// <summary>
-    /// Whether the provider searches for deadlocks. If false, the callers of a deadlock wait until their waits end. Setting
-    /// it changes the default of <see cref="QuickVictim"/>.
+    /// Gets or sets a value indicating whether the provider searches for deadlocks. If false, deadlocked callers wait until they time out.
+    /// Setting this property changes the default of <see cref="QuickVictim"/>.
     /// </summary>
     /// <value>Default: true.</value>
     public bool Detect
@@ -34,9 +34,9 @@ public sealed class DeadlockOptions
     }
 
     /// <summary>
-    /// Whether a cycle gets its victim as soon as it is found. This can end a wait that would have succeeded, for example if
-    /// a flow has passed its lease to another task. If false, a cycle gets its victim just before its first wait would time
-    /// out, or after 30 s if no wait has a limit.
+    /// Gets or sets a value indicating whether a victim is aborted as soon as a wait cycle is detected. This can abort a wait that would
+    /// have succeeded, for example if an async flow has passed its lease to another task. If false, the victim is aborted just before the
+    /// first wait in the cycle would time out, or after 30 s if none of the waits has a timeout.
     /// </summary>
     /// <value>
     /// Default: false, unless <see cref="Detect"/> or <see cref="SearchAfter"/> was set, in code or by configuration. Writing
@@ -49,27 +49,29 @@ public sealed class DeadlockOptions
     }
 
     /// <summary>
-    /// What happens if a flow requests a lock that it has acquired and not released. <see cref="LockRuleAction.Refuse"/>
-    /// throws <see cref="LockHeldByFlowException"/> at once. Choose it unless your code passes leases on to other tasks.
+    /// Gets or sets the action to take when an async flow requests a lock that it has acquired and not released.
+    /// <see cref="LockRuleAction.Refuse"/> throws <see cref="LockHeldByFlowException"/> immediately, and is recommended unless your code
+    /// passes leases to other tasks.
     /// </summary>
     /// <value>
-    /// Default: null, which logs in development and allows the request elsewhere. Ignored under <c>RunAsync</c> and
-    /// <c>[Locked]</c>, which always refuse the request.
+    /// Default: null, which logs a warning in development and allows the request in other environments. Ignored inside <c>RunAsync</c> and
+    /// <c>[Locked]</c>, which always reject the request.
     /// </value>
     public LockRuleAction? Recursion { get; set; }
 
     /// <summary>
-    /// What happens if a flow is willing to wait for a lock that comes before one that it holds, by <see cref="Order"/>.
-    /// <see cref="LockRuleAction.Refuse"/> throws <see cref="LockOrderException"/> at once, even if the lock is free.
+    /// Gets or sets the action to take when an async flow requests a lock with a nonzero wait, and <see cref="Order"/> places that lock
+    /// before a lock that the flow holds. <see cref="LockRuleAction.Refuse"/> throws <see cref="LockOrderException"/> immediately, even if
+    /// the lock is free.
     /// </summary>
-    /// <value>Default: null, which refuses the request if <see cref="Order"/> has entries, and allows it otherwise.</value>
+    /// <value>Default: null, which rejects the request if <see cref="Order"/> has entries, and allows it otherwise.</value>
     public LockRuleAction? OutOfOrder { get; set; }
 
     /// <summary>
-    /// The beginnings of names, in the order in which flows must take the locks: <c>["customer:", "order:"]</c>. The longest
-    /// match counts, and other locks come last. Locks with the same place have the order of their names, as in
-    /// <see cref="ILockProvider.AllOf"/>.
+    /// Gets or sets the lock name prefixes in the order in which async flows must acquire the locks, for example
+    /// <c>["customer:", "order:"]</c>. The longest matching prefix applies, and locks that match no prefix come last. Locks with the same
+    /// position are ordered by name, as in <see cref="ILockProvider.AllOf"/>.
     /// </summary>
-    /// <value>Different texts that are not empty. Default: none, which orders all locks by their names.</value>
+    /// <value>Distinct, non-empty strings. Default: an empty list, which orders all locks by name.</value>
     public IList<string> Order { get; set; } = [];
 }

@@ -4,34 +4,44 @@ using System.Text;
 namespace RedisLocking;
 
 /// <summary>
-/// Several callers waited for each other's locks. This caller was chosen to give up, or its wait timed out in or behind their cycle.
-/// It still holds its other locks. Release them, so that the others can continue, and then start again.
+/// The exception that is thrown when callers wait for each other's locks, and this caller was chosen as the victim or timed out while the
+/// cycle blocked it. The caller still holds its other locks. Release them so that the other callers can continue, and then retry the
+/// operation.
 /// </summary>
 public sealed class LockDeadlockException : LockConflictException
 {
-    /// <summary>Creates the exception for the victim.</summary>
-    /// <param name="cycle">See <see cref="Cycle"/>.</param>
+    /// <summary>Initializes a new instance of the <see cref="LockDeadlockException"/> class for the victim of a deadlock.</summary>
+    /// <param name="cycle">The waits in the cycle, starting with the victim's.</param>
     /// <exception cref="ArgumentException"><paramref name="cycle"/> is empty.</exception>
     public LockDeadlockException(IReadOnlyList<LockWait> cycle)
         : base(Describe(cycle), cycle[0].Name)
-        => (Cycle, IsVictim) = (cycle, true);
+    {
+        Cycle = cycle;
+        IsVictim = true;
+    }
 
-    /// <summary>Creates the exception for a wait that timed out in or behind a cycle.</summary>
+    /// <summary>
+    /// Initializes a new instance of the <see cref="LockDeadlockException"/> class for a wait that timed out because a cycle blocked it,
+    /// directly or indirectly.
+    /// </summary>
     /// <param name="name">The lock that the caller waited for.</param>
     /// <param name="waited">How long the caller waited.</param>
-    /// <param name="cycle">See <see cref="Cycle"/>.</param>
-    /// <param name="retryAfter">See <see cref="LockConflictException.RetryAfter"/>.</param>
+    /// <param name="cycle">The waits in the cycle that blocked the caller.</param>
+    /// <param name="retryAfter">The suggested delay before a retry, or null.</param>
     /// <exception cref="ArgumentException"><paramref name="cycle"/> is empty.</exception>
     public LockDeadlockException(LockName name, TimeSpan waited, IReadOnlyList<LockWait> cycle, TimeSpan? retryAfter)
         : base(Describe(name, waited, cycle), name, retryAfter)
         => Cycle = cycle;
 
-    /// <summary>True if the wait was ended to break the cycle. False if it lasted for its whole time, because the cycle kept its lock taken.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the wait was aborted to break the cycle. If false, the wait timed out because the cycle prevented
+    /// the release of the lock.
+    /// </summary>
     public bool IsVictim { get; }
 
     /// <summary>
-    /// The waits of the cycle, beginning with the victim's. Each waits for a lock that the next one holds, and the last
-    /// for a lock that the first one holds.
+    /// Gets the waits in the cycle, starting with the victim's. Each caller waits for a lock that the next caller holds, and the last
+    /// caller waits for a lock that the first caller holds.
     /// </summary>
     public IReadOnlyList<LockWait> Cycle { get; }
 
@@ -44,7 +54,8 @@ public sealed class LockDeadlockException : LockConflictException
     private static string Describe(LockName name, TimeSpan waited, IReadOnlyList<LockWait> cycle)
     {
         ThrowIfEmpty(cycle);
-        var beginning = string.Create(CultureInfo.InvariantCulture, $"A deadlock kept lock '{name}' taken; waited {waited.TotalSeconds:0.###} s for it.");
+        var beginning = string.Create(
+            CultureInfo.InvariantCulture, $"A deadlock prevented the release of lock '{name}'. The wait timed out after {waited.TotalSeconds:0.###} s.");
         return Describe(beginning, cycle.Prepend(cycle[^1]).Zip(cycle));
     }
 
@@ -54,16 +65,17 @@ public sealed class LockDeadlockException : LockConflictException
         foreach (var (previous, wait) in steps)
         {
             var caller = wait.Owner is { } owner ? $"Owner '{owner}'" : "A caller";
-            text.Append(CultureInfo.InvariantCulture, $" {caller} in process {wait.ProcessId} on {wait.Machine} holds '{previous.Name}' and waits for '{wait.Name}'.");
+            text.Append(
+                CultureInfo.InvariantCulture, $" {caller} in process {wait.ProcessId} on {wait.Machine} holds '{previous.Name}' and waits for '{wait.Name}'.");
         }
 
-        return text.Append(" Release this caller's locks and start again.").ToString();
+        return text.Append(" Release this caller's locks and retry the operation.").ToString();
     }
 
     private static void ThrowIfEmpty(IReadOnlyList<LockWait> cycle)
     {
         ArgumentNullException.ThrowIfNull(cycle);
         if (cycle.Count == 0)
-            throw new ArgumentException("A cycle has at least one wait.", nameof(cycle));
+            throw new ArgumentException("The cycle must contain at least one wait.", nameof(cycle));
     }
 }

@@ -1,16 +1,17 @@
 namespace RedisLocking;
 
 /// <summary>
-/// An async flow requested two locks against <see cref="DeadlockOptions.Order"/>. This is a bug in the program and not a
-/// conflict, so it is thrown even if the lock is free.
+/// The exception that is thrown when an async flow requests locks in an order that violates <see cref="DeadlockOptions.Order"/>. This
+/// indicates a programming error rather than a conflict, so it's thrown even if the lock is free.
 /// </summary>
 public sealed class LockOrderException : InvalidOperationException
 {
-    /// <summary>Creates the exception.</summary>
-    /// <param name="name">See <see cref="Name"/>.</param>
-    /// <param name="held">See <see cref="Held"/>.</param>
+    /// <summary>Initializes a new instance of the <see cref="LockOrderException"/> class.</summary>
+    /// <param name="name">The name of the requested lock.</param>
+    /// <param name="held">The name of the held lock that comes later in the order.</param>
     public LockOrderException(LockName name, LockName held)
-        : base($"This async flow would wait for lock '{name}' while it holds '{held}', which is against the lock order. Take '{name}' first, in a call of its own.")
+        : base(
+            $"This async flow would wait for lock '{name}' while it holds '{held}', which violates the lock order. Acquire '{name}' first, in a separate call.")
     {
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(held);
@@ -18,9 +19,9 @@ public sealed class LockOrderException : InvalidOperationException
         Held = held;
     }
 
-    /// <summary>The requested lock.</summary>
+    /// <summary>Gets the name of the requested lock.</summary>
     public LockName Name { get; }
 
-    /// <summary>The lock that the flow would hold during the wait, although it comes later in the order.</summary>
+    /// <summary>Gets the name of the lock that the async flow would hold during the wait, and that comes later in the order.</summary>
     public LockName Held { get; }
 }

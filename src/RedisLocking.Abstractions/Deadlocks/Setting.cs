@@ -1,9 +1,9 @@
 namespace RedisLocking;
 
-/// <summary>The value of an option that knows whether the application has set it.</summary>
+/// <summary>Stores the value of an option and tracks whether the application has set it.</summary>
 /// <remarks>
-/// The configuration binder reads each property that the configuration does not name, and writes the value back. It does not
-/// read a property that the configuration names. So writing the value that was just read does not count as setting it.
+/// For a property that is missing from the configuration, the configuration binder reads the value and writes it back. For a property that
+/// is present, it writes without reading. Writing back the value that was just read therefore isn't treated as setting the option.
 /// </remarks>
 internal sealed class Setting<T>
     where T : struct, IEquatable<T>
@@ -13,7 +13,12 @@ internal sealed class Setting<T>
 
     public bool IsSet => _value is not null;
 
-    public T Read(T defaultValue) => (_lastRead = _value ?? defaultValue).Value;
+    public T Read(T defaultValue)
+    {
+        var value = _value ?? defaultValue;
+        _lastRead = value;
+        return value;
+    }
 
     public void Write(T value)
     {

@@ -1,61 +1,74 @@
 namespace RedisLocking;
 
 /// <summary>
-/// A lease that belongs to its handle and not to a process. It lasts until its TTL ends. Every process that has the
-/// handle can renew or release it. <see cref="ILockProvider.Attach"/> returns it. This object caches nothing, so each
-/// call asks the store.
+/// Represents a lease that belongs to a handle instead of a process, and remains valid until its TTL expires. Any process that has the
+/// handle can get this object from <see cref="ILockProvider.Attach"/> to renew or release the lease. Nothing is cached, so every call
+/// queries the store.
 /// </summary>
-/// <remarks>Several processes can attach to one lease. They share it: if one of them releases it, it ends for all.</remarks>
+/// <remarks>Multiple processes can attach to the same lease. If one of them releases it, it's released for all of them.</remarks>
 public interface IDetachedLease
 {
-    /// <summary>The name of the lock. Check that the sender may use this lock, because the name comes from the handle.</summary>
+    /// <summary>
+    /// Gets the name of the lock. The name comes from the handle, so verify that the sender of the handle is authorized to use this lock.
+    /// </summary>
     LockName Name { get; }
 
     /// <summary>
-    /// The id of the lease, as <see cref="LockHolder.LeaseId"/> and logs show it. For several locks, this is the id of
-    /// the first. It is not a secret, because the lease cannot be found by it.
+    /// Gets the ID of the lease, as it appears in <see cref="LockHolder.LeaseId"/> and in logs. For multiple locks, this is the ID of the
+    /// first lease. The ID isn't a secret, because it can't be used to attach to the lease.
     /// </summary>
     string LeaseId { get; }
 
-    /// <summary>The owner label of the lease, or null if there is none.</summary>
+    /// <summary>Gets the owner label of the lease, or null if there is none.</summary>
     string? Owner { get; }
 
-    /// <summary>How long the lease lasts after each renewal, as set when it was detached. For several locks, this is the shortest TTL.</summary>
+    /// <summary>
+    /// Gets the time for which the lease remains valid after each renewal, as specified when it was detached. For multiple locks, this is
+    /// the shortest TTL.
+    /// </summary>
     TimeSpan Ttl { get; }
 
-    /// <summary>The fencing token of the lease. It comes from the handle, so rely on it only after one of the methods below has found the lease.</summary>
+    /// <summary>
+    /// Gets the fencing token of the lease. The token comes from the handle, so rely on it only after a method of this object has confirmed
+    /// that the lease exists.
+    /// </summary>
     FencingToken FencingToken { get; }
 
-    /// <summary>The leases of the single locks, if this lease stands for several. Empty if it is for one lock.</summary>
+    /// <summary>Gets the individual leases if this lease represents multiple locks, or an empty list if it represents one lock.</summary>
     IReadOnlyList<IDetachedLease> Parts => [];
 
-    /// <summary>Checks whether the lease still exists. Changes nothing.</summary>
-    /// <returns>The time until the lease expires if it is not renewed. For several locks, this is the shortest time. Null if the lease has ended.</returns>
-    /// <exception cref="LockUnavailableException">The store did not answer, so the outcome is unknown.</exception>
+    /// <summary>Checks whether the lease still exists, without changing it.</summary>
+    /// <returns>
+    /// The time until the lease expires if it isn't renewed, or null if the lease no longer exists. For multiple locks, this is the
+    /// shortest time.
+    /// </returns>
+    /// <exception cref="LockUnavailableException">The store did not respond, so the outcome is unknown.</exception>
     ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Renews the lease for its full TTL.</summary>
     /// <returns>
-    /// True if the lease was renewed. False if it has ended. For several locks, false means that at least one has ended.
-    /// The others may or may not have been renewed.
+    /// <see langword="true"/> if the lease was renewed; <see langword="false"/> if it no longer exists. For multiple locks,
+    /// <see langword="false"/> means that at least one lease no longer exists, and the others might have been renewed.
     /// </returns>
-    /// <exception cref="LockUnavailableException">The store did not answer, so the outcome is unknown.</exception>
+    /// <exception cref="LockUnavailableException">The store did not respond, so the outcome is unknown.</exception>
     ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Ends the lease and releases the lock.</summary>
-    /// <returns>True if the lease still existed. False if it had ended before. In that case no other holder's lock was touched.</returns>
+    /// <summary>Releases the lock.</summary>
+    /// <returns>
+    /// <see langword="true"/> if the lease still existed; otherwise, <see langword="false"/>. Another holder's lock is never affected.
+    /// </returns>
     /// <exception cref="LockUnavailableException">
-    /// The store did not answer, so the outcome is unknown. The lock is free when the lease's TTL ends, at the latest.
+    /// The store did not respond, so the outcome is unknown. The lock is released no later than when the lease's TTL expires.
     /// </exception>
     ValueTask<bool> ReleaseAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Renews the lease and keeps renewing it in this process. The result is an ordinary lease with
-    /// <see cref="ILockLease.Lost"/>, for work under the lock. Disposing it releases the lock.
-    /// <see cref="ILockLease.DetachAsync"/> gives the lease back to its handle, which stays the same.
+    /// Renews the lease and continues to renew it in this process. The result is a regular lease that supports
+    /// <see cref="ILockLease.Lost"/>. Disposing it releases the lock. Calling <see cref="ILockLease.DetachAsync"/> on it returns the lease
+    /// to its existing handle.
     /// </summary>
-    /// <returns>A lease with the id and the token of the detached one.</returns>
-    /// <exception cref="LockLostException">The detached lease has ended: its TTL ended, it was released, or an administrator took the lock away.</exception>
-    /// <exception cref="LockUnavailableException">The store did not answer, so the outcome is unknown.</exception>
+    /// <returns>A lease with the same ID and fencing token as the detached lease.</returns>
+    /// <exception cref="LockLostException">The detached lease expired, was released, or was revoked by an administrator.</exception>
+    /// <exception cref="LockUnavailableException">The store did not respond, so the outcome is unknown.</exception>
     ValueTask<ILockLease> HoldAsync(CancellationToken cancellationToken = default);
 }

@@ -4,7 +4,9 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking;
 
-/// <summary>Converts a handle to a JSON string and back. Public, so that source-generated JSON contexts can use it.</summary>
+/// <summary>
+/// Converts a <see cref="LeaseHandle"/> to and from a JSON string. This type is public so that source-generated JSON contexts can use it.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseHandleJsonConverter : JsonConverter<LeaseHandle>
 {
@@ -12,7 +14,7 @@ public sealed class LeaseHandleJsonConverter : JsonConverter<LeaseHandle>
     public override LeaseHandle Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         reader.TokenType == JsonTokenType.String && LeaseHandle.TryParse(reader.GetString(), null, out var handle)
             ? handle
-            : throw new JsonException("A lease handle is a string of letters, digits, '-' and '_'.");
+            : throw new JsonException("A lease handle must be a string of letters, digits, '-' and '_'.");
 
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, LeaseHandle value, JsonSerializerOptions options) => writer.WriteStringValue(value.Value);

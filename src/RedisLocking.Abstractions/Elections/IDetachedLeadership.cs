@@ -1,20 +1,23 @@
 namespace RedisLocking;
 
 /// <summary>
-/// A detached leadership, which belongs to its handle and not to a process. <see cref="ILockProvider.Attach"/> returns it
-/// for the handle of an <see cref="ILeadership"/>. The proclaimed value stays as long as the lease does.
-/// <see cref="IDetachedLease.ReleaseAsync"/> resigns.
+/// Represents a leadership that belongs to a handle instead of a process. <see cref="ILockProvider.Attach"/> returns it for the handle of
+/// an <see cref="ILeadership"/>. The proclaimed value remains visible while the lease is valid. To resign, call
+/// <see cref="IDetachedLease.ReleaseAsync"/>.
 /// </summary>
 public interface IDetachedLeadership : IDetachedLease
 {
     /// <summary>
-    /// Replaces the proclaimed value. A call that starts after another call has ended overrides it, even if that call
-    /// failed or ran in another process. Of concurrent calls, one value stays and the others never reappear.
+    /// Replaces the proclaimed value, without renewing the lease. A call that starts after another call has completed takes precedence,
+    /// even if that call failed or ran in another process. If calls are concurrent, one of the values is retained and the others never
+    /// reappear.
     /// </summary>
-    /// <param name="value">Up to 65,536 bytes of UTF-8. It may be empty.</param>
-    /// <param name="cancellationToken">Checked before the request is sent. A sent request is not abandoned.</param>
-    /// <returns>True if the value was proclaimed. False if the leadership has ended. The call does not renew the lease.</returns>
+    /// <param name="value">The new value, which can be empty or up to 65,536 bytes of UTF-8.</param>
+    /// <param name="cancellationToken">
+    /// A cancellation token that is checked before the request is sent. It doesn't cancel a request that was already sent.
+    /// </param>
+    /// <returns><see langword="true"/> if the value was proclaimed; <see langword="false"/> if the leadership no longer exists.</returns>
     /// <exception cref="ArgumentException">The value is too long or contains an unpaired surrogate.</exception>
-    /// <exception cref="LockUnavailableException">The store did not answer, so it is unknown which value it has.</exception>
+    /// <exception cref="LockUnavailableException">The store did not respond, so it's unknown whether the value was replaced.</exception>
     ValueTask<bool> ProclaimAsync(string value, CancellationToken cancellationToken = default);
 }

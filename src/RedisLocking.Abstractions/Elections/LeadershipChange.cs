@@ -1,10 +1,10 @@
 namespace RedisLocking;
 
-/// <summary>A change that <see cref="IElection.ObserveAsync"/> reports.</summary>
+/// <summary>Represents a change that <see cref="IElection.ObserveAsync"/> reports.</summary>
 /// <param name="Leader">The new leader, or null if there is none.</param>
-/// <param name="Previous">The leader that was reported before. Null if there was none, or if this is the first report.</param>
+/// <param name="Previous">The previously reported leader, or null if there was no leader or this is the first report.</param>
 public sealed record LeadershipChange(LeaderInfo? Leader, LeaderInfo? Previous)
 {
-    /// <summary>Whether the leader has changed. False if the same leader has proclaimed another value.</summary>
+    /// <summary>Gets a value indicating whether the leader has changed. The value is false if the same leader proclaimed a different value.</summary>
     public bool IsOtherLeader => Leader?.FencingToken != Previous?.FencingToken;
 }

@@ -1,11 +1,11 @@
 namespace RedisLocking;
 
-/// <summary>The HTTP headers that carry a fencing token.</summary>
+/// <summary>Defines the names of the HTTP headers that carry a fencing token.</summary>
 public static class FencingHeaders
 {
-    /// <summary>The token, in decimal digits: <c>Fencing-Token</c>.</summary>
+    /// <summary>The <c>Fencing-Token</c> header, which contains the token as a decimal integer.</summary>
     public const string Token = "Fencing-Token";
 
-    /// <summary>The lock that the token belongs to, in a form that sender and receiver agree on: <c>Fencing-Resource</c>.</summary>
+    /// <summary>The <c>Fencing-Resource</c> header, which identifies the token's lock in a format that the sender and receiver agree on.</summary>
     public const string Resource = "Fencing-Resource";
 }

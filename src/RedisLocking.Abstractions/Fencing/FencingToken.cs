@@ -5,20 +5,18 @@ using System.Text.Json.Serialization;
 namespace RedisLocking;
 
 /// <summary>
-/// A number that rises with every grant of the same lock. Send it with each write, and let the resource refuse a token
-/// that is smaller than one it has already seen. A holder that was paused for longer than its lease then cannot overwrite
-/// newer data.
+/// Represents a number that increases with every acquisition of a lock. Send it with each write, and have the resource reject any token
+/// that is less than one it has already seen. This prevents a holder that was paused until its lease expired from overwriting newer data.
 /// </summary>
 /// <remarks>
-/// The number is based on the microseconds since 1970, so it keeps rising after the store has lost its data. It fits in
-/// 2^53, so JSON and JavaScript represent it exactly. Compare only tokens of the same lock, and do not read a time from
-/// them.
+/// The number is based on Unix time in microseconds, so it continues to increase even if the store loses its data. It's less than 2^53, so
+/// JSON and JavaScript represent it exactly. Compare only tokens of the same lock, and don't interpret a token as a timestamp.
 /// </remarks>
 [JsonConverter(typeof(FencingTokenJsonConverter))]
 public readonly record struct FencingToken : IComparable<FencingToken>, IComparable, ISpanFormattable, ISpanParsable<FencingToken>
 {
-    /// <summary>Creates a token from its number.</summary>
-    /// <param name="value">1 or more.</param>
+    /// <summary>Initializes a new instance of the <see cref="FencingToken"/> struct.</summary>
+    /// <param name="value">The numeric value, which must be at least 1.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="value"/> is below 1.</exception>
     public FencingToken(long value)
     {
@@ -26,23 +24,23 @@ public readonly record struct FencingToken : IComparable<FencingToken>, ICompara
         Value = value;
     }
 
-    /// <summary>The number. It is 0 only in <c>default</c>, which no lock grants and which is smaller than every granted token.</summary>
+    /// <summary>Gets the numeric value. It's 0 only for <c>default</c>, which is never issued and is less than every issued token.</summary>
     public long Value { get; }
 
-    /// <summary>Whether the left token was granted before the right one.</summary>
+    /// <summary>Determines whether the left token was issued before the right token.</summary>
     public static bool operator <(FencingToken left, FencingToken right) => left.Value < right.Value;
 
-    /// <summary>Whether the left token was granted after the right one.</summary>
+    /// <summary>Determines whether the left token was issued after the right token.</summary>
     public static bool operator >(FencingToken left, FencingToken right) => left.Value > right.Value;
 
-    /// <summary>Whether both tokens are equal or the left one was granted first.</summary>
+    /// <summary>Determines whether the left token is less than or equal to the right token.</summary>
     public static bool operator <=(FencingToken left, FencingToken right) => left.Value <= right.Value;
 
-    /// <summary>Whether both tokens are equal or the left one was granted last.</summary>
+    /// <summary>Determines whether the left token is greater than or equal to the right token.</summary>
     public static bool operator >=(FencingToken left, FencingToken right) => left.Value >= right.Value;
 
-    /// <summary>Reads a token from decimal digits.</summary>
-    /// <exception cref="FormatException"><paramref name="s"/> is not a whole number of at least 1.</exception>
+    /// <summary>Parses a string of decimal digits into a fencing token.</summary>
+    /// <exception cref="FormatException"><paramref name="s"/> isn't a positive integer.</exception>
     public static FencingToken Parse(string s) => Parse(s, provider: null);
 
     /// <inheritdoc cref="Parse(string)"/>
@@ -54,9 +52,9 @@ public readonly record struct FencingToken : IComparable<FencingToken>, ICompara
 
     /// <inheritdoc cref="Parse(string)"/>
     public static FencingToken Parse(ReadOnlySpan<char> s, IFormatProvider? provider) =>
-        TryParse(s, provider, out var token) ? token : throw new FormatException("A fencing token is a whole number of 1 or more, in decimal digits.");
+        TryParse(s, provider, out var token) ? token : throw new FormatException("A fencing token must be a positive integer in decimal digits.");
 
-    /// <summary>Reads a token from decimal digits. Returns false if they are not a whole number of at least 1.</summary>
+    /// <summary>Tries to parse a string of decimal digits into a fencing token, and returns false if it isn't a positive integer.</summary>
     public static bool TryParse([NotNullWhen(true)] string? s, IFormatProvider? provider, out FencingToken result) =>
         TryParse(s.AsSpan(), provider, out result);
 
@@ -79,7 +77,7 @@ public readonly record struct FencingToken : IComparable<FencingToken>, ICompara
         _ => throw new ArgumentException("A fencing token can be compared only with another fencing token.", nameof(obj)),
     };
 
-    /// <summary>The number in decimal digits.</summary>
+    /// <summary>Returns the value as a string of decimal digits.</summary>
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 
     /// <inheritdoc/>

@@ -4,7 +4,10 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking;
 
-/// <summary>Writes a token as a JSON number. Reads a number, or a string with its digits. Public, so that source-generated JSON contexts can use it.</summary>
+/// <summary>
+/// Writes a <see cref="FencingToken"/> as a JSON number, and reads it from a number or a string of digits. This type is public so that
+/// source-generated JSON contexts can use it.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FencingTokenJsonConverter : JsonConverter<FencingToken>
 {
@@ -13,7 +16,7 @@ public sealed class FencingTokenJsonConverter : JsonConverter<FencingToken>
     {
         JsonTokenType.Number when reader.TryGetInt64(out var value) && value >= 1 => new FencingToken(value),
         JsonTokenType.String when FencingToken.TryParse(reader.GetString(), null, out var token) => token,
-        _ => throw new JsonException("A fencing token is a whole number of 1 or more."),
+        _ => throw new JsonException("A fencing token must be a positive integer."),
     };
 
     /// <inheritdoc/>

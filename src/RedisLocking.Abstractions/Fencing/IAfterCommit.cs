@@ -1,16 +1,18 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Puts work off until a <c>[Fenced]</c> request has committed, such as a mail that must not be sent for a rollback. Every registration of a
-/// lock provider adds it as a singleton.
+/// Defers work until a <c>[Fenced]</c> request has committed, such as an email that must not be sent if the transaction is rolled back.
+/// Registering any lock provider adds this service as a singleton.
 /// </summary>
 public interface IAfterCommit
 {
     /// <summary>
-    /// Inside a fenced handler, notes the work and returns. The work runs after the commit and before the answer, and never after a rollback.
-    /// If it throws, that is logged. Anywhere else, the work runs at once.
+    /// Inside a fenced handler, schedules the work and returns. The work runs after the commit and before the response is sent. It doesn't
+    /// run after a rollback, and its exceptions are only logged. Outside a fenced handler, the work runs immediately.
     /// </summary>
-    /// <param name="work">The work. It is lost if the process dies after the commit.</param>
-    /// <exception cref="InvalidOperationException">The application has begun a transaction itself, whose commit this call cannot wait for.</exception>
+    /// <param name="work">The work to run. It's lost if the process crashes after the commit.</param>
+    /// <exception cref="InvalidOperationException">
+    /// An application-managed transaction is active, and this method can't wait for its commit.
+    /// </exception>
     Task RunAsync(Func<Task> work);
 }

@@ -3,32 +3,37 @@ using System.ComponentModel;
 namespace RedisLocking;
 
 /// <summary>
-/// An attribute of an endpoint or a message whose handler runs in a fenced transaction, such as <c>[Fenced&lt;ShopDb&gt;]</c>. The package of
-/// a database implements it, and the adapters call it.
+/// Represents an attribute, such as <c>[Fenced&lt;ShopDb&gt;]</c>, that runs the handler of an endpoint or message in a fenced transaction.
+/// Database packages implement this interface, and the adapters call it.
 /// </summary>
 /// <remarks>
-/// A nested request in the same scope joins the open transaction of an equal work, so <see cref="RunAsync"/> is not called for it. If the
-/// database does not answer, the members of both interfaces throw its <see cref="System.Data.Common.DbException"/>, a
-/// <see cref="TimeoutException"/> or a <see cref="System.Net.Sockets.SocketException"/>, without another exception around it.
+/// A nested request in the same scope joins the open transaction if its <see cref="IFencedWork"/> is equal, so <see cref="RunAsync"/> isn't
+/// called for it. If the database doesn't respond, the members of this interface and of <see cref="IFencedTransaction"/> throw an unwrapped
+/// <see cref="System.Data.Common.DbException"/>, <see cref="TimeoutException"/> or <see cref="System.Net.Sockets.SocketException"/>.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFencedWork
 {
-    /// <summary>Checks at the start that the application has registered what the transaction needs.</summary>
+    /// <summary>Verifies at startup that the application has registered the services that the transaction requires.</summary>
     /// <param name="services">The services of the application.</param>
-    /// <exception cref="InvalidOperationException">Something is missing. The message names the remedy.</exception>
+    /// <exception cref="InvalidOperationException">A required registration is missing. The message describes how to fix the error.</exception>
     void CheckSetUp(IServiceProvider services);
 
-    /// <summary>Checks at the start of an application with an idempotent endpoint that a repeated request finds the answers of the transaction.</summary>
+    /// <summary>
+    /// Verifies at startup that duplicate requests can find the responses that the transaction stores. This method is called only if the
+    /// application has an idempotent endpoint.
+    /// </summary>
     /// <param name="services">The services of the application.</param>
-    /// <param name="answers">The store that repeated requests read.</param>
-    /// <exception cref="InvalidOperationException">It is not the store that <see cref="IFencedTransaction.KeepAsync"/> writes. The message names the remedy.</exception>
+    /// <param name="answers">The idempotency store that duplicate requests read from.</param>
+    /// <exception cref="InvalidOperationException">
+    /// <see cref="IFencedTransaction.KeepAsync"/> writes to a different store. The message describes how to fix the error.
+    /// </exception>
     void CheckAnswerStore(IServiceProvider services, IAnswerStore answers);
 
-    /// <summary>Begins a transaction, and runs the work once. Rolls back unless the work has committed.</summary>
+    /// <summary>Begins a transaction and runs the work once. The transaction is rolled back unless the work commits it.</summary>
     /// <typeparam name="TResult">The result of the work.</typeparam>
     /// <param name="services">The services of the request.</param>
-    /// <param name="work">Guards the transaction, calls the handler, and commits.</param>
-    /// <param name="cancellationToken">Cancels the begin.</param>
+    /// <param name="work">A delegate that guards the transaction, calls the handler, and commits.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the start of the transaction.</param>
     Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken = default);
 }

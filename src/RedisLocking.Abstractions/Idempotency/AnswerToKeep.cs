@@ -1,9 +1,9 @@
 namespace RedisLocking;
 
-/// <summary>An answer on its way into an <see cref="IAnswerStore"/>.</summary>
+/// <summary>Represents a response to store in an <see cref="IAnswerStore"/>.</summary>
 /// <param name="Name">The name of the record.</param>
-/// <param name="Token">The fencing token of the request that the answer belongs to.</param>
-/// <param name="Request">Identifies the content of the request.</param>
-/// <param name="Answer">The answer. Only the adapter that wrote it can read it.</param>
-/// <param name="KeepFor">How long the answer is kept.</param>
+/// <param name="Token">The fencing token of the request that produced the response.</param>
+/// <param name="Request">A fingerprint of the request content.</param>
+/// <param name="Answer">The serialized response. Its format is specific to the adapter that wrote it.</param>
+/// <param name="KeepFor">The time for which the response is retained.</param>
 public sealed record AnswerToKeep(LockName Name, FencingToken Token, ReadOnlyMemory<byte> Request, ReadOnlyMemory<byte> Answer, TimeSpan KeepFor);

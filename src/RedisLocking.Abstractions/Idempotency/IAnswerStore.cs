@@ -1,35 +1,39 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Stores the answers of requests that have an idempotency key. Each request first takes a mutex, and then uses two
-/// records at once. The fencing token of its lease decides which request may store an answer.
+/// Stores the responses of requests that have an idempotency key. Each request first acquires a mutex and then accesses two records
+/// concurrently. The fencing token of its lease determines whether the request is allowed to store a response.
 /// </summary>
-/// <remarks>Every method is one atomic step, so it stays correct if a request has lost its lease without noticing.</remarks>
+/// <remarks>Every method is atomic, so the store remains consistent even if a request hasn't detected the loss of its lease.</remarks>
 public interface IAnswerStore
 {
     /// <summary>
-    /// Begins a request. A record without an answer, of the same request and with a smaller token, gets the new token. Every
-    /// other record stays as it is.
+    /// Records that a request has started. An existing record is updated with the new fencing token only if it has no response, the same
+    /// request content, and a smaller token. Any other existing record is left unchanged.
     /// </summary>
     /// <param name="name">The name of the record.</param>
     /// <param name="token">The token of the request's lease.</param>
-    /// <param name="request">Identifies the content of the request.</param>
-    /// <param name="keepFor">How long the record lasts.</param>
-    /// <param name="cancellationToken">Cancels the call. The record may exist afterwards.</param>
-    /// <returns>The record as it is now. The request may run only if the record has its token and no answer.</returns>
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
-    ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default);
+    /// <param name="request">A fingerprint of the request content.</param>
+    /// <param name="keepFor">The time for which the record is retained.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the call. The record might still be created.</param>
+    /// <returns>The current record. The request is allowed to run only if the record contains its token and no response.</returns>
+    /// <exception cref="LockUnavailableException">The store did not respond.</exception>
+    ValueTask<AnswerRecord> BeginAsync(
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads a record. Returns null if there is none.</summary>
+    /// <summary>Returns a record, or null if it doesn't exist.</summary>
     /// <param name="name">The name of the record.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    /// <param name="cancellationToken">A cancellation token that cancels the call.</param>
+    /// <exception cref="LockUnavailableException">The store did not respond.</exception>
     ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default);
 
-    /// <summary>Stores the answer, unless a request with a greater token has begun.</summary>
-    /// <param name="answer">The answer.</param>
-    /// <param name="cancellationToken">Cancels the call. The answer may be stored afterwards.</param>
-    /// <returns>False if a later request has begun. Nothing was changed then.</returns>
-    /// <exception cref="LockUnavailableException">The store did not answer. The answer may be stored.</exception>
+    /// <summary>Stores a response, unless a request with a greater fencing token has started.</summary>
+    /// <param name="answer">The response to store.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the call. The response might still be stored.</param>
+    /// <returns>
+    /// <see langword="true"/> if the response was stored; <see langword="false"/> if a newer request has started, in which case nothing is
+    /// changed.
+    /// </returns>
+    /// <exception cref="LockUnavailableException">The store did not respond. The response might have been stored.</exception>
     ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default);
 }

@@ -1,52 +1,59 @@
 namespace RedisLocking.Jobs;
 
 /// <summary>
-/// Work that several servers are told to do, and that one of them does: once for each occurrence, such as each night. A job is the
-/// mutex of its name, and one record of its progress. The object is cheap to create and safe to share.
+/// Represents recurring work that is scheduled on multiple application instances, but that only one of them runs for each occurrence, such
+/// as each night. A job consists of a mutex and a progress record with the same name. This object is inexpensive to create and safe to
+/// share.
 /// </summary>
 public interface IDistributedJob
 {
-    /// <summary>The name of the job, and of its mutex.</summary>
+    /// <summary>Gets the name of the job, and of its mutex.</summary>
     LockName Name { get; }
 
     /// <summary>
-    /// Runs <paramref name="work"/> under the job's lease, unless the occurrence is complete. If another server runs it now, this call
-    /// waits, and takes over if that server fails or dies. The occurrence is recorded as complete only if the work returns while the
-    /// lease is held. An interrupted run therefore starts again: send <see cref="JobRun.FencingToken"/> with its writes.
+    /// Runs <paramref name="work"/> under the job's lease, unless the occurrence is already complete. If another instance is running the
+    /// occurrence, this call waits and takes over if that instance fails or crashes. The occurrence is recorded as complete only if the
+    /// work returns while the lease is held. An interrupted run is therefore started again, so send <see cref="JobRun.FencingToken"/> with
+    /// its writes.
     /// </summary>
     /// <param name="occurrence">
-    /// The time at which the work was due, in whole seconds. It must be the same on all servers, so take it from the schedule and not
-    /// from the clock. Once a later occurrence has started, an earlier one no longer runs.
+    /// The time when the work was due, in whole seconds. It must be the same on all instances, so derive it from the schedule instead of
+    /// the clock. After a later occurrence has started, earlier occurrences no longer run.
     /// </param>
     /// <param name="work">
-    /// The work. Its token is cancelled if the lease is lost or <paramref name="cancellationToken"/> is cancelled. If it stops early, it must
-    /// throw. Its exception reaches the caller, and uses up one of <see cref="JobOptions.MaxAttempts"/>.
+    /// The work to run. Its cancellation token is canceled if the lease is lost or <paramref name="cancellationToken"/> is canceled. If the
+    /// work stops early, it must throw. The exception is propagated to the caller, and the run counts toward
+    /// <see cref="JobOptions.MaxAttempts"/>.
     /// </param>
-    /// <param name="cancellationToken">Stops the wait or the work. A run that ends in this way does not count as an attempt.</param>
+    /// <param name="cancellationToken">
+    /// A cancellation token that cancels the wait or the work. A run that is canceled this way doesn't count as an attempt.
+    /// </param>
     /// <exception cref="ArgumentOutOfRangeException">
-    /// <paramref name="occurrence"/> has a fraction of a second, is before 1970, or is more than 10 minutes ahead of the store's clock. Or it
-    /// is the Unix time 0, and the job has had real occurrences.
+    /// <paramref name="occurrence"/> has a fraction of a second, is before 1970, or is more than 10 minutes ahead of the store's clock; or
+    /// it's the Unix epoch and the job has already had occurrences with real dates.
     /// </exception>
     /// <exception cref="LockLostException">The lease was lost before the completion was recorded.</exception>
-    /// <exception cref="LockUnavailableException">The store did not answer. Repeat the call: it runs the work only if no completion was recorded.</exception>
-    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
+    /// <exception cref="LockUnavailableException">
+    /// The store did not respond. It's safe to retry the call, which runs the work only if no completion was recorded.
+    /// </exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     Task<JobOutcome> RunOnceAsync(DateTimeOffset occurrence, Func<JobRun, CancellationToken, Task> work, CancellationToken cancellationToken = default);
 
     /// <summary>Reads the job's progress.</summary>
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    /// <exception cref="LockUnavailableException">The store did not respond.</exception>
     ValueTask<JobStatus> GetStatusAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Creates the job's record if there is none, so that a scheduler can later see that it has missed the first occurrence.</summary>
+    /// <summary>Creates the job's record if it doesn't exist, so that a scheduler can later detect that it missed the first occurrence.</summary>
     /// <returns>The job's progress, with <see cref="JobStatus.Registered"/>.</returns>
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    /// <exception cref="LockUnavailableException">The store did not respond.</exception>
     ValueTask<JobStatus> RegisterAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Records <see cref="JobOptions.Scheduler"/> as the job's scheduler, so that a later one can tell a missed occurrence from a changed
-    /// schedule. A wrapper of a job must pass this call on, because the default implementation records nothing.
+    /// Records <see cref="JobOptions.Scheduler"/> as the job's scheduler, so that a later scheduler can distinguish a missed occurrence
+    /// from a changed schedule. A class that wraps a job must forward this call, because the default implementation does nothing.
     /// </summary>
-    /// <param name="since">The time after which the occurrences of the schedule are due, by the store's clock.</param>
-    /// <param name="cancellationToken">Stops the wait for the store.</param>
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    /// <param name="since">The time after which the occurrences of the schedule are due, according to the store's clock.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the wait for the store.</param>
+    /// <exception cref="LockUnavailableException">The store did not respond.</exception>
     ValueTask RecordSchedulerAsync(DateTimeOffset since, CancellationToken cancellationToken = default) => default;
 }

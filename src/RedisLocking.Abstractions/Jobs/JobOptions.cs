@@ -1,12 +1,15 @@
 namespace RedisLocking.Jobs;
 
-/// <summary>The settings of a job.</summary>
+/// <summary>Provides options for a job.</summary>
 public sealed record JobOptions
 {
-    /// <summary>The number of attempts if none is configured: 3.</summary>
+    /// <summary>The default number of attempts: 3.</summary>
     public const int DefaultMaxAttempts = 3;
 
-    /// <summary>How often an occurrence is started, by all servers together, before it is given up. A crash uses up an attempt too.</summary>
+    /// <summary>
+    /// Gets the maximum number of times that an occurrence is started, across all instances, before it's abandoned. A run that crashes also
+    /// counts as an attempt.
+    /// </summary>
     /// <value>1 or more. Default: 3.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is below 1.</exception>
     public int MaxAttempts
@@ -15,7 +18,9 @@ public sealed record JobOptions
         init => field = value >= 1 ? value : throw new ArgumentOutOfRangeException(nameof(MaxAttempts), value, $"{nameof(MaxAttempts)} must be 1 or more.");
     } = DefaultMaxAttempts;
 
-    /// <summary>How long a call waits while another server runs the job. Only a call that waits can take over.</summary>
+    /// <summary>
+    /// Gets the maximum time that a call waits while another instance runs the job. Only a waiting call can take over after a failure.
+    /// </summary>
     /// <value>0 or more. Default: <see cref="Timeout.InfiniteTimeSpan"/>.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
     public TimeSpan Wait
@@ -26,21 +31,23 @@ public sealed record JobOptions
             : throw new ArgumentOutOfRangeException(nameof(Wait), value, $"{nameof(Wait)} must be 0 or more, or Timeout.InfiniteTimeSpan.");
     } = Timeout.InfiniteTimeSpan;
 
-    /// <summary>The application that runs the job. A call logs a warning if another application has taken its occurrence.</summary>
+    /// <summary>Gets the application that runs the job. A call logs a warning if a different application has started its occurrence.</summary>
     /// <value>Default: null, which uses the name of the entry assembly.</value>
     public JobScheduler? Scheduler { get; init; }
 
     /// <summary>
-    /// The settings of the job's lease. Its TTL is the time until another server takes over after a crash, and its longest hold cancels a
-    /// run that hangs. Its least hold applies only to a call that has run the work.
+    /// Gets the options for the job's lease. <see cref="LeaseOptions.Ttl"/> determines how soon another instance takes over after a crash,
+    /// and <see cref="LeaseOptions.MaxHold"/> cancels a run that hangs. <see cref="LeaseOptions.MinHold"/> applies only to a call that ran
+    /// the work.
     /// </summary>
     /// <value>Default: null, which uses the provider's options.</value>
-    /// <exception cref="ArgumentException">It has <see cref="LeaseOptions.ShareHeld"/>.</exception>
+    /// <exception cref="ArgumentException"><see cref="LeaseOptions.ShareHeld"/> is true.</exception>
     public LeaseOptions? Lease
     {
         get;
         init => field = value is { ShareHeld: true }
-            ? throw new ArgumentException($"A job cannot have {nameof(LeaseOptions.ShareHeld)}, because two runs under one lease would not exclude each other.", nameof(Lease))
+            ? throw new ArgumentException(
+                $"A job cannot have {nameof(LeaseOptions.ShareHeld)}, because two runs under one lease would not exclude each other.", nameof(Lease))
             : value;
     }
 }

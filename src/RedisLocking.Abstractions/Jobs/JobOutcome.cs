@@ -1,6 +1,9 @@
 namespace RedisLocking.Jobs;
 
-/// <summary>What became of a call of <see cref="IDistributedJob.RunOnceAsync"/>. The work ran only if it is <see cref="Completed"/>.</summary>
+/// <summary>
+/// Specifies the outcome of <see cref="IDistributedJob.RunOnceAsync"/>. The call ran the work only if the outcome is
+/// <see cref="Completed"/>.
+/// </summary>
 public enum JobOutcome
 {
     /// <summary>This call ran the work, and the completion is recorded.</summary>
@@ -15,6 +18,6 @@ public enum JobOutcome
     /// <summary>All attempts for the occurrence have failed or were interrupted.</summary>
     GivenUp,
 
-    /// <summary>Another caller held the job's mutex for all of <see cref="JobOptions.Wait"/>.</summary>
+    /// <summary>Another caller held the job's mutex until <see cref="JobOptions.Wait"/> elapsed.</summary>
     Busy,
 }

@@ -1,17 +1,26 @@
 namespace RedisLocking.Leases;
 
-/// <summary>Records that an async flow runs under a lease. Flows that branch off share this object, so they see when it ends.</summary>
+/// <summary>Records that an async flow runs under a lease. Child flows share this object, so they can detect when the scope is disposed.</summary>
 internal sealed class HeldLease(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> current, HeldLease? around) : IDisposable
 {
     private volatile bool _hasEnded;
 
-    /// <summary>Null before the flow has a lease, and after it has left the lease.</summary>
+    /// <summary>Gets the lease, or null if the flow has no lease yet or this scope has been disposed.</summary>
     public ILockLease? Lease => Current.Lease;
 
     public HeldLease? Around => around;
 
-    /// <summary>Empty without a lease.</summary>
-    public IEnumerable<ILockLease> Leases => Current is not ({ } held, var parts) ? [] : parts.Count == 0 ? [held] : parts;
+    /// <summary>Gets the individual leases, or an empty sequence if there is no lease.</summary>
+    public IEnumerable<ILockLease> Leases
+    {
+        get
+        {
+            var (lease, parts) = Current;
+            if (lease is null)
+                return [];
+            return parts.Count == 0 ? [lease] : parts;
+        }
+    }
 
     private (ILockLease? Lease, IReadOnlyList<ILockLease> Parts) Current => _hasEnded ? (null, []) : current();
 

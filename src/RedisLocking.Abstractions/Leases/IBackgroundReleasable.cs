@@ -3,12 +3,15 @@ using System.ComponentModel;
 namespace RedisLocking;
 
 /// <summary>
-/// A lease whose disposal may end before the store has answered (<see cref="LeaseOptions.ReleaseInBackground"/>). Code that runs work
-/// under a lease then disposes it, in place of waiting for <see cref="ILockLease.ReleaseAsync"/>.
+/// Represents a lease whose disposal can complete before the store replies (<see cref="LeaseOptions.ReleaseInBackground"/>). Code that runs
+/// work under such a lease disposes it instead of awaiting <see cref="ILockLease.ReleaseAsync"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBackgroundReleasable
 {
-    /// <summary>Whether disposal does not wait for the answer. The provider then logs a failure or a loss itself.</summary>
+    /// <summary>
+    /// Gets a value indicating whether disposal completes without waiting for the reply. If true, the provider logs a failed release or a
+    /// lost lease.
+    /// </summary>
     bool ReleasesInBackground { get; }
 }

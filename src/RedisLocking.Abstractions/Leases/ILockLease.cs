@@ -1,93 +1,99 @@
 namespace RedisLocking;
 
 /// <summary>
-/// A lock that this caller holds. The lease is renewed until you release it. Disposing it releases it and never throws:
-/// if the store does not answer, the failure is logged, and the lock ends by its TTL. A lease belongs to no thread and no
-/// task, so you can pass it on. It is not reentrant.
+/// Represents a lock that the caller holds. The lease is renewed until you release or dispose it. Disposing never throws: if the store
+/// doesn't respond, the failure is logged and the lock expires after its TTL. A lease isn't tied to a thread or task, so you can pass it to
+/// other code. It isn't reentrant.
 /// </summary>
 /// <remarks>
-/// A lease can end while its holder still works: the store was out of reach for the TTL, the lock was deleted, or the
-/// process was paused. <see cref="Lost"/> signals this as soon as this process can know it. A paused process cannot know
-/// it, but the resource that it writes to can: send <see cref="FencingToken"/> with each write.
+/// A lease can be lost while its holder is still working, for example if the store is unreachable for the entire TTL, the lock is deleted,
+/// or the process is paused. <see cref="Lost"/> is canceled as soon as this process can detect the loss. A paused process can't detect it,
+/// so send <see cref="FencingToken"/> with each write to let the resource reject outdated writes.
 /// </remarks>
 public interface ILockLease : IAsyncDisposable
 {
-    /// <summary>The name of the lock.</summary>
+    /// <summary>Gets the name of the lock.</summary>
     LockName Name { get; }
 
     /// <summary>
-    /// The unique id of this grant: <c>v1/machine/pid/random/sequence</c>. An owner label stands before the random part.
-    /// If the lease belongs to a session, <c>@</c> and the session follow at the end. A number after a dot counts the
-    /// grants that passed from one caller to the next in this process, without a call to the store. The store keeps the
-    /// id while the lease lasts.
+    /// Gets the unique ID of this acquisition, in the format <c>v1/machine/pid/random/sequence</c>. An owner label precedes the random
+    /// part. If the lease belongs to a session, the ID ends with <c>@</c> and the session ID. A number after a dot counts how often the
+    /// lock has passed between callers in this process without a call to the store. The store retains the ID while the lease is valid.
     /// </summary>
     string LeaseId { get; }
 
     /// <summary>
-    /// A number that rises with each new holder of the lock. Send it with your writes, so that a database can refuse a holder that was paused and
-    /// has lost the lock. Readers and permits that wait at the same time may get their tokens out of order.
+    /// Gets a number that increases with each new holder of the lock. Send it with your writes so that a database can reject a holder that
+    /// was paused and has lost the lock. Readers and semaphore callers that wait concurrently can receive their tokens out of order.
     /// </summary>
     FencingToken FencingToken { get; }
 
     /// <summary>
-    /// Cancelled when the lease ends before its holder releases it. Pass it to the work under the lock. If renewals fail, it is cancelled before
-    /// Redis gives the lock to another caller. It can come too late if this process is paused, if Redis loses the lock, or after a forced release.
-    /// Releasing the lease never cancels it. Callbacks and linked tokens need no free thread of the thread pool.
+    /// Gets a cancellation token that is canceled if the lease is lost before its holder releases it. Pass it to the work that runs under
+    /// the lock. If renewals fail, it's canceled before Redis gives the lock to another caller. Cancellation can come too late if this
+    /// process is paused, if Redis loses the lock, or after a forced release. Releasing the lease never cancels the token. Callbacks and
+    /// linked tokens don't require an available thread pool thread.
     /// </summary>
     CancellationToken Lost { get; }
 
     /// <summary>
-    /// The leases of the single locks, if this lease stands for several: locks that were taken together, or a shared
-    /// lease. Each part has its own name, id and token, and code that checks tokens checks each of them. Empty if the
-    /// lease is for one lock.
+    /// Gets the underlying leases if this lease represents locks that were acquired together or is a shared lease; otherwise, an empty
+    /// list. Each part has its own name, ID and fencing token, and code that checks fencing tokens must check each part.
     /// </summary>
     IReadOnlyList<ILockLease> Parts => [];
 
     /// <summary>
-    /// How long the lock outlives this holder if it stops renewing. For several locks it is the shortest TTL. It can be null only in an
-    /// implementation that is not part of RedisLocking.
+    /// Gets the time after which the lock expires if this holder stops renewing it. For multiple locks, this is the shortest TTL. The value
+    /// can be null only in third-party implementations.
     /// </summary>
     TimeSpan? Ttl => null;
 
-    /// <summary>Throws if the lease has ended by this process's clock. Call it right before an important write.</summary>
+    /// <summary>
+    /// Throws if the lease is no longer valid according to the clock of this process. Call it immediately before an important write.
+    /// </summary>
     /// <exception cref="LockLostException">The lease is lost or was released.</exception>
     void ThrowIfLost();
 
     /// <summary>
-    /// Releases the lock. Call it instead of disposing if you need to know whether you held the lock to the end. Further
-    /// calls have no effect and return the result of the first call.
+    /// Releases the lock. Call this method instead of disposing the lease if you need to know whether the lock was held until the end.
+    /// Subsequent calls have no effect and return the result of the first call.
     /// </summary>
     /// <returns>
-    /// True if the lease was valid until now, or was detached. False if it was lost before, or if closing its session has already released
-    /// the lock. In that case no other holder's lock was touched.
+    /// <see langword="true"/> if the lease was still valid or was detached; <see langword="false"/> if it was lost, or if closing its
+    /// session already released the lock. Another holder's lock is never affected.
     /// </returns>
     /// <exception cref="LockUnavailableException">
-    /// The store did not answer within the timeout, so the outcome is unknown. The lock is released as soon as the store
-    /// answers again, or ends by its TTL.
+    /// The store did not respond within the timeout, so the outcome is unknown. The lock is released as soon as the store is available
+    /// again, or expires after its TTL.
     /// </exception>
     ValueTask<bool> ReleaseAsync();
 
     /// <summary>
-    /// Ends this lease without releasing the lock. The lock continues as a detached lease, which belongs to no process.
-    /// Any server finds it by the returned handle (<see cref="ILockProvider.Attach"/>). It is renewed only through that
-    /// handle. An example is an editor that opens a document now and saves it in ten minutes. Releasing or disposing this
-    /// object afterwards does nothing.
+    /// Converts this lease to a detached lease without releasing the lock, for example for a user who opens a document now and saves it ten
+    /// minutes later. A detached lease belongs to no process. Any application instance can pass the returned handle to
+    /// <see cref="ILockProvider.Attach"/>, and the lease is renewed only through that handle. Afterward, releasing or disposing this object
+    /// has no effect.
     /// </summary>
-    /// <param name="ttl">How long the detached lease lasts after this call and after each renewal: 100 ms to 24 h. Null uses this lease's TTL.</param>
-    /// <param name="cancellationToken">Checked before the request is sent. A sent request is not abandoned.</param>
+    /// <param name="ttl">
+    /// The time for which the detached lease remains valid after this call and after each renewal, from 100 ms to 24 h. If null, the TTL of
+    /// this lease is used.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// A cancellation token that is checked before the request is sent. It doesn't cancel a request that was already sent.
+    /// </param>
     /// <returns>
-    /// The handle. A detached lease is a new grant with a new id and a greater token. A lease that came from a handle
-    /// keeps its id, token and TTL, and gets the same handle again.
+    /// The handle. The detached lease has a new ID and a greater fencing token. However, a lease that was obtained from a handle retains
+    /// its ID, token and TTL, and the same handle is returned again.
     /// </returns>
     /// <exception cref="ArgumentOutOfRangeException">
-    /// <paramref name="ttl"/> is outside that range, or was given for a lease that came from a handle.
+    /// <paramref name="ttl"/> is out of range, or was specified for a lease that was obtained from a handle.
     /// </exception>
-    /// <exception cref="LockLostException">The lease has ended: it is lost, or was released or detached before.</exception>
+    /// <exception cref="LockLostException">The lease is lost, or was already released or detached.</exception>
     /// <exception cref="LockUnavailableException">
-    /// The store did not answer. If the request may have reached it, this lease is lost, and the lock ends by its TTL at
-    /// the latest.
+    /// The store did not respond. If the request might have reached the store, this lease is lost and the lock expires no later than after
+    /// its TTL.
     /// </exception>
     /// <exception cref="NotSupportedException">This lease cannot be detached.</exception>
     ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"The lease of lock '{Name}' is a {GetType().Name}, which cannot be detached.");
+        throw new NotSupportedException($"The lease on lock '{Name}' is a {GetType().Name}, which cannot be detached.");
 }

@@ -1,18 +1,19 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Gives the lease that the current async flow runs under. Inject it into a handler, or a service that the handler calls,
+/// Provides access to the lease that the current async flow runs under. Inject it into a handler, or into a service that the handler calls,
 /// to get the lease that <see cref="LockedAttribute"/> acquired.
 /// </summary>
 public interface ILockLeaseAccessor
 {
     /// <summary>
-    /// The innermost lease, or null if this flow runs under none. If several locks were taken together, this lease stands
-    /// for all of them, with the name and token of the first. <see cref="Find"/> gives the lease of each lock.
+    /// Gets the innermost lease, or null if the current async flow doesn't run under a lease. If multiple locks were acquired together, the
+    /// lease represents all of them and has the name and fencing token of the first. To get the lease of a specific lock, use
+    /// <see cref="Find"/>.
     /// </summary>
     ILockLease? Lease { get; }
 
-    /// <summary>The lease of a lock if this flow runs under it, otherwise null.</summary>
-    /// <param name="name">The lock.</param>
+    /// <summary>Returns the lease of the specified lock, or null if the current async flow doesn't run under that lock.</summary>
+    /// <param name="name">The name of the lock.</param>
     ILockLease? Find(LockName name);
 }

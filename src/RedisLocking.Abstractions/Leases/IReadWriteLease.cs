@@ -1,43 +1,47 @@
 namespace RedisLocking;
 
 /// <summary>
-/// The lease of <see cref="ILockProvider.ReadLock"/> and <see cref="ILockProvider.WriteLock"/>. A reader can become the
-/// writer, and the writer can become a reader, and no other caller gets the lock in between. Each change is a new grant
-/// with a new lease. The old lease then behaves like a released one.
+/// Represents a lease of <see cref="ILockProvider.ReadLock"/> or <see cref="ILockProvider.WriteLock"/>. A read lease can be upgraded and a
+/// write lease can be downgraded without another caller acquiring the lock in between. Each upgrade or downgrade returns a new lease, and
+/// the previous lease then behaves as if it was released.
 /// </summary>
 public interface IReadWriteLease : ILockLease
 {
-    /// <summary><see cref="LockMode.Read"/> or <see cref="LockMode.Write"/>.</summary>
+    /// <summary>Gets the mode of the lease, which is <see cref="LockMode.Read"/> or <see cref="LockMode.Write"/>.</summary>
     LockMode Mode { get; }
 
     /// <summary>
-    /// Makes the reader the writer as soon as all other readers have left, before any waiting writer. No new reader gets
-    /// the lock while this call waits. Returns null if other readers remain after <paramref name="wait"/>. This lease
-    /// then continues.
+    /// Upgrades a read lease to a write lease as soon as all other readers have released the lock, ahead of any waiting writer. No new
+    /// reader can acquire the lock while this call waits. If other readers remain after <paramref name="wait"/>, the method returns null
+    /// and this lease remains valid.
     /// </summary>
     /// <param name="wait">
-    /// 0 tries once. <see cref="Timeout.InfiniteTimeSpan"/> waits without a limit. If two readers try to upgrade, each
-    /// would wait for the other to leave, so the second gets null at once, whatever its wait. It must release its lease
-    /// and read its data again.
+    /// The maximum time to wait. Specify zero to try once, or <see cref="Timeout.InfiniteTimeSpan"/> to wait indefinitely. Two readers that
+    /// both try to upgrade would deadlock, so the second call returns null immediately, regardless of this value. That caller must release
+    /// its lease and read its data again.
     /// </param>
-    /// <param name="cancellationToken">Stops waiting. This lease continues.</param>
-    /// <returns>The writer's lease, with a new id and a greater token. Null if this lease is still a reader's.</returns>
+    /// <param name="cancellationToken">A cancellation token that cancels the wait. This lease remains valid.</param>
+    /// <returns>The write lease, which has a new ID and a greater fencing token, or null if the lease wasn't upgraded.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="wait"/> is negative.</exception>
-    /// <exception cref="InvalidOperationException">This is a writer's lease.</exception>
-    /// <exception cref="LockLostException">This lease has ended.</exception>
-    /// <exception cref="LockUnavailableException">The store did not answer. This lease continues until the store answers, or until its TTL ends.</exception>
-    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
+    /// <exception cref="InvalidOperationException">This is a write lease.</exception>
+    /// <exception cref="LockLostException">This lease is no longer valid.</exception>
+    /// <exception cref="LockUnavailableException">
+    /// The store did not respond. This lease remains valid until the store responds or the TTL expires.
+    /// </exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     ValueTask<ILockLease?> TryUpgradeAsync(TimeSpan wait, CancellationToken cancellationToken = default);
 
-    /// <summary>Makes the writer a reader, without waiting. Readers at the front of the queue get the lock too.</summary>
-    /// <param name="cancellationToken">Checked before the request is sent. A sent request is not abandoned.</param>
-    /// <returns>The reader's lease, with a new id and a greater token.</returns>
-    /// <exception cref="InvalidOperationException">This is a reader's lease.</exception>
-    /// <exception cref="LockLostException">This lease has ended.</exception>
+    /// <summary>Downgrades a write lease to a read lease without waiting. Readers at the front of the queue also acquire the lock.</summary>
+    /// <param name="cancellationToken">
+    /// A cancellation token that is checked before the request is sent. It doesn't cancel a request that was already sent.
+    /// </param>
+    /// <returns>The read lease, which has a new ID and a greater fencing token.</returns>
+    /// <exception cref="InvalidOperationException">This is a read lease.</exception>
+    /// <exception cref="LockLostException">This lease is no longer valid.</exception>
     /// <exception cref="LockUnavailableException">
-    /// The store did not answer. If the request may have reached it, this lease is lost, because other readers may hold
-    /// the lock too. Otherwise this lease continues.
+    /// The store did not respond. If the request might have reached the store, this lease is lost, because other readers might now hold the
+    /// lock. Otherwise, this lease remains valid.
     /// </exception>
-    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     ValueTask<ILockLease> DowngradeAsync(CancellationToken cancellationToken = default);
 }

@@ -1,20 +1,23 @@
 namespace RedisLocking;
 
 /// <summary>
-/// A lease that its holder can replace by an upgrade, a downgrade or a detach. It has ended then, but is not lost. Code that runs work
-/// under a lease uses this interface to follow the lock through these changes.
+/// Represents a lease that its holder can replace by upgrading, downgrading or detaching it. A replaced lease is no longer valid, but it
+/// isn't lost. Code that runs work under a lease uses this interface to track the lock across these changes.
 /// </summary>
 public interface IReplaceableLease
 {
-    /// <summary>Whether the holder has replaced this lease, or one of its parts.</summary>
+    /// <summary>Gets a value indicating whether the holder has replaced this lease, or one of its parts.</summary>
     bool IsReplaced { get; }
 
-    /// <summary>The lease of the last upgrade or downgrade, which may have ended too. It is this lease if there was none.</summary>
+    /// <summary>
+    /// Gets the lease from the last upgrade or downgrade, or this lease if there was none. The returned lease might no longer be valid.
+    /// </summary>
     ILockLease Latest { get; }
 
     /// <summary>
-    /// Like <see cref="ILockLease.Lost"/>, but also cancelled when the lease of an upgrade or a downgrade is lost. If only the release of
-    /// that lease has found the loss, read this property again to see it. A detached lease is not followed.
+    /// Gets a cancellation token that behaves like <see cref="ILockLease.Lost"/>, but is also canceled if the lease from an upgrade or
+    /// downgrade is lost. If the loss is detected only when that lease is released, read this property again to observe it. Detached leases
+    /// aren't tracked.
     /// </summary>
     CancellationToken LostWithReplacements { get; }
 }

@@ -2,19 +2,22 @@ using RedisLocking.Leases;
 
 namespace RedisLocking;
 
-/// <summary>The settings of a lease. For properties that are not set, the provider's options apply.</summary>
+/// <summary>Provides options for a lease. The provider options apply to properties that aren't set.</summary>
 public sealed record LeaseOptions
 {
-    /// <summary>The shortest TTL: 100 milliseconds.</summary>
+    /// <summary>The minimum TTL: 100 milliseconds.</summary>
     public static readonly TimeSpan MinTtl = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The longest TTL: 24 hours.</summary>
+    /// <summary>The maximum TTL: 24 hours.</summary>
     public static readonly TimeSpan MaxTtl = TimeSpan.FromHours(24);
 
-    /// <summary>The TTL if none is configured: 30 seconds.</summary>
+    /// <summary>The default TTL: 30 seconds.</summary>
     public static readonly TimeSpan DefaultTtl = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long the lock outlives a crashed holder. A running holder renews the lock every third of this time, so the work may take longer.</summary>
+    /// <summary>
+    /// Gets the time to live (TTL), after which the lock expires if its holder crashes. A running holder renews the lock each time a third
+    /// of the TTL has elapsed, so the work can take longer than the TTL.
+    /// </summary>
     /// <value>100 ms to 24 h. Default: null, which uses the provider's TTL (30 s unless configured).</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is outside that range.</exception>
     public TimeSpan? Ttl
@@ -24,8 +27,8 @@ public sealed record LeaseOptions
     }
 
     /// <summary>
-    /// How long the lease is renewed if its holder does not release it. After that the lease is lost, so a hung handler
-    /// does not keep the lock forever.
+    /// Gets the maximum time for which the lease is renewed if its holder doesn't release it. After this time, the lease is lost, so a
+    /// handler that hangs can't hold the lock forever.
     /// </summary>
     /// <value>100 ms or more. Default: null, which uses the provider's value (no limit unless configured). A longer TTL is reduced to this value.</value>
     /// <exception cref="ArgumentOutOfRangeException">The value is below 100 ms.</exception>
@@ -36,13 +39,14 @@ public sealed record LeaseOptions
     }
 
     /// <summary>
-    /// How long the lock stays taken after its grant, even if the lease is released sooner. The release returns at once and ends the lease. Redis
-    /// keeps the lock, or the permit, for the rest of the time, also if this process exits.
+    /// Gets the minimum time for which the lock remains held after it's acquired, even if the lease is released sooner. The release returns
+    /// immediately and invalidates the lease, but Redis retains the lock or permit for the remaining time, even if this process exits.
     /// </summary>
-    /// <value>0 to 24 h. Default: null, which frees the lock at its release, like 0.</value>
+    /// <value>0 to 24 h. Default: null, which is equivalent to 0 and makes the lock available as soon as it's released.</value>
     /// <remarks>
-    /// It applies only to a lease that is released. A crash still frees the lock after <see cref="Ttl"/>, and <see cref="MaxHold"/> or a forced
-    /// release can free it sooner too. Elections, upgrades and downgrades throw <see cref="NotSupportedException"/>.
+    /// This option applies only to a lease that is released. After a crash, the lock still expires after <see cref="Ttl"/>, and
+    /// <see cref="MaxHold"/> or a forced release can also make it available sooner. Elections, upgrades and downgrades throw
+    /// <see cref="NotSupportedException"/>.
     /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value is outside that range.</exception>
     public TimeSpan? MinHold
@@ -52,19 +56,20 @@ public sealed record LeaseOptions
     }
 
     /// <summary>
-    /// Whether a caller that already runs under this lock (in <c>RunAsync</c> or <c>[Locked]</c>) shares that lease, in place of a
-    /// <see cref="LockHeldByFlowException"/>. Only the outer call releases it, and its options apply. Other callers take the lock as usual.
+    /// Gets a value indicating whether a caller that already runs under this lock (in <c>RunAsync</c> or <c>[Locked]</c>) shares the
+    /// existing lease instead of getting a <see cref="LockHeldByFlowException"/>. Only the outer call releases the lease, and the options
+    /// of the outer call apply. Other callers acquire the lock as usual.
     /// </summary>
     /// <value>Default: false.</value>
     /// <remarks>
-    /// A reader can share the lease of a writer, but a writer never that of a reader. A semaphore shares the permit. The outer lease must
+    /// A reader can share a write lease, but a writer can't share a read lease. For a semaphore, the permit is shared. The outer lease must
     /// have at least the <see cref="MinHold"/> of these options. Elections throw <see cref="NotSupportedException"/>.
     /// </remarks>
     public bool ShareHeld { get; init; }
 
     /// <summary>
-    /// The owner of the lease in the application's terms, for example a user or a job. Redis keeps it with the lease, and
-    /// <see cref="ILockAdministration"/> shows it. The lock does not depend on it.
+    /// Gets an application-defined label for the owner of the lease, such as a user or a job. Redis stores the label with the lease, and
+    /// <see cref="ILockAdministration"/> reports it. It doesn't affect mutual exclusion.
     /// </summary>
     /// <value>1 to 128 characters without control characters. Default: null.</value>
     /// <remarks>A waiter in the same process can get the lock without a call to Redis only if it has the same owner.</remarks>
@@ -76,11 +81,15 @@ public sealed record LeaseOptions
     }
 
     /// <summary>
-    /// Whether disposing the lease sends the release without waiting for the answer, which saves a round trip. Another process may
-    /// then find the lock held for a moment longer. The same provider never does. <see cref="ILockLease.ReleaseAsync"/> still waits.
+    /// Gets a value indicating whether disposing the lease sends the release without waiting for the reply, which saves a round trip.
+    /// Another process might then briefly find the lock still held, but callers of the same provider never do.
+    /// <see cref="ILockLease.ReleaseAsync"/> always waits for the reply.
     /// </summary>
-    /// <value>Default: null, which uses the provider's value (false unless configured). In memory there is no answer to wait for.</value>
-    /// <remarks>A loss that only the answer reveals, such as a deleted key, is logged as a warning. <c>RunAsync</c> does not throw for it.</remarks>
+    /// <value>Default: null, which uses the provider's value (false unless configured). This option has no effect on in-memory locks.</value>
+    /// <remarks>
+    /// If only the reply reveals that the lease was lost, for example because the key was deleted, a warning is logged and <c>RunAsync</c>
+    /// doesn't throw.
+    /// </remarks>
     public bool? ReleaseInBackground { get; init; }
 
     private static TimeSpan? Within(TimeSpan? value, TimeSpan min, TimeSpan max, string option, string allowed) =>

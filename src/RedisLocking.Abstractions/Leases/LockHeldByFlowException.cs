@@ -1,20 +1,20 @@
 namespace RedisLocking;
 
 /// <summary>
-/// An async flow tried to take a lock that it already holds. Locks are not reentrant, so it would wait for itself. This
-/// is a bug in the program and not a conflict, so it is thrown at once, whatever the wait.
+/// The exception that is thrown when an async flow tries to acquire a lock that it already holds. Locks aren't reentrant, so the flow would
+/// wait for itself. This indicates a programming error rather than a conflict, so it's thrown immediately, regardless of the wait time.
 /// </summary>
 /// <remarks>
-/// A flow holds the leases of
-/// <see cref="DistributedLockExtensions.RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
-/// and of the adapters, as <see cref="ILockLeaseAccessor"/> shows them. Permits of one semaphore do not exclude each
-/// other. If <see cref="DeadlockOptions.Recursion"/> refuses it, a request also fails for a lock that the flow has acquired itself.
+/// An async flow holds the leases that <see cref="ILockLeaseAccessor"/> exposes, which are acquired by
+/// <see cref="DistributedLockExtensions.RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/> and by
+/// the adapters. Permits of the same semaphore don't exclude each other. If <see cref="DeadlockOptions.Recursion"/> is
+/// <see cref="LockRuleAction.Refuse"/>, this exception is also thrown for a lock that the flow acquired directly.
 /// </remarks>
 public sealed class LockHeldByFlowException : InvalidOperationException
 {
-    /// <summary>Creates the exception.</summary>
-    /// <param name="name">The lock.</param>
-    /// <param name="advice">A sentence that says how to fix it. Null adds nothing.</param>
+    /// <summary>Initializes a new instance of the <see cref="LockHeldByFlowException"/> class.</summary>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="advice">An optional sentence that describes how to fix the error.</param>
     public LockHeldByFlowException(LockName name, string? advice = null)
         : base($"Lock '{name}' is already held by this async flow, which would wait for itself.{(advice is null ? "" : " " + advice)}")
     {
@@ -22,6 +22,6 @@ public sealed class LockHeldByFlowException : InvalidOperationException
         Name = name;
     }
 
-    /// <summary>The lock.</summary>
+    /// <summary>Gets the name of the lock.</summary>
     public LockName Name { get; }
 }

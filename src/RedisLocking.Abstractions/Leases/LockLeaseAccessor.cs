@@ -5,8 +5,8 @@ using RedisLocking.Leases;
 namespace RedisLocking;
 
 /// <summary>
-/// The <see cref="ILockLeaseAccessor"/> that adapters fill. The leases belong to the async flow and not to an instance,
-/// so adapters need no common registration: every instance sees the lease that an adapter acquired.
+/// Provides the implementation of <see cref="ILockLeaseAccessor"/> that adapters populate. Leases are associated with the async flow
+/// instead of an instance, so every instance sees the same leases and adapters don't need a shared registration.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockLeaseAccessor : ILockLeaseAccessor
@@ -29,7 +29,10 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
         return null;
     }
 
-    /// <summary>All leases of the flow, the innermost first. A lease that stands for several locks is returned as its parts.</summary>
+    /// <summary>
+    /// Gets all leases of the current async flow, starting with the innermost. A lease that represents multiple locks is returned as its
+    /// parts.
+    /// </summary>
     [SuppressMessage("Performance", "CA1822", Justification = "Callers need not know that all instances share the flow's leases.")]
     public IEnumerable<ILockLease> Leases
     {
@@ -44,11 +47,11 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
     }
 
     /// <summary>Runs the current flow under a lease until the result is disposed. Disposing the result does not release the lease.</summary>
-    /// <param name="lease">The lease that <see cref="Lease"/> returns in the meantime.</param>
-    /// <param name="parts">The leases of the single locks, if the lease stands for several. Empty for one lock.</param>
+    /// <param name="lease">The lease that <see cref="Lease"/> returns until the result is disposed.</param>
+    /// <param name="parts">The individual leases if the lease represents multiple locks; otherwise, an empty list.</param>
     /// <remarks>
-    /// Call it in the <c>async</c> method that calls the handler. If the handler starts work and does not await it, that
-    /// work no longer sees the lease after the handler has ended.
+    /// Call this method in the <c>async</c> method that invokes the handler. Work that the handler starts without awaiting it no longer
+    /// sees the lease after the handler has completed.
     /// </remarks>
     public IDisposable Enter(ILockLease lease, params IReadOnlyList<ILockLease> parts)
     {
@@ -57,8 +60,8 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
         return Follow(() => (lease, parts));
     }
 
-    /// <summary>Same as <see cref="Enter"/>, for a flow that may get its lease, or further ones, later.</summary>
-    /// <param name="current">Returns the arguments of <see cref="Enter"/> as they are now. The lease is null while there is none.</param>
+    /// <summary>Creates a scope like <see cref="Enter"/> for an async flow that might acquire its lease, or additional leases, later.</summary>
+    /// <param name="current">A delegate that returns the current lease and its parts. The lease is null while the flow has none.</param>
     [SuppressMessage("Performance", "CA1822", Justification = "Callers need not know that all instances share the flow's leases.")]
     public IDisposable Follow(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> current)
     {
@@ -66,7 +69,7 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
         return Held.Value = new HeldLease(current, Innermost());
     }
 
-    // A flow can continue after its lease has ended. Skip the ended leases and use the one around them.
+    // An async flow can outlive its scope, so skip the scopes that have no lease and use the enclosing one.
     private static HeldLease? Innermost()
     {
         var held = Held.Value;

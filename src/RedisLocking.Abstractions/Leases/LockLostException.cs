@@ -1,12 +1,13 @@
 namespace RedisLocking;
 
 /// <summary>
-/// The lease ended before its holder released it, or a database refused its fencing token. <c>RunAsync</c> throws this even after the work has
-/// finished, so check before you repeat the work. The protected work may have overlapped with another holder's work.
+/// The exception that is thrown when a lease is lost before its holder releases it, or when a database rejects its fencing token. The
+/// protected work might have overlapped with the work of another holder. <c>RunAsync</c> throws this exception even if the work has
+/// finished, so check the result before you retry.
 /// </summary>
 public sealed class LockLostException : LockException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes a new instance of the <see cref="LockLostException"/> class.</summary>
     public LockLostException(LockName name, string message, Exception? innerException = null)
         : base(name, message, innerException)
     {

@@ -1,25 +1,30 @@
 namespace RedisLocking;
 
-/// <summary>Turns a reader into the writer and back, without a cast to <see cref="IReadWriteLease"/>.</summary>
+/// <summary>Provides extension methods that upgrade and downgrade a lease without a cast to <see cref="IReadWriteLease"/>.</summary>
 public static class ReadWriteLeaseExtensions
 {
-    /// <summary>Same as <see cref="IReadWriteLease.TryUpgradeAsync"/>, for a lease that <see cref="ILockProvider.ReadLock"/> granted.</summary>
-    /// <exception cref="InvalidOperationException">The lease is not a reader's.</exception>
+    /// <summary>
+    /// Tries to upgrade a lease of <see cref="ILockProvider.ReadLock"/> to a write lease. See
+    /// <see cref="IReadWriteLease.TryUpgradeAsync"/>.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The lease isn't a read lease.</exception>
     /// <inheritdoc cref="IReadWriteLease.TryUpgradeAsync"/>
     public static ValueTask<ILockLease?> TryUpgradeAsync(this ILockLease lease, TimeSpan wait, CancellationToken cancellationToken = default) =>
         Of(lease, "upgraded").TryUpgradeAsync(wait, cancellationToken);
 
-    /// <summary>Same as <see cref="TryUpgradeAsync"/>, but throws instead of returning null.</summary>
+    /// <summary>Upgrades a read lease to a write lease like <see cref="TryUpgradeAsync"/>, but throws instead of returning null.</summary>
     /// <exception cref="LockConflictException">
-    /// Other readers did not leave within <paramref name="wait"/>, or one of them is already waiting to become the
-    /// writer. The lease continues.
+    /// Other readers didn't release the lock within <paramref name="wait"/>, or another reader is already waiting to upgrade. The lease
+    /// remains valid.
     /// </exception>
     /// <inheritdoc cref="TryUpgradeAsync"/>
     public static async ValueTask<ILockLease> UpgradeAsync(this ILockLease lease, TimeSpan wait, CancellationToken cancellationToken = default) =>
         await lease.TryUpgradeAsync(wait, cancellationToken).ConfigureAwait(false) ?? throw new LockConflictException(lease.Name, wait);
 
-    /// <summary>Same as <see cref="IReadWriteLease.DowngradeAsync"/>, for a lease that <see cref="ILockProvider.WriteLock"/> granted.</summary>
-    /// <exception cref="InvalidOperationException">The lease is not a writer's.</exception>
+    /// <summary>
+    /// Downgrades a lease of <see cref="ILockProvider.WriteLock"/> to a read lease. See <see cref="IReadWriteLease.DowngradeAsync"/>.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The lease isn't a write lease.</exception>
     /// <inheritdoc cref="IReadWriteLease.DowngradeAsync"/>
     public static ValueTask<ILockLease> DowngradeAsync(this ILockLease lease, CancellationToken cancellationToken = default) =>
         Of(lease, "downgraded").DowngradeAsync(cancellationToken);
@@ -28,8 +33,15 @@ public static class ReadWriteLeaseExtensions
     {
         ArgumentNullException.ThrowIfNull(lease);
         if (lease is not IReadWriteLease && lease.Parts is [_])
-            throw new InvalidOperationException($"The lease of lock '{lease.Name}' is shared with an outer call, so it cannot be {what} here. Let the outer call take the mode that the work needs.");
+        {
+            throw new InvalidOperationException(
+                $"The lease on lock '{lease.Name}' is shared with an outer call, so it cannot be {what} here. "
+                + "Acquire the lock in the required mode in the outer call.");
+        }
+
         return lease as IReadWriteLease
-            ?? throw new InvalidOperationException($"The lease of lock '{lease.Name}' cannot be {what}: only one that {nameof(ILockProvider.ReadLock)} or {nameof(ILockProvider.WriteLock)} granted can.");
+            ?? throw new InvalidOperationException(
+                $"The lease on lock '{lease.Name}' cannot be {what}, "
+                + $"because it was not acquired with {nameof(ILockProvider.ReadLock)} or {nameof(ILockProvider.WriteLock)}.");
     }
 }

@@ -1,12 +1,17 @@
 namespace RedisLocking;
 
-/// <summary>Short forms: try a lock once, and run code under a lock.</summary>
+/// <summary>Provides extension methods that try to acquire a lock without waiting, and that run code under a lock.</summary>
 public static class DistributedLockExtensions
 {
     private static readonly LockLeaseAccessor Flow = new();
 
-    /// <summary>Takes the lock if it is free now. Returns the lease, which you must dispose, or null if another caller holds the lock.</summary>
-    /// <exception cref="LockUnavailableException">Redis did not answer or refused the call, or the name is held as another kind of lock.</exception>
+    /// <summary>
+    /// Acquires the lock if it's available, without waiting. Returns the lease, which you must dispose, or null if another caller holds the
+    /// lock.
+    /// </summary>
+    /// <exception cref="LockUnavailableException">
+    /// Redis did not respond or rejected the command, or the name is held as a different lock type.
+    /// </exception>
     public static ValueTask<ILockLease?> TryAcquireAsync(this IDistributedLock distributedLock, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(distributedLock);
@@ -14,47 +19,57 @@ public static class DistributedLockExtensions
     }
 
     /// <summary>
-    /// Runs <paramref name="body"/> under the lock if the lock is free now, and then releases it. To wait for the lock, pass a time as the first
-    /// argument. Use <c>TryRunAsync</c> if a held lock is not an error. <see cref="ILockLeaseAccessor"/> gives the lease while the body runs.
+    /// Runs <paramref name="body"/> under the lock if the lock is available, and then releases it. To wait for the lock, pass a timeout as
+    /// the first argument. If a held lock isn't an error, use <c>TryRunAsync</c>. While the body runs, <see cref="ILockLeaseAccessor"/>
+    /// provides the lease.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// If the lease was lost, the call throws <see cref="LockLostException"/> even if the body has finished. The work is not undone. With
-    /// <see cref="LeaseOptions.ReleaseInBackground"/>, a loss that only the release reveals, such as a deleted key, is logged instead. A release
-    /// that Redis does not answer is repeated in the background, and does not fail the call.
+    /// If the lease was lost, the call throws <see cref="LockLostException"/> even if the body has finished, and the work isn't undone.
+    /// With <see cref="LeaseOptions.ReleaseInBackground"/>, a loss that is detected only by the release, such as a deleted key, is logged
+    /// instead. If Redis doesn't respond to the release, the release is retried in the background and the call still succeeds.
     /// </para>
     /// <para>
-    /// If the body upgrades or downgrades the lease, this method watches and releases the new lease in its place. The body may release that lease
-    /// sooner, or detach the lease. A loss after that moment is not reported.
+    /// If the body upgrades or downgrades the lease, this method monitors and releases the new lease instead. The body can also release
+    /// that lease early, or detach the lease. A loss after that point isn't reported.
     /// </para>
     /// </remarks>
     /// <param name="distributedLock">The lock.</param>
-    /// <param name="body">The work. Its token is cancelled if the lease is lost or <paramref name="cancellationToken"/> is cancelled.</param>
-    /// <param name="cancellationToken">Stops waiting for the lock, and cancels the body's token.</param>
+    /// <param name="body">
+    /// The work to run. Its cancellation token is canceled if the lease is lost or <paramref name="cancellationToken"/> is canceled.
+    /// </param>
+    /// <param name="cancellationToken">A cancellation token that cancels the wait for the lock and the body.</param>
     /// <exception cref="LockConflictException">Another caller holds the lock. The body did not run.</exception>
-    /// <exception cref="LockLostException">The lease was lost before its release. The body may have run in part or to its end.</exception>
+    /// <exception cref="LockLostException">The lease was lost before it was released. The body might have run partially or completely.</exception>
     /// <exception cref="LockUnavailableException">
-    /// Redis did not answer or refused the call, or the name is held as another kind of lock. The body did not run.
+    /// Redis did not respond or rejected the command, or the name is held as a different lock type. The body did not run.
     /// </exception>
     /// <exception cref="LockHeldByFlowException">The caller already runs under this lock, and does not share it (<c>ShareHeld</c>).</exception>
-    public static Task RunAsync(this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
+    public static Task RunAsync(
+        this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
         distributedLock.RunAsync(TimeSpan.Zero, body, cancellationToken);
 
     /// <summary>Waits up to <paramref name="wait"/> for the lock, runs <paramref name="body"/> under it, and releases it.</summary>
     /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
-    public static Task RunAsync(this IDistributedLock distributedLock, TimeSpan wait, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
+    public static Task RunAsync(
+        this IDistributedLock distributedLock, TimeSpan wait, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
         distributedLock.RunAsync(wait, WithoutResult(body), cancellationToken);
 
-    /// <summary>Runs <paramref name="body"/> under the lock if the lock is free now, releases it, and returns the body's result.</summary>
+    /// <summary>Runs <paramref name="body"/> under the lock if the lock is available, releases it, and returns the body's result.</summary>
     /// <returns>The result of the body.</returns>
     /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
-    public static Task<TResult> RunAsync<TResult>(this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task<TResult>> body, CancellationToken cancellationToken = default) =>
+    public static Task<TResult> RunAsync<TResult>(
+        this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task<TResult>> body, CancellationToken cancellationToken = default) =>
         distributedLock.RunAsync(TimeSpan.Zero, body, cancellationToken);
 
     /// <summary>Waits up to <paramref name="wait"/> for the lock, runs <paramref name="body"/> under it, releases it, and returns the body's result.</summary>
     /// <returns>The result of the body.</returns>
     /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
-    public static async Task<TResult> RunAsync<TResult>(this IDistributedLock distributedLock, TimeSpan wait, Func<ILockLease, CancellationToken, Task<TResult>> body, CancellationToken cancellationToken = default)
+    public static async Task<TResult> RunAsync<TResult>(
+        this IDistributedLock distributedLock,
+        TimeSpan wait,
+        Func<ILockLease, CancellationToken, Task<TResult>> body,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(distributedLock);
         ArgumentNullException.ThrowIfNull(body);
@@ -64,20 +79,22 @@ public static class DistributedLockExtensions
     }
 
     /// <summary>
-    /// Runs <paramref name="body"/> under the lock if the lock is free now, and releases it. Returns false instead of throwing if another caller
-    /// holds the lock.
+    /// Runs <paramref name="body"/> under the lock if the lock is available, and releases it. Returns false instead of throwing if another
+    /// caller holds the lock.
     /// </summary>
     /// <returns>True if the body ran under the lock. False if another caller holds the lock and the body did not run.</returns>
     /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
-    public static Task<bool> TryRunAsync(this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
+    public static Task<bool> TryRunAsync(
+        this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
         distributedLock.TryRunAsync(TimeSpan.Zero, body, cancellationToken);
 
     /// <summary>
-    /// Waits up to <paramref name="wait"/> for the lock, runs <paramref name="body"/> under it, and releases it. Returns false instead of throwing
-    /// if the lock stays taken.
+    /// Waits up to <paramref name="wait"/> for the lock, runs <paramref name="body"/> under it, and releases it. Returns false instead of
+    /// throwing if the wait times out.
     /// </summary>
     /// <inheritdoc cref="TryRunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
-    public static async Task<bool> TryRunAsync(this IDistributedLock distributedLock, TimeSpan wait, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default)
+    public static async Task<bool> TryRunAsync(
+        this IDistributedLock distributedLock, TimeSpan wait, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(distributedLock);
         var work = WithoutResult(body);
@@ -96,7 +113,8 @@ public static class DistributedLockExtensions
         };
     }
 
-    private static async Task<TResult> RunUnderAsync<TResult>(ILockLease lease, Func<ILockLease, CancellationToken, Task<TResult>> body, CancellationToken cancellationToken)
+    private static async Task<TResult> RunUnderAsync<TResult>(
+        ILockLease lease, Func<ILockLease, CancellationToken, Task<TResult>> body, CancellationToken cancellationToken)
     {
         try
         {
@@ -110,7 +128,8 @@ public static class DistributedLockExtensions
             }
             catch (OperationCanceledException stopped) when (LostOf(lease).IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
-                throw new LockLostException(lease.Name, $"The lease of lock '{lease.Name}' was lost while the work under it ran; the work was cancelled.", stopped);
+                throw new LockLostException(
+                    lease.Name, $"The lease on lock '{lease.Name}' was lost while the work was running, so the work was canceled.", stopped);
             }
 
             await EnsureReleaseFindsItHeldAsync(LatestUnlessLost(lease)).ConfigureAwait(false);
@@ -126,7 +145,7 @@ public static class DistributedLockExtensions
 
     private static CancellationToken LostOf(ILockLease lease) => lease is IReplaceableLease replaceable ? replaceable.LostWithReplacements : lease.Lost;
 
-    /// <exception cref="LockLostException">The lease was lost, or the one that has replaced it.</exception>
+    /// <exception cref="LockLostException">The lease or its replacement was lost.</exception>
     private static ILockLease LatestUnlessLost(ILockLease lease)
     {
         if (lease is not IReplaceableLease { IsReplaced: true } replaced)
@@ -136,7 +155,7 @@ public static class DistributedLockExtensions
         }
 
         return replaced.LostWithReplacements.IsCancellationRequested
-            ? throw new LockLostException(lease.Name, $"The lease that replaced the one of lock '{lease.Name}' was lost while the work under it ran.")
+            ? throw new LockLostException(lease.Name, $"The upgraded or downgraded lease on lock '{lease.Name}' was lost while the work was running.")
             : replaced.Latest;
     }
 
@@ -151,10 +170,12 @@ public static class DistributedLockExtensions
         }
         catch (LockUnavailableException)
         {
-            // The work ended while the lease was valid, and the provider frees the lock as soon as the store answers.
+            // The work completed while the lease was valid, and the provider releases the lock as soon as the store is available again.
             return;
         }
 
-        throw new LockLostException(lease.Name, $"The lease of lock '{lease.Name}' was lost before the work under it ended: the release found the lock free or held by somebody else.");
+        throw new LockLostException(
+            lease.Name,
+            $"The lease on lock '{lease.Name}' was lost before the work completed. At the time of the release, the lock was free or held by another caller.");
     }
 }

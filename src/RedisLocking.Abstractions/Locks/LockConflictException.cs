@@ -1,20 +1,24 @@
 namespace RedisLocking;
 
-/// <summary>Another caller holds the lock, or held it for the whole time that this caller was willing to wait.</summary>
+/// <summary>The exception that is thrown when another caller holds the lock and doesn't release it within the wait time.</summary>
 public class LockConflictException : LockException
 {
-    /// <summary>Creates the exception.</summary>
-    /// <param name="name">The lock.</param>
+    /// <summary>Initializes a new instance of the <see cref="LockConflictException"/> class.</summary>
+    /// <param name="name">The name of the lock.</param>
     /// <param name="waited">How long the caller waited.</param>
-    /// <param name="retryAfter">See <see cref="RetryAfter"/>.</param>
+    /// <param name="retryAfter">The suggested delay before a retry, or null.</param>
     public LockConflictException(LockName name, TimeSpan waited, TimeSpan? retryAfter = null)
-        : base(name, waited > TimeSpan.Zero ? $"Lock '{name}' is held by somebody else; waited {waited.TotalSeconds:0.###} s for it." : $"Lock '{name}' is held by somebody else.", null)
+        : base(name, CreateMessage(name, waited), null)
         => RetryAfter = retryAfter;
 
     private protected LockConflictException(string message, LockName name, TimeSpan? retryAfter = null)
         : base(name, message, null)
         => RetryAfter = retryAfter;
 
-    /// <summary>When to try again: after 1 second, or sooner if the holder's lease must end sooner. Null if there is no hint.</summary>
+    /// <summary>Gets the suggested delay before a retry, or null if there is none. It's 1 second, or less if the holder's lease must expire sooner.</summary>
     public TimeSpan? RetryAfter { get; }
+
+    private static string CreateMessage(LockName name, TimeSpan waited) => waited > TimeSpan.Zero
+        ? $"Lock '{name}' is held by another caller; waited {waited.TotalSeconds:0.###} s for it."
+        : $"Lock '{name}' is held by another caller.";
 }

@@ -1,6 +1,9 @@
 namespace RedisLocking;
 
-/// <summary>The base class of lock errors that are not the caller's mistake. Invalid arguments throw <see cref="ArgumentException"/> instead.</summary>
+/// <summary>
+/// Provides the base class for lock failures that aren't caused by incorrect use. Invalid arguments throw <see cref="ArgumentException"/>
+/// instead.
+/// </summary>
 public abstract class LockException : Exception
 {
     private protected LockException(LockName name, string message, Exception? innerException)
@@ -10,6 +13,6 @@ public abstract class LockException : Exception
         Name = name;
     }
 
-    /// <summary>The lock.</summary>
+    /// <summary>Gets the name of the lock.</summary>
     public LockName Name { get; }
 }

@@ -1,14 +1,14 @@
 namespace RedisLocking;
 
-/// <summary>How a lock is held: exclusively, as a reader, or as the writer.</summary>
+/// <summary>Specifies how a lock is held.</summary>
 public enum LockMode
 {
-    /// <summary>By one holder, like <see cref="ILockProvider.Mutex"/>.</summary>
+    /// <summary>The lock has one holder. See <see cref="ILockProvider.Mutex"/>.</summary>
     Exclusive,
 
-    /// <summary>By any number of readers while there is no writer, like <see cref="ILockProvider.ReadLock"/>.</summary>
+    /// <summary>The lock is shared by any number of readers and excludes writers. See <see cref="ILockProvider.ReadLock"/>.</summary>
     Read,
 
-    /// <summary>By one writer while there is no reader, like <see cref="ILockProvider.WriteLock"/>.</summary>
+    /// <summary>The lock has one writer and excludes readers. See <see cref="ILockProvider.WriteLock"/>.</summary>
     Write,
 }

@@ -1,16 +1,16 @@
 namespace RedisLocking;
 
-/// <summary>A short form for taking several mutexes together.</summary>
+/// <summary>Provides extension methods for <see cref="ILockProvider"/>.</summary>
 public static class LockProviderExtensions
 {
     /// <summary>
-    /// Several mutexes as one lock, with the provider's options: all of them are taken, or none. For other kinds of locks
-    /// and other options use <see cref="ILockProvider.AllOf"/>.
+    /// Combines mutexes into one lock that acquires all of them or none, using the provider options. For other lock types or options, use
+    /// <see cref="ILockProvider.AllOf"/>.
     /// </summary>
     /// <param name="locks">The provider of the locks.</param>
-    /// <param name="names">1 to <see cref="ILockProvider.MaxLocks"/> names, each once.</param>
-    /// <exception cref="ArgumentException">There are no names or too many, or a name occurs twice. The message names it.</exception>
-    /// <exception cref="ObjectDisposedException">The provider is disposed.</exception>
+    /// <param name="names">From 1 to <see cref="ILockProvider.MaxLocks"/> distinct names.</param>
+    /// <exception cref="ArgumentException">The list is empty or too long, or it contains a duplicate name, which the message identifies.</exception>
+    /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
     public static IDistributedLock AllOf(this ILockProvider locks, params ReadOnlySpan<LockName> names)
     {
         ArgumentNullException.ThrowIfNull(locks);

@@ -1,20 +1,21 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Redis did not answer or refused the call, so it is unknown whether the lock is free. It is also thrown if the name is held as another kind
-/// of lock (<see cref="IsOtherKind"/>). A lock that is only busy gives a <see cref="LockConflictException"/> instead.
+/// The exception that is thrown when Redis doesn't respond or rejects a command, so it's unknown whether the lock is available. It's also
+/// thrown if the name is held as a different lock type (<see cref="IsOtherKind"/>). If another caller simply holds the lock,
+/// <see cref="LockConflictException"/> is thrown instead.
 /// </summary>
 public sealed class LockUnavailableException : LockException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes a new instance of the <see cref="LockUnavailableException"/> class.</summary>
     public LockUnavailableException(LockName name, string message, Exception? innerException = null)
         : base(name, message, innerException)
     {
     }
 
     /// <summary>
-    /// Whether the store has answered that the name is held as another kind of lock, for example as a mutex instead of a
-    /// semaphore. This is a mistake in one of the programs, so trying again does not help.
+    /// Gets a value indicating whether the store reported that the name is held as a different lock type, for example as a mutex instead of
+    /// a semaphore. This indicates an error in one of the applications, so retrying doesn't help.
     /// </summary>
     public bool IsOtherKind { get; init; }
 }

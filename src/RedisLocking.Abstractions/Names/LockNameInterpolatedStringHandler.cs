@@ -14,7 +14,7 @@ public readonly ref struct LockNameInterpolatedStringHandler
     private readonly StringBuilder _name;
     private readonly State _state;
 
-    /// <summary>Starts a name.</summary>
+    /// <summary>Initializes a new instance of the <see cref="LockNameInterpolatedStringHandler"/> struct.</summary>
     /// <param name="literalLength">The total length of all literal parts.</param>
     /// <param name="formattedCount">The number of values.</param>
     public LockNameInterpolatedStringHandler(int literalLength, int formattedCount)
@@ -32,19 +32,20 @@ public readonly ref struct LockNameInterpolatedStringHandler
     }
 
     /// <summary>Formats a value with the invariant culture, escapes it, and adds it.</summary>
-    /// <exception cref="ArgumentException">The value is null, or there is no separator between it and the value before.</exception>
+    /// <exception cref="ArgumentException">The value is null, or there is no separator between it and the previous value.</exception>
     public void AppendFormatted<T>(T value, string? format = null)
     {
         if (_state.NeedsSeparator)
         {
             throw new ArgumentException(
-                $"Two values of a lock's name have no separator between them, so different values could make the same name; put one of {NameValue.SeparatorsForPeople} there.",
+                "Two values in a lock name have no separator between them, so different values could produce the same name. "
+                + $"Separate them with one of {NameValue.SeparatorsForPeople}.",
                 nameof(value));
         }
 
         var text = value is IFormattable formattable ? formattable.ToString(format, CultureInfo.InvariantCulture) : value?.ToString();
         if (text is null)
-            throw new ArgumentException($"A value of a lock's name is null (after '{Printable.Text(_name.ToString(), 64)}').", nameof(value));
+            throw new ArgumentException($"A value in a lock name is null (after '{Printable.Text(_name.ToString(), 64)}').", nameof(value));
 
         _name.Append(NameValue.Escape(text));
         _state.NeedsSeparator = true;

@@ -18,7 +18,7 @@ internal static class NameValue
 
     public static bool HasSeparator(ReadOnlySpan<char> literal) => literal.ContainsAny(Separators);
 
-    /// <summary>The value as it appears in a name. Returns the same string if nothing must be escaped.</summary>
+    /// <summary>Returns the value as it appears in a name. Returns the same string if nothing must be escaped.</summary>
     public static string Escape(string value) => value.AsSpan().ContainsAny(Escaped) ? EscapeCore(value) : value;
 
     private static string EscapeCore(ReadOnlySpan<char> value)

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RedisLocking.Names;
 
-/// <summary>Makes a user's text safe to print on one line of a log, a console or an error message.</summary>
+/// <summary>Makes user-supplied text safe to print on one line of a log, a console or an error message.</summary>
 internal static class Printable
 {
     public static string Text(string value, int maxLength = int.MaxValue)

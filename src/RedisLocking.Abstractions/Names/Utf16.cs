@@ -2,7 +2,7 @@ namespace RedisLocking.Names;
 
 internal static class Utf16
 {
-    /// <summary>The index of the first unpaired surrogate, which UTF-8 cannot encode. Returns -1 if there is none.</summary>
+    /// <summary>Returns the index of the first unpaired surrogate, which UTF-8 cannot encode. Returns -1 if there is none.</summary>
     public static int IndexOfLoneSurrogate(ReadOnlySpan<char> text)
     {
         for (var index = 0; index < text.Length; index++)
