@@ -4,24 +4,29 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Locks;
 
-/// <summary>The common part of all providers' locks. It checks the arguments and passes on how the caller wants to be told about a conflict.</summary>
-/// <remarks>The methods are not async, because an extra async frame per wait would take more memory than the waiter itself.</remarks>
+/// <summary>
+/// Provides the base class for the locks of all providers. It validates arguments and specifies whether a conflict throws or returns null.
+/// </summary>
+/// <remarks>The methods aren't async, because an additional async frame for each wait would use more memory than the waiter itself.</remarks>
 internal abstract class DistributedLock : IDistributedLock
 {
     protected DistributedLock(LockName name) => Name = name;
 
     public LockName Name { get; }
 
-    /// <summary>The names of the single locks, in the order in which they are taken.</summary>
+    /// <summary>Gets the names of the individual locks, in acquisition order.</summary>
     public virtual IEnumerable<LockName> Names => [Name];
 
-    /// <summary>The rules of the lock's provider.</summary>
+    /// <summary>Gets the rules of the lock's provider.</summary>
     public abstract FlowRules Rules { get; }
 
-    /// <summary>Whether a holder of this lock may have to wait for itself if it requests the lock again. False for a semaphore.</summary>
+    /// <summary>
+    /// Gets a value indicating whether a holder of this lock may have to wait for itself if it requests the lock again. False for a
+    /// semaphore.
+    /// </summary>
     public virtual bool ExcludesItself => true;
 
-    /// <summary>What a caller of this single lock asks for.</summary>
+    /// <summary>Gets the access that a caller of this individual lock requests.</summary>
     public virtual LockAccess Access => new(LockMode.Exclusive, Permits: 1, MinHold: null);
 
     /// <inheritdoc cref="LeaseOptions.ShareHeld"/>
@@ -42,14 +47,16 @@ internal abstract class DistributedLock : IDistributedLock
             : AcquireDetachedCoreAsync(wait, cancellationToken);
     }
 
-    /// <summary>Acquires one of several locks. The request for all of them has been checked and added to the flow already.</summary>
+    /// <summary>Acquires this lock as part of a combined request, which has already been validated and added to the async flow.</summary>
     public ValueTask<ILockLease?> AcquirePartAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : AcquireCoreAsync(wait, onConflict, cancellationToken);
+        cancellationToken.IsCancellationRequested
+            ? ValueTask.FromCanceled<ILockLease?>(cancellationToken)
+            : AcquireCoreAsync(wait, onConflict, cancellationToken);
 
-    /// <summary>Whether the lease is for this lock, or for one of its parts.</summary>
+    /// <summary>Determines whether the lease is for this lock, or for one of its parts.</summary>
     public virtual bool IsLockOf(LockLease lease) => lease.Name == Name && lease.Rules == Rules;
 
-    /// <summary>Whether a caller with time left goes on waiting after this failure of a single call.</summary>
+    /// <summary>Determines whether a caller that has time left continues to wait after the specified failure of a single call.</summary>
     public virtual bool WaitsOut(LockUnavailableException failure) => false;
 
     /// <summary>Checks that the current async flow does not hold this lock already.</summary>
@@ -67,21 +74,31 @@ internal abstract class DistributedLock : IDistributedLock
         Rules.CheckOrder(this, wait);
     }
 
-    /// <summary>Shares the lease of this single lock that the current async flow runs under. Null if there is none, or if the options do not say so.</summary>
+    /// <summary>
+    /// Returns a shared lease for this individual lock if sharing is enabled and the current async flow runs under the lock; otherwise,
+    /// null.
+    /// </summary>
     /// <inheritdoc cref="SharedLease.Of" path="/exception"/>
     public ILockLease? FindShared() => SharesHeld && FlowLeases.FindScoped(this) is { } held ? SharedLease.Of(held, Access, "This call") : null;
 
-    /// <summary>The shared lease of each of its locks, or null in its place. Null if it shares none.</summary>
+    /// <summary>
+    /// Returns an array with the shared lease of each lock, or null for a lock that isn't shared. If no lock is shared, the result is null.
+    /// </summary>
     protected virtual ILockLease?[]? FindSharedParts() => FindShared() is { } shared ? [shared] : null;
 
-    /// <summary>Acquires what <see cref="FindSharedParts"/> has not found. This method and its callers must not be async.</summary>
-    protected virtual ValueTask<ILockLease?> AcquireSharingAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) => new(shared[0]);
+    /// <summary>Acquires the locks for which <see cref="FindSharedParts"/> found no lease. This method and its callers must not be async.</summary>
+    protected virtual ValueTask<ILockLease?> AcquireSharingAsync(
+        ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
+        new(shared[0]);
 
     /// <summary>Acquires the lock, and adds the lease to the caller's flow. This method and its callers must not be async.</summary>
     protected virtual ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         Rules.AddEntry(this, wait).CompleteAsync(AcquireCoreAsync(wait, onConflict, cancellationToken));
 
-    /// <summary>Acquires the lock. <paramref name="wait"/> is 0 or more, or infinite. Returns null on a conflict if the caller asked for that.</summary>
+    /// <summary>
+    /// Acquires the lock. <paramref name="wait"/> is nonnegative or infinite. On a conflict, returns null or throws, as
+    /// <paramref name="onConflict"/> specifies.
+    /// </summary>
     protected abstract ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken);
 
     /// <summary>Acquires the lock as a detached lease. Returns null on a conflict.</summary>
@@ -98,7 +115,7 @@ internal abstract class DistributedLock : IDistributedLock
         }
         finally
         {
-            await LockLease.GiveBackAsync(lease).ConfigureAwait(false); // Does nothing if the handle has the lock.
+            await LockLease.GiveBackAsync(lease).ConfigureAwait(false); // This has no effect if the lease was detached.
         }
     }
 
@@ -112,14 +129,18 @@ internal abstract class DistributedLock : IDistributedLock
     {
         ThrowIfNegative(wait);
         if (FindSharedParts() is { } shared)
-            return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : AcquireSharingAsync(shared, wait, onConflict, cancellationToken);
+        {
+            return cancellationToken.IsCancellationRequested
+                ? ValueTask.FromCanceled<ILockLease?>(cancellationToken)
+                : AcquireSharingAsync(shared, wait, onConflict, cancellationToken);
+        }
 
         ThrowIfAgainstRules(wait);
         if (Rules.Watch is not { } watch)
             return AcquireUnchecked(wait, onConflict, cancellationToken);
 
         var site = CallSite.Here();
-        if (wait != TimeSpan.Zero) // Without a wait there is no deadlock.
+        if (wait != TimeSpan.Zero) // A request that doesn't wait can't deadlock.
             watch.RecordRequest(FlowLeases.Of(Rules), Names, site);
         return watch.RecordGrantAsync(AcquireUnchecked(wait, onConflict, cancellationToken), site);
     }

@@ -2,7 +2,10 @@ using System.Security.Cryptography;
 
 namespace RedisLocking.Core.Locks;
 
-/// <summary>The lock that the health check of this process takes. Metrics and traces leave it out, so an idle application shows no grants.</summary>
+/// <summary>
+/// Defines the lock that the health check of this process acquires. Metrics and traces exclude it, so an idle application reports no
+/// acquisitions.
+/// </summary>
 internal static class HealthCheckLock
 {
     public static readonly LockName Name = $"health-check:{RandomNumberGenerator.GetHexString(16, lowercase: true)}";

@@ -1,12 +1,15 @@
 namespace RedisLocking.Core.Locks;
 
-/// <summary>For requests that use a lease which they have not acquired.</summary>
+/// <summary>Provides extension methods for requests that use a lease that they didn't acquire.</summary>
 internal static class HeldLeaseExtensions
 {
-    /// <summary>The leases of the single locks, as their provider has granted them.</summary>
+    /// <summary>Returns the provider's underlying leases for the individual locks.</summary>
     public static IReadOnlyList<ILockLease> Singles(this ILockLease lease) => lease.Parts is { Count: > 0 } parts ? [.. parts.SelectMany(Singles)] : [lease];
 
-    /// <summary>Whether the flow or a transaction holds all locks of the lease, so that its release frees none.</summary>
+    /// <summary>
+    /// Determines whether all locks of the lease are owned by the surrounding async flow or transaction, so that releasing the lease
+    /// releases none of them.
+    /// </summary>
     public static bool IsShared(this ILockLease lease) => lease is SharedLease || (lease.Parts is { Count: > 0 } parts && parts.All(IsShared));
 
     /// <inheritdoc cref="IReplaceableLease.Latest"/>

@@ -4,17 +4,18 @@ using System.Security.Cryptography;
 namespace RedisLocking.Core.Locks;
 
 /// <summary>
-/// Creates lease ids of the form <c>v1/machine/pid/random/sequence</c>, followed by a suffix for the kind of the lock.
-/// Each grant has its own id. The parts are readable, for people who look into the store (see <see cref="LeaseIdText"/>).
-/// <c>v1</c> is the version of the format. The random part distinguishes two processes that had the same pid. The
-/// sequence is the clock in microseconds, or the last sequence plus one if that is greater.
+/// Creates a unique lease ID for each acquisition, in the format <c>v1/machine/pid/random/sequence</c> followed by a lock type suffix. The
+/// parts are human-readable to help with inspecting the store (see <see cref="LeaseIdText"/>). <c>v1</c> is the format version. The random
+/// part distinguishes processes that had the same process ID. The sequence number is the current time in microseconds, or the previous
+/// sequence number plus one if that is greater.
 /// </summary>
 internal sealed class LeaseIds
 {
     private const int LongestMachine = 64;
     private const int RandomLength = 11;
 
-    // Tells scripts that this process sends alerts (Waiting/alert.lua). No id of the first two releases has this letter.
+    // Indicates to the scripts that this process sends alerts (Waiting/alert.lua). The first two releases never use this letter in the
+    // random part.
     private const string SendsAlerts = "o";
 
     private readonly TimeProvider _time;
@@ -27,7 +28,10 @@ internal sealed class LeaseIds
     {
     }
 
-    /// <summary>For the simulation, whose ids must be the same in each run.</summary>
+    /// <summary>
+    /// Initializes a new instance of the <see cref="LeaseIds"/> class with fixed parts, for the simulation, whose IDs must be the same in
+    /// every run.
+    /// </summary>
     public LeaseIds(TimeProvider time, string machine, int processId, string random)
     {
         _time = time;
@@ -36,18 +40,18 @@ internal sealed class LeaseIds
         _process = $"{_machine}{Random}/";
     }
 
-    /// <summary>The random part, which all ids of this provider share and no other provider has.</summary>
+    /// <summary>Gets the random part, which all IDs of this provider share and no other provider has.</summary>
     public string Random { get; }
 
-    /// <summary>Creates the id of a session.</summary>
+    /// <summary>Gets the delegate that creates a session ID.</summary>
     public Func<string> NextSession { get; init; } = SessionText.NewId;
 
-    /// <param name="kind">The end of the id, by which the store recognizes the kind of the lock.</param>
+    /// <param name="kind">The suffix that identifies the lock type.</param>
     /// <param name="owner">The owner label, or null if there is none.</param>
     public string Next(string kind = "", string? owner = null) =>
         NextAt((_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond, kind, owner);
 
-    /// <summary>Same, for a caller that has already read the clock and must not read it here.</summary>
+    /// <summary>Creates an ID for a caller that has already read the clock and must not read it again here.</summary>
     public string NextAt(long unixMicroseconds, string kind = "", string? owner = null)
     {
         var process = owner is null ? _process : $"{_machine}{LeaseIdText.Escape(owner)}/{Random}/";

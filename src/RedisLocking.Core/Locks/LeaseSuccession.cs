@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace RedisLocking.Core.Locks;
 
 /// <summary>
-/// The leases that have replaced each other by upgrades and downgrades. All of them share this object, and it keeps only the last one. So
-/// a holder can change its mode any number of times.
+/// Tracks a chain of leases that replaced each other through upgrades and downgrades. All of them share this object, which references only
+/// the latest, so a holder can change its mode any number of times without accumulating memory.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and holders may read its token after the release.")]
 internal sealed class LeaseSuccession
@@ -20,8 +20,11 @@ internal sealed class LeaseSuccession
 
     public LockLease Latest => Volatile.Read(ref _latest);
 
-    /// <summary>Cancelled when one of the leases is lost.</summary>
-    /// <remarks>The latest lease reads its clock. The link to its token is a callback, which may not have run yet.</remarks>
+    /// <summary>Gets a cancellation token that is canceled when any of the leases is lost.</summary>
+    /// <remarks>
+    /// The latest lease is checked directly, because that reads its clock, and because the callback that links the tokens might not have
+    /// run yet.
+    /// </remarks>
     public CancellationToken Lost => !_lost.IsCancellationRequested && Latest.Lost is { IsCancellationRequested: true } lost ? lost : _lost.Token;
 
     public void Add(LockLease next)

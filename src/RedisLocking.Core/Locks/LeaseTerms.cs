@@ -1,12 +1,14 @@
 namespace RedisLocking.Core.Locks;
 
-/// <summary>The effective lease settings: the lock's own options merged over the provider's. Most locks of a provider share one object.</summary>
+/// <summary>
+/// Represents the effective lease settings: the lock's own options merged over the provider's. Most locks of a provider share one object.
+/// </summary>
 internal sealed record LeaseTerms(TimeSpan Ttl, TimeSpan? MaxHold, string? Owner = null, string? Session = null, bool? ReleaseInBackground = null)
 {
-    /// <summary>Above 0, or null if a release frees the lock at once.</summary>
+    /// <summary>Gets the minimum hold time, which is positive, or null if a release makes the lock available immediately.</summary>
     public TimeSpan? MinHold { get; init; }
 
-    /// <summary>A TTL that is longer than the longest hold is reduced to it.</summary>
+    /// <summary>Creates the settings. A TTL that exceeds the maximum hold time is reduced to that time.</summary>
     public static LeaseTerms Of(TimeSpan ttl, TimeSpan? maxHold, string? owner = null, bool? releaseInBackground = null) =>
         new(maxHold < ttl ? maxHold.Value : ttl, maxHold, owner, Session: null, releaseInBackground);
 
@@ -19,6 +21,8 @@ internal sealed record LeaseTerms(TimeSpan Ttl, TimeSpan? MaxHold, string? Owner
         return options.MinHold > TimeSpan.Zero ? terms with { MinHold = options.MinHold } : terms;
     }
 
-    /// <summary>The rest of <see cref="MinHold"/> at this time after the grant. Null if there is none.</summary>
+    /// <summary>
+    /// Returns the part of <see cref="MinHold"/> that remains after the lock has been held for the specified time, or null if none remains.
+    /// </summary>
     public TimeSpan? MinHoldLeftAfter(TimeSpan held) => MinHold > held ? MinHold - held : null;
 }

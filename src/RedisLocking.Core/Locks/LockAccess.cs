@@ -2,20 +2,23 @@ using System.Runtime.InteropServices;
 
 namespace RedisLocking.Core.Locks;
 
-/// <summary>What a caller asks for, or what a lease gives. It decides whether a nested call can share a lease.</summary>
-/// <param name="Mode">The mode. <see cref="LockMode.Exclusive"/> for a semaphore too.</param>
-/// <param name="Permits">The permits of a semaphore. At most 1 for other locks.</param>
-/// <param name="MinHold">How long a release keeps the lock after the grant. Null if it frees the lock at once.</param>
+/// <summary>Represents the access that a caller requests or that a lease provides. It determines whether a nested call can share a lease.</summary>
+/// <param name="Mode">The lock mode, which is <see cref="LockMode.Exclusive"/> for a semaphore.</param>
+/// <param name="Permits">The number of permits for a semaphore, or at most 1 for other locks.</param>
+/// <param name="MinHold">The minimum hold time, or null if a release makes the lock available immediately.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct LockAccess(LockMode Mode, int Permits, TimeSpan? MinHold)
 {
     public static LockAccess Of(LockPolicy policy) => new(policy.Mode, policy.Permits, policy.MinHold);
 
-    /// <summary>A lease of another library tells only its mode, so it counts as having any MinHold.</summary>
+    /// <summary>
+    /// Returns the access that a lease provides. A third-party lease exposes only its mode, so it's assumed to satisfy any minimum hold
+    /// time.
+    /// </summary>
     public static LockAccess Of(ILockLease lease) =>
         lease is LockLease own ? own.Access : new((lease as IReadWriteLease)?.Mode ?? LockMode.Exclusive, Permits: 1, LeaseOptions.MaxTtl);
 
-    /// <summary>Whether this access keeps out every caller that the wanted one would keep out.</summary>
+    /// <summary>Determines whether this access excludes every caller that the requested access would exclude.</summary>
     public bool Excludes(LockAccess wanted) => Mode switch
     {
         LockMode.Write => wanted.Mode != LockMode.Exclusive,
@@ -23,13 +26,16 @@ internal readonly record struct LockAccess(LockMode Mode, int Permits, TimeSpan?
         _ => wanted.Mode == LockMode.Exclusive && (Permits <= 1 || wanted.Permits > 1),
     };
 
-    /// <summary>Why this access gives less than the wanted one, as the end of a sentence and an advice. Null if it does not.</summary>
+    /// <summary>
+    /// Returns the reason why this access doesn't satisfy the requested access, or null if it does. The reason is a clause that completes
+    /// an error message, followed by a remedy.
+    /// </summary>
     public string? WhyLessThan(LockAccess wanted)
     {
         if (Mode == LockMode.Read && wanted.Mode == LockMode.Write)
-            return "it needs the writer's lock. Let the first request take the writer's lock.";
+            return "it needs the write lock. Acquire the write lock in the outer request.";
         if (!Excludes(wanted))
-            return "it asks for another kind of lock. A name stands for one kind.";
-        return wanted.MinHold > (MinHold ?? TimeSpan.Zero) ? $"it needs a MinHold of {wanted.MinHold}. Give the first request at least that MinHold." : null;
+            return "it requests a different lock type. Use a different name for each lock type.";
+        return wanted.MinHold > (MinHold ?? TimeSpan.Zero) ? $"it needs a MinHold of {wanted.MinHold}. Set at least that MinHold on the outer request." : null;
     }
 }

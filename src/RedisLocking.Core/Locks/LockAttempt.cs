@@ -1,11 +1,11 @@
 namespace RedisLocking.Core.Locks;
 
-/// <summary>The result of an attempt to acquire a lock: a lease, or a conflict with a hint when to try again.</summary>
+/// <summary>Represents the result of an attempt to acquire a lock: a lease, or a conflict with a suggested retry delay.</summary>
 internal readonly struct LockAttempt
 {
     private static readonly TimeSpan LongestHint = TimeSpan.FromSeconds(1);
 
-    // Not nullable, because every waiter has one. Zero means no hint.
+    // Zero means that there is no suggested delay. The field isn't nullable, to save memory in every waiter.
     private readonly TimeSpan _retryAfter;
 
     private LockAttempt(ILockLease? lease, TimeSpan retryAfter)
@@ -16,22 +16,27 @@ internal readonly struct LockAttempt
 
     public ILockLease? Lease { get; }
 
-    /// <summary>When to try again after a conflict. Null if there is no hint.</summary>
+    /// <summary>Gets the suggested retry delay after a conflict, or null if there is none.</summary>
     public TimeSpan? RetryAfter => _retryAfter > TimeSpan.Zero ? _retryAfter : null;
 
     public static LockAttempt Granted(ILockLease lease) => new(lease, default);
 
     public static LockAttempt Conflict(TimeSpan? holderExpiresIn) => new(null, Hint(holderExpiresIn));
 
-    /// <summary>The hint after a conflict. It is at most one second, because a lock is usually released long before its TTL ends.</summary>
+    /// <summary>
+    /// Returns the suggested retry delay after a conflict. It's at most one second, because a lock is usually released long before its TTL
+    /// expires.
+    /// </summary>
     public static TimeSpan Hint(TimeSpan? holderExpiresIn) => holderExpiresIn < LongestHint ? holderExpiresIn.Value : LongestHint;
 
-    /// <summary>Returns the lease. On a conflict, returns null or throws, as the caller asked for.</summary>
-    /// <exception cref="LockConflictException">The attempt ended with a conflict, and the caller asked for an exception.</exception>
+    /// <summary>Returns the lease. On a conflict, returns null or throws, as <paramref name="onConflict"/> specifies.</summary>
+    /// <exception cref="LockConflictException">
+    /// The attempt resulted in a conflict, and <paramref name="onConflict"/> is <see cref="OnConflict.Throw"/>.
+    /// </exception>
     public ILockLease? ToLease(LockName name, TimeSpan wait, OnConflict onConflict) =>
         Lease is null && onConflict == OnConflict.Throw ? throw Exception(name, wait) : Lease;
 
-    /// <summary>Same, for an attempt that did not wait.</summary>
+    /// <summary>Returns the result of <see cref="ToLease"/> as a completed task, for an attempt that didn't wait.</summary>
     public ValueTask<ILockLease?> ToResult(LockName name, TimeSpan wait, OnConflict onConflict) =>
         Lease is null && onConflict == OnConflict.Throw ? ValueTask.FromException<ILockLease?>(Exception(name, wait)) : new ValueTask<ILockLease?>(Lease);
 

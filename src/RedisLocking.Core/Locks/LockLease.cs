@@ -8,13 +8,18 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Core.Locks;
 
 /// <summary>
-/// The life of a lease, which is the same for all providers. A lease is held until one of these happens: it
-/// is released, lost, detached, closed with its session, or replaced by an upgrade or a downgrade. The provider adds its clock and the release in its
-/// store.
+/// Implements the lease lifecycle that all providers share. A lease is held until it's released, lost, detached, closed with its session,
+/// or replaced by an upgrade or downgrade. A derived class provides the clock and releases the lock in its store.
 /// </summary>
 internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 {
-    private const int Held = 0, IsLost = 1, IsReleased = 2, IsUpgraded = 3, IsDowngraded = 4, IsDetached = 5, IsClosed = 6;
+    private const int Held = 0;
+    private const int IsLost = 1;
+    private const int IsReleased = 2;
+    private const int IsUpgraded = 3;
+    private const int IsDowngraded = 4;
+    private const int IsDetached = 5;
+    private const int IsClosed = 6;
 
     private int _state;
     private CancellationTokenSource? _lost;
@@ -30,12 +35,12 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     public abstract TimeSpan? Ttl { get; }
 
-    /// <summary>The rules of the provider that granted the lease.</summary>
+    /// <summary>Gets the rules of the provider that issued the lease.</summary>
     public abstract FlowRules Rules { get; }
 
     public FencingToken FencingToken { get; }
 
-    /// <summary>What the lease gives.</summary>
+    /// <summary>Gets the access that the lease provides.</summary>
     public abstract LockAccess Access { get; }
 
     public CancellationToken Lost
@@ -47,7 +52,10 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         }
     }
 
-    /// <summary>Like <see cref="Lost"/>, but also cancelled by a release, a detach or an exchange. For calls that share the lease.</summary>
+    /// <summary>
+    /// Gets a cancellation token for calls that share the lease. It behaves like <see cref="Lost"/>, but is also canceled when the lease is
+    /// released, detached, upgraded or downgraded.
+    /// </summary>
     public CancellationToken Ended => Lost is { IsCancellationRequested: true } lost ? lost : (Volatile.Read(ref _ended) ?? MakeEnded()).Token;
 
     public bool IsReplaced => Volatile.Read(ref _state) is IsUpgraded or IsDowngraded or IsDetached;
@@ -61,7 +69,10 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         _ => Succession.Lost,
     };
 
-    /// <summary>Whether the lease still has the lock, by the clock now.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the lease still holds the lock. Reading this property checks the clock, and marks an expired lease
+    /// as lost.
+    /// </summary>
     public bool IsLive
     {
         get
@@ -71,19 +82,19 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         }
     }
 
-    /// <summary>Whether the lease was not released, lost, detached or replaced.</summary>
+    /// <summary>Gets a value indicating whether the lease was not released, lost, detached or replaced.</summary>
     public bool IsHeld => Volatile.Read(ref _state) == Held;
 
-    /// <summary>Whether a detached lease has replaced this lease.</summary>
+    /// <summary>Gets a value indicating whether a detached lease has replaced this lease.</summary>
     public bool WasDetached => Volatile.Read(ref _state) == IsDetached;
 
-    /// <summary>Whether a writer's lease has replaced this lease.</summary>
+    /// <summary>Gets a value indicating whether a writer's lease has replaced this lease.</summary>
     protected bool WasUpgraded => Volatile.Read(ref _state) == IsUpgraded;
 
-    /// <summary>Whether <see cref="MarkUnused"/> was called for the lease.</summary>
+    /// <summary>Gets a value indicating whether <see cref="MarkUnused"/> was called for the lease.</summary>
     protected bool IsGivenBack { get; private set; }
 
-    /// <summary>Why the lease was lost, as the end of a sentence.</summary>
+    /// <summary>Gets the reason why the lease was lost, as a clause that completes an error message.</summary>
     protected abstract string WhyLost { get; }
 
     private bool IsLostOrClosed => Volatile.Read(ref _state) is IsLost or IsClosed;
@@ -98,17 +109,17 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         switch (Volatile.Read(ref _state))
         {
             case IsLost:
-                throw new LockLostException(Name, $"The lease of lock '{Name}' is lost: {WhyLost}. Somebody else may hold it now.");
+                throw new LockLostException(Name, $"The lease on lock '{Name}' is lost: {WhyLost}. Another caller might hold the lock.");
             case IsReleased:
-                throw new LockLostException(Name, $"The lease of lock '{Name}' was released.");
+                throw new LockLostException(Name, $"The lease on lock '{Name}' was released.");
             case IsClosed:
-                throw new LockLostException(Name, $"The lease of lock '{Name}' ended when its session was closed.");
+                throw new LockLostException(Name, $"The lease on lock '{Name}' is no longer valid, because its session was closed.");
             case IsUpgraded:
-                throw new LockLostException(Name, $"The lease of lock '{Name}' was upgraded: the writer's lease took its place.");
+                throw new LockLostException(Name, $"The lease on lock '{Name}' was upgraded. Use the write lease that replaced it.");
             case IsDowngraded:
-                throw new LockLostException(Name, $"The lease of lock '{Name}' was downgraded: a reader's lease took its place.");
+                throw new LockLostException(Name, $"The lease on lock '{Name}' was downgraded. Use the read lease that replaced it.");
             case IsDetached:
-                throw new LockLostException(Name, $"The lease of lock '{Name}' was detached: its handle has it now.");
+                throw new LockLostException(Name, $"The lease on lock '{Name}' was detached. Use its handle to access the lock.");
         }
     }
 
@@ -125,7 +136,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         if (state == Held)
             EndByHolder();
         if (state is IsUpgraded or IsDowngraded or IsDetached)
-            answer.SetResult(true); // The lease had the lock when the next lease, or the handle, replaced it.
+            answer.SetResult(true); // The lease held the lock until a new lease or a handle replaced it.
         else
             BeginRelease(answer);
         return new ValueTask<bool>(answer.Task);
@@ -166,7 +177,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         var wasHeld = IsHeld;
         var release = ReleaseAsync().AsTask();
 
-        // The next call of a blocked thread would wait for the thread pool, which follows the releases in the background.
+        // A blocked thread waits for its release. Otherwise, its next call would depend on the thread pool, which completes background
+        // releases.
         if (wasHeld && BlockedThread.Current is null && TryContinueInBackground(release))
             return;
         try
@@ -175,24 +187,28 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         }
         catch (LockUnavailableException)
         {
-            // The provider has logged the failure, and makes sure that the lock is freed. An exception here would hide one that the holder's
-            // block may have thrown.
+            // The provider has logged the failure and ensures that the lock is released. Throwing here could hide an exception from the
+            // holder's code.
         }
     }
 
-    /// <summary>Lets <see cref="LeaseOptions.MinHold"/> count from now. Call it before a caller gets a lease that has waited for other locks.</summary>
+    /// <summary>
+    /// Restarts the <see cref="LeaseOptions.MinHold"/> period. Call this method before returning a lease that had to wait for other locks.
+    /// </summary>
     public virtual void RestartMinHold()
     {
     }
 
-    /// <summary>Disposes a lease that no caller has used. Its lock is free at once, whatever its <see cref="LeaseOptions.MinHold"/>.</summary>
+    /// <summary>
+    /// Disposes a lease that no caller has used. The lock becomes available immediately, regardless of <see cref="LeaseOptions.MinHold"/>.
+    /// </summary>
     public static ValueTask GiveBackAsync(ILockLease unused)
     {
         MarkUnused(unused);
         return unused.DisposeAsync();
     }
 
-    /// <summary>Lets the release of the lease free its lock at once, whatever its <see cref="LeaseOptions.MinHold"/>.</summary>
+    /// <summary>Marks a lease so that its release makes the lock available immediately, regardless of <see cref="LeaseOptions.MinHold"/>.</summary>
     public static void MarkUnused(ILockLease unused)
     {
         foreach (var single in unused is JointLease joint ? joint.Parts : [unused])
@@ -223,16 +239,18 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     }
 
     /// <summary>
-    /// Ends the lease like a release, because a lease of <paramref name="mode"/> replaces it. Returns false if it has already ended. It calls no other
-    /// code, so it can run under a gate. Call <see cref="EndExchanged"/> afterwards, outside of the gate.
+    /// Marks the lease as replaced by a lease with the specified mode, or returns false if it's no longer held. This method calls no other
+    /// code, so it can run under a gate. Afterward, call <see cref="EndExchanged"/> outside the gate.
     /// </summary>
     public bool TryExchange(LockMode mode) =>
         Interlocked.CompareExchange(ref _state, mode == LockMode.Write ? IsUpgraded : IsDowngraded, Held) == Held;
 
-    /// <summary>Call it once, after <see cref="TryExchange"/> has returned true.</summary>
+    /// <summary>Completes an upgrade or downgrade. Call this method once, after <see cref="TryExchange"/> has returned true.</summary>
     public void EndExchanged() => EndByHolder();
 
-    /// <summary>Records the lease that has replaced this one in an exchange. Call it before the holder gets that lease.</summary>
+    /// <summary>
+    /// Records the lease that replaced this lease in an upgrade or downgrade. Call this method before the holder receives the new lease.
+    /// </summary>
     public void ContinueAs(LockLease next)
     {
         Volatile.Write(ref next._succession, Succession);
@@ -240,8 +258,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     }
 
     /// <summary>
-    /// Ends the lease because its session is closed. This is like a release, but <see cref="Lost"/> notifies the holder. Call <see cref="RevokeAsync"/>
-    /// afterwards to release the lock.
+    /// Invalidates the lease because its session is closed, and notifies the holder through <see cref="Lost"/>. Afterward, call
+    /// <see cref="RevokeAsync"/> to release the lock.
     /// </summary>
     public void Close()
     {
@@ -253,8 +271,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     }
 
     /// <summary>
-    /// Ends many leases as lost, or like <see cref="Close"/>, and cancels their tokens together. Returns those that were still held.
-    /// Call <see cref="ReportEnd"/> for each of them.
+    /// Marks multiple leases as lost or closed, and cancels their tokens in one batch. Returns the leases that were still held. Call
+    /// <see cref="ReportEnd"/> for each of them.
     /// </summary>
     public static List<TLease> SignalAll<TLease>(IEnumerable<TLease> leases, bool lost)
         where TLease : LockLease
@@ -274,7 +292,9 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         return ended;
     }
 
-    /// <summary>Call it once, for a lease that <see cref="SignalAll"/> has ended.</summary>
+    /// <summary>
+    /// Notifies the provider that the lease was lost or closed. Call this method once for each lease that <see cref="SignalAll"/> returned.
+    /// </summary>
     public void ReportEnd() => OnEnded(lost: Volatile.Read(ref _state) == IsLost);
 
     /// <summary>Turns the lease into a detached lease in the store.</summary>
@@ -286,19 +306,22 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     {
     }
 
-    /// <summary>Whether the lease has expired, by the provider's clock now.</summary>
+    /// <summary>Determines whether the lease has expired, according to the provider's clock.</summary>
     protected abstract bool IsExpired();
 
-    /// <summary>Releases the lock in the store. The answer is whether the lease still had it. Called once.</summary>
+    /// <summary>
+    /// Starts releasing the lock in the store, and completes <paramref name="answer"/> with whether the lease still held it. This method is
+    /// called once.
+    /// </summary>
     protected abstract void BeginRelease(TaskCompletionSource<bool> answer);
 
-    /// <summary>Whether the provider takes over the release of a disposed lease, so that the holder need not wait.</summary>
+    /// <summary>Determines whether the provider takes over the release of a disposed lease, so that the holder need not wait.</summary>
     protected virtual bool TryContinueInBackground(Task<bool> release) => false;
 
-    /// <summary>Called once, when the lease ends: before its release is sent, or after it was replaced, detached or lost.</summary>
+    /// <summary>Called once when the lease stops being held: before its release is sent, or after it was replaced, detached or lost.</summary>
     protected abstract void OnEnded(bool lost);
 
-    /// <summary>Marks the lease as lost and signals this. Returns false if it had already ended.</summary>
+    /// <summary>Marks the lease as lost and cancels <see cref="Lost"/>. Returns false if the lease was no longer held.</summary>
     protected bool Lose()
     {
         if (Interlocked.CompareExchange(ref _state, IsLost, Held) != Held)
@@ -309,14 +332,18 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         return true;
     }
 
-    private async ValueTask<LeaseHandle> DetachAloneAsync(TimeSpan? ttl) => HandleText.Write([(await DetachPartAsync(ttl).ConfigureAwait(false)).Grant]);
+    private async ValueTask<LeaseHandle> DetachAloneAsync(TimeSpan? ttl)
+    {
+        var detachment = await DetachPartAsync(ttl).ConfigureAwait(false);
+        return HandleText.Write([detachment.Grant]);
+    }
 
     private void LoseIfExpired()
     {
         if (IsHeld && IsExpired())
             Lose();
 
-        // The thread that ended the lease may not have got to its token yet.
+        // The thread that changed the state might not have canceled the token yet.
         if (IsLostOrClosed)
             SignalLost();
     }
@@ -328,7 +355,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         OnEnded(lost: false);
     }
 
-    // The order of the checks is that of MakeLost.
+    // The state is checked after the source is published, for the same reason as in CreateLostSource.
     private CancellationTokenSource MakeEnded()
     {
         var made = CancellationTokenSource.CreateLinkedTokenSource(Lost);
@@ -349,8 +376,9 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
             LossThreads.Cancel(lost);
     }
 
-    // Created when it is first read, because most holders never do, and it would be the largest part of a lease. This method checks for a loss after it
-    // has written the source, and the loss checks for a source after it has written the state, each with a memory barrier. So one of them sees the other.
+    // The source is created on first use, because most holders never read it and it would be the largest part of a lease. This method
+    // checks the state after it publishes the source, and a loss checks for the source after it writes the state. Both writes are memory
+    // barriers, so at least one side sees the other.
     private CancellationTokenSource MakeLost()
     {
         var made = new CancellationTokenSource();

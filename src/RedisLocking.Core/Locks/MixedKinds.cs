@@ -1,11 +1,14 @@
 namespace RedisLocking.Core.Locks;
 
-/// <summary>The error for a name that is held as one kind of lock and requested as another.</summary>
+/// <summary>
+/// Creates the exception for a name that is held as one lock type and requested as another. The message must match the one in
+/// <c>Scripting/layout.lua</c>.
+/// </summary>
 internal static class MixedKinds
 {
-    /// <param name="name">The lock.</param>
-    /// <param name="heldAs">The kind that is held, with its article: "a mutex".</param>
-    /// <param name="askedFor">The kind that was requested.</param>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="heldAs">The lock type that is held, with its article, such as "a mutex".</param>
+    /// <param name="askedFor">The lock type that was requested, with its article.</param>
     public static LockUnavailableException Exception(LockName name, string heldAs, string askedFor) =>
         new(name, $"Lock '{name}' is held as {heldAs} and was asked for as {askedFor}: a name stands for one kind of lock.") { IsOtherKind = true };
 }

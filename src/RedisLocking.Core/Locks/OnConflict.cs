@@ -1,6 +1,6 @@
 namespace RedisLocking.Core.Locks;
 
-/// <summary>What a caller gets if another caller holds the lock.</summary>
+/// <summary>Specifies what happens if another caller holds the lock.</summary>
 internal enum OnConflict : byte
 {
     ReturnNull,

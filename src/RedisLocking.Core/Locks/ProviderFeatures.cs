@@ -3,8 +3,9 @@ using RedisLocking.Core.Locks.Jobs;
 namespace RedisLocking.Core.Locks;
 
 /// <summary>
-/// What a provider has besides its locks. It answers for these as an <see cref="IServiceProvider"/>, so a wrapper keeps all of them by
-/// passing on one method. They are no members of <see cref="ILockProvider"/>, because a strict mock of that interface would throw.
+/// Contains the features that a provider offers in addition to its locks. The provider exposes them through <see cref="IServiceProvider"/>,
+/// so a wrapper preserves all of them by forwarding one method. They aren't members of <see cref="ILockProvider"/>, because a strict mock
+/// of that interface would throw.
 /// </summary>
 internal sealed class ProviderFeatures
 {
@@ -14,26 +15,38 @@ internal sealed class ProviderFeatures
 
     public IJobRecords? Jobs { get; init; }
 
-    /// <summary>Returns sentences about a setting of the store that endangers locks, and its cure. Health checks show them. Null if there is none.</summary>
+    /// <summary>
+    /// Gets a delegate that describes a store setting that endangers locks and how to fix it, or that returns null if there is none. Health
+    /// checks report the result.
+    /// </summary>
     public Func<CancellationToken, Task<string?>> GetWarningAsync { get; init; } = static _ => Task.FromResult<string?>(null);
 
-    /// <summary>Whether the locks are in Redis, where time passes even if an injected clock stands still.</summary>
+    /// <summary>Gets a value indicating whether the locks are in Redis, where time passes even if an injected clock is frozen.</summary>
     public bool IsInRedis { get; init; }
 
-    /// <summary>The longest TTL that the provider allows. A hold-off lowers it.</summary>
+    /// <summary>Gets the maximum TTL that the provider allows. A restart hold-off reduces it.</summary>
     public TimeSpan LongestTtl { get; init; } = LeaseOptions.MaxTtl;
 
-    /// <summary>Lets servers grant at once that only an old library has used so far. Null if they do so anyway, or only when the application says so.</summary>
+    /// <summary>
+    /// Gets a delegate that allows Redis servers that only a legacy library has used to grant locks immediately. The value is null if they
+    /// already do so, or if the application must enable it explicitly.
+    /// </summary>
     public Action? ExpectUnusedServers { get; init; }
 
-    /// <summary>The features of one of our providers, also behind wrappers. Another provider has none.</summary>
+    /// <summary>Returns the features of a built-in provider, even if it's wrapped. A third-party provider has no features.</summary>
     public static ProviderFeatures Of(ILockProvider locks) => Find<ProviderFeatures>(locks) ?? new ProviderFeatures();
 
-    /// <summary>Asks for a feature by its own type. A wrapper or another provider can answer for the public ones itself.</summary>
+    /// <summary>Gets a feature by its type. A wrapper or third-party provider can supply its own implementation of a public feature.</summary>
     public static T? Find<T>(ILockProvider locks)
         where T : class => (locks as IServiceProvider)?.GetService(typeof(T)) as T;
 
-    /// <summary>The answer of a provider to <see cref="IServiceProvider.GetService"/>.</summary>
-    public object? GetService(Type type) =>
-        type == typeof(ProviderFeatures) ? this : type == typeof(ILockAdministration) ? Administration : type == typeof(IAnswerStore) ? Answers : null;
+    /// <summary>Implements <see cref="IServiceProvider.GetService"/> for a provider.</summary>
+    public object? GetService(Type type)
+    {
+        if (type == typeof(ProviderFeatures))
+            return this;
+        if (type == typeof(ILockAdministration))
+            return Administration;
+        return type == typeof(IAnswerStore) ? Answers : null;
+    }
 }

@@ -1,10 +1,10 @@
 namespace RedisLocking.Core.Locks;
 
 /// <summary>
-/// A lease of the surrounding flow or transaction, which a nested call shares. It is the same lease, except that the call cannot release it.
+/// Wraps a lease of the surrounding async flow or transaction so that a nested call can share it. The nested call can't release the lock.
 /// </summary>
-/// <param name="owned">The lease.</param>
-/// <param name="giveBack">Called once, in place of the release.</param>
+/// <param name="owned">The lease to share.</param>
+/// <param name="giveBack">A delegate that is called once instead of releasing the lease.</param>
 internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = null) : ILockLease
 {
     private readonly bool _isBorrowed = giveBack is not null;
@@ -18,14 +18,17 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = 
 
     public TimeSpan? Ttl => owned.Ttl;
 
-    /// <summary>The flow may end its lease while this call still runs. A transaction keeps its lease until it is given back.</summary>
+    /// <summary>
+    /// Gets the loss token. The surrounding flow can release its lease while the nested call is still running, which also cancels this
+    /// token. A transaction holds its lease until the nested call returns it.
+    /// </summary>
     public CancellationToken Lost => !_isBorrowed && owned is LockLease own ? own.Ended : owned.Lost;
 
     public IReadOnlyList<ILockLease> Parts { get; } = [owned];
 
     /// <summary>Shares a lease that the flow runs under, or the one that has replaced it.</summary>
     /// <inheritdoc cref="ThrowIfLess"/>
-    /// <exception cref="LockLostException">The lease has ended.</exception>
+    /// <exception cref="LockLostException">The lease is no longer valid.</exception>
     public static SharedLease Of(ILockLease held, LockAccess wanted, string caller)
     {
         var latest = held.Latest();
@@ -34,10 +37,10 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = 
         return new SharedLease(latest);
     }
 
-    /// <param name="held">The lease of a single lock.</param>
-    /// <param name="wanted">What the nested call asks for.</param>
-    /// <param name="caller">The nested call, as the subject of a sentence.</param>
-    /// <exception cref="LockHeldByFlowException">The lease gives less than the call asks for.</exception>
+    /// <param name="held">The lease of an individual lock.</param>
+    /// <param name="wanted">The access that the nested call requests.</param>
+    /// <param name="caller">A description of the nested call, as the subject of a sentence.</param>
+    /// <exception cref="LockHeldByFlowException">The lease doesn't provide the requested access.</exception>
     public static void ThrowIfLess(ILockLease held, LockAccess wanted, string caller)
     {
         if (LockAccess.Of(held.Singles()[0]).WhyLessThan(wanted) is { } why)
@@ -55,5 +58,5 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? giveBack = 
     public ValueTask DisposeAsync() => Interlocked.Exchange(ref _giveBack, null)?.Invoke() ?? ValueTask.CompletedTask;
 
     public ValueTask<LeaseHandle> DetachAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        throw new InvalidOperationException($"The lease of lock '{Name}' is shared with the surrounding flow or transaction, so this call cannot detach it.");
+        throw new InvalidOperationException($"The lease on lock '{Name}' is shared with the surrounding flow or transaction, so this call cannot detach it.");
 }

@@ -2,27 +2,28 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Core.Optimistic;
 
-/// <summary>Makes the pages of <see cref="IRangeHistory"/>, whose positions follow the same rules in all stores.</summary>
+/// <summary>Creates the pages of an <see cref="IRangeHistory"/>, so that their positions follow the same rules in all stores.</summary>
 internal static class ChangePages
 {
     private const long MicrosecondsBetweenPositions = 1_000_000;
 
-    // A caller that continues at a change learns whether a failover has lost it, however late it comes. A later position tells that
-    // only while the limits have not passed it. So the position stays at a change until the replicas have it.
+    // A caller that resumes from the position of a change can detect that a failover lost the change, no matter how late it resumes. With a
+    // later position, that's possible only until the retention limits pass it. The reported position therefore remains at a change until
+    // the replicas have had time to receive it.
     private const long MicrosecondsAfterChange = 10_000_000;
 
-    /// <summary>The page of a single read.</summary>
+    /// <summary>Creates the page for a single read.</summary>
     /// <param name="changes">The changes of the range.</param>
-    /// <param name="reached">How far the read has looked at the changes of all entries.</param>
+    /// <param name="reached">The position up to which the read examined the changes of all entries.</param>
     /// <param name="hasMore">Whether there are changes after that.</param>
     public static ChangePage OfRead(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore) =>
         new(changes, hasMore) { Position = changes is [.., var last] && last.Position.Revision == reached.Revision ? last.Position : reached };
 
-    /// <summary>The next page of a watch. Null if it has no changes, and it is too soon to tell a new position.</summary>
+    /// <summary>Creates the next page of a watch, or returns null if there are no changes and it's too early to report a new position.</summary>
     /// <param name="changes">The changes of the range.</param>
-    /// <param name="reached">How far the read has looked at the changes of all entries.</param>
+    /// <param name="reached">The position up to which the read examined the changes of all entries.</param>
     /// <param name="hasMore">Whether there are changes after that.</param>
-    /// <param name="reported">The position of the last page. It becomes that of the result.</param>
+    /// <param name="reported">The position of the previous page, which is updated to the position of the returned page.</param>
     public static ChangePage? OfWatch(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore, ref ChangePosition reported)
     {
         var pause = reported.IsChange() ? MicrosecondsAfterChange : MicrosecondsBetweenPositions;

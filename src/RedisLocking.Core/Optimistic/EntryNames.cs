@@ -3,10 +3,13 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Core.Optimistic;
 
-/// <summary>Rules for keys that all stores share.</summary>
+/// <summary>Defines the rules for keys that all stores share.</summary>
 internal static class EntryNames
 {
-    /// <summary>The group of a key: the text in its first pair of braces, as in a Redis Cluster. Null if there is none.</summary>
+    /// <summary>
+    /// Returns the group of a key, or null if it has none. Like a Redis Cluster hash tag, the group is the text in the first pair of
+    /// braces.
+    /// </summary>
     public static string? GroupOf(string key)
     {
         var open = key.IndexOf('{', StringComparison.Ordinal);
@@ -14,15 +17,16 @@ internal static class EntryNames
         return close > open + 1 ? key[(open + 1)..close] : null;
     }
 
-    /// <exception cref="ArgumentException">The name cannot be a sequence's name.</exception>
+    /// <exception cref="ArgumentException">The name isn't a valid sequence name.</exception>
     public static void ThrowIfNoName(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
         var bytes = Encoding.UTF8.GetByteCount(name);
         if (bytes is 0 or > StoreLimits.MaxKeyBytes)
-            throw new ArgumentException($"A sequence's name is 1 to 1,024 bytes of UTF-8; this one has {bytes}.", nameof(name));
+            throw new ArgumentException($"A sequence name must be 1 to 1,024 bytes of UTF-8; this one has {bytes}.", nameof(name));
     }
 
     public static string NotComparable(string key, string kind, ComparisonTarget target) =>
-        $"The value of '{key}' is {kind}, which is neither greater nor less than {(target == ComparisonTarget.Text ? "a string" : "a number")}. Nothing was changed.";
+        $"The value of '{key}' is {kind}, which is neither greater nor less than {(target == ComparisonTarget.Text ? "a string" : "a number")}. "
+        + "Nothing was changed.";
 }

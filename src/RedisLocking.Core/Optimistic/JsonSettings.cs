@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace RedisLocking.Core.Optimistic;
 
-/// <summary>The default JSON settings of the stores, which are those of ASP.NET Core.</summary>
+/// <summary>Creates the JSON options of the stores. The defaults are the same as in ASP.NET Core.</summary>
 internal static class JsonSettings
 {
     public static JsonSerializerOptions Usual() => new(JsonSerializerDefaults.Web)
@@ -12,7 +12,7 @@ internal static class JsonSettings
         TypeInfoResolver = JsonSerializer.IsReflectionEnabledByDefault ? Reflection() : JsonTypeInfoResolver.Combine(),
     };
 
-    /// <summary>A read-only copy of the options.</summary>
+    /// <summary>Returns a read-only copy of the options.</summary>
     public static JsonSerializerOptions Frozen(JsonSerializerOptions options)
     {
         var frozen = new JsonSerializerOptions(options);

@@ -1,9 +1,10 @@
 namespace RedisLocking.Core.Optimistic;
 
-/// <summary>Rules for the lifetimes of entries that all stores share.</summary>
+/// <summary>Defines the rules for entry lifetimes that all stores share.</summary>
 internal static class LifetimeRules
 {
-    /// <summary>A lease or a session has ended, so no entry can end with it.</summary>
+    /// <summary>Creates the exception for an attempt to bind an entry to a lease or session that is no longer valid.</summary>
     /// <param name="name">The name of the lock.</param>
-    public static LockLostException Ended(LockName name) => new(name, $"The lease of '{name}' has ended, so no entry can end with it. Nothing was written.");
+    public static LockLostException Ended(LockName name) =>
+        new(name, $"The lease of '{name}' is no longer valid, so it cannot be used as the lifetime of an entry. Nothing was written.");
 }

@@ -3,15 +3,18 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Core.Optimistic;
 
-/// <summary>Rules for sequences that all stores share.</summary>
+/// <summary>Defines the rules for sequences that all stores share.</summary>
 internal static class SequenceSteps
 {
-    /// <exception cref="ArgumentOutOfRangeException">The sequence can never give so many numbers at once.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The count is less than 1, or exceeds the size of a cycling range.</exception>
     public static void ThrowIfMoreThanRange(SequenceOptions options, string name, int count)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
         if (options.Cycle && count > options.Size)
-            throw new ArgumentOutOfRangeException(nameof(count), count, $"The sequence '{name}' has {options.Size} numbers ({options}); a larger request would return some of them twice.");
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(count), count, $"The sequence '{name}' has {options.Size} numbers ({options}); a larger request would return some of them twice.");
+        }
     }
 
     /// <exception cref="ArgumentOutOfRangeException">The number is outside the range.</exception>
@@ -23,37 +26,47 @@ internal static class SequenceSteps
 
     public static ArgumentOutOfRangeException Outside(SequenceOptions options, string name, long next, long amount) => new(
         nameof(amount), amount,
-        string.Create(CultureInfo.InvariantCulture, $"The next number of the sequence '{name}' is {next}, and {amount} would take it {(amount < 0 ? "below its minimum" : "above its maximum")} ({options}). Nothing was changed."));
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"The next number of the sequence '{name}' is {next}, "
+            + $"and adding {amount} would move it {(amount < 0 ? "below its minimum" : "above its maximum")} ({options}). Nothing was changed."));
 
-    /// <exception cref="ArgumentException">No sequence has returned these numbers.</exception>
+    /// <exception cref="ArgumentException">The range is empty, so it wasn't returned by a sequence.</exception>
     public static void ThrowIfNone(SequenceRange numbers)
     {
         if (numbers.Count == 0)
-            throw new ArgumentException("These are not the numbers that a sequence has returned.", nameof(numbers));
+            throw new ArgumentException("The range is empty. Pass a range that NextAsync returned.", nameof(numbers));
     }
 
-    /// <summary>The next number after some were taken. Null if there are not enough.</summary>
-    public static long? After(SequenceOptions range, long next, int count) =>
-        range.Cycle ? (count <= range.Size ? Wrapped(range, next + count) : null) : next + count <= range.Maximum + 1 ? next + count : null;
+    /// <summary>Returns the next number after an allocation, or null if there aren't enough numbers.</summary>
+    public static long? After(SequenceOptions range, long next, int count)
+    {
+        if (range.Cycle)
+            return count <= range.Size ? Wrapped(range, next + count) : null;
+        return next + count <= range.Maximum + 1 ? next + count : null;
+    }
 
-    /// <summary>Whether these are the last numbers that were taken. A cycling sequence may have taken whole rounds since, so the answer is no.</summary>
+    /// <summary>
+    /// Determines whether these are the most recently allocated numbers. The result is always false for a cycling sequence, which might
+    /// have completed whole cycles since.
+    /// </summary>
     public static bool AreLast(SequenceOptions range, long next, SequenceRange numbers) =>
         !range.Cycle && numbers.First >= range.Minimum && numbers.First + numbers.Count == next;
 
-    /// <summary>The exception if there are not enough numbers.</summary>
+    /// <summary>Creates the exception for a sequence that doesn't have enough numbers left.</summary>
     public static Exception TooFew(SequenceOptions range, string name, long next, int count)
     {
         ThrowIfMoreThanRange(range, name, count);
         return new SequenceExhaustedException(name, range.Maximum - next + 1, count, range);
     }
 
-    /// <summary>The next number within the range. If it was set under another range, it may lie outside this one.</summary>
+    /// <summary>Moves the next number into the range. It can be outside the range if it was set while a different range applied.</summary>
     public static long Within(SequenceOptions range, long next) =>
         range.Cycle && next > range.Maximum ? range.Minimum : Math.Clamp(next, range.Minimum, range.Maximum + 1);
 
     /// <summary>
-    /// The next number. A cycling sequence starts again after its maximum. For others, one above the maximum means that
-    /// the sequence is exhausted.
+    /// Wraps the next number of a cycling sequence around to the minimum. For other sequences, the number is unchanged, and the maximum
+    /// plus one means that the sequence is exhausted.
     /// </summary>
     public static long Wrapped(SequenceOptions options, long next) =>
         options.Cycle && next > options.Maximum ? next - options.Size : next;

@@ -1,8 +1,11 @@
 namespace RedisLocking.Core.Text;
 
-/// <summary>The name of the options of a keyed registration.</summary>
+/// <summary>Determines the options name for a keyed registration.</summary>
 internal static class OptionsName
 {
-    /// <summary>The name for a service key. For a key that is not a string, it contains the type, which distinguishes keys with the same text.</summary>
+    /// <summary>
+    /// Returns the options name for a service key. If the key isn't a string, the name includes its type, to distinguish keys that have the
+    /// same string representation.
+    /// </summary>
     public static string Of(object key) => key as string ?? $"{key.GetType()}:{key}";
 }

@@ -3,7 +3,10 @@ namespace RedisLocking.Core.Text;
 /// <summary>Finds the name that the developer probably meant.</summary>
 internal static class Spelling
 {
-    /// <summary>The only name that differs just by case, or else by one or two letters. Null if there is none, or more than one.</summary>
+    /// <summary>
+    /// Returns the only name that differs just by case, or else the only name that differs by one or two letters, or null if there is no
+    /// match or more than one.
+    /// </summary>
     public static string? Closest(string written, IReadOnlyCollection<string> names)
     {
         var sameButCase = names.Where(name => string.Equals(name, written, StringComparison.OrdinalIgnoreCase)).ToList();
@@ -14,10 +17,10 @@ internal static class Spelling
         return near.Count == 1 ? near[0] : null;
     }
 
-    // In a short word, two letters would be most of it.
+    // Fewer edits are allowed for a short name, because two letters would be most of it.
     private static int MaxEdits(int length) => length switch { < 2 => 0, < 4 => 1, _ => 2 };
 
-    // The Levenshtein distance, computed row by row.
+    // Computes the Levenshtein distance row by row.
     private static int Edits(string one, string other)
     {
         var row = Enumerable.Range(0, other.Length + 1).ToArray();
@@ -28,7 +31,10 @@ internal static class Spelling
             for (var j = 1; j <= other.Length; j++)
             {
                 var same = char.ToUpperInvariant(one[i - 1]) == char.ToUpperInvariant(other[j - 1]);
-                (diagonal, row[j]) = (row[j], Math.Min(Math.Min(row[j], row[j - 1]) + 1, diagonal + (same ? 0 : 1)));
+                var substitution = diagonal + (same ? 0 : 1);
+                var insertionOrDeletion = Math.Min(row[j], row[j - 1]) + 1;
+                diagonal = row[j];
+                row[j] = Math.Min(insertionOrDeletion, substitution);
             }
         }
 

@@ -3,21 +3,26 @@ using System.Globalization;
 
 namespace RedisLocking.Core.Text;
 
-/// <summary>Parses durations as people type them: <c>250ms</c>, <c>1.5s</c>, <c>30 s</c>, <c>5min</c>, <c>1h30m</c>.</summary>
+/// <summary>Parses human-readable durations, such as <c>250ms</c>, <c>1.5s</c>, <c>30 s</c>, <c>5min</c> and <c>1h30m</c>.</summary>
 internal static class TypedDuration
 {
-    /// <summary>The allowed form, as the end of a sentence.</summary>
+    /// <summary>A description of the allowed format, for use in error messages.</summary>
     public const string Form = "a number and a unit, such as \"250ms\", \"30s\", \"5m\" or \"24h\"";
 
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
     private static readonly SearchValues<char> EndsOfUnits = SearchValues.Create(" 0123456789.");
 
-    // Longer than any wait or TTL, and short enough that a few of them can be added.
+    // This limit is longer than any wait or TTL, but small enough that adding a few durations can't overflow.
     private static readonly TimeSpan Longest = TimeSpan.FromDays(1000);
 
     private static readonly (string Name, TimeSpan Length)[] Units =
     [
-        ("h", TimeSpan.FromHours(1)), ("min", TimeSpan.FromMinutes(1)), ("m", TimeSpan.FromMinutes(1)), ("sec", TimeSpan.FromSeconds(1)), ("s", TimeSpan.FromSeconds(1)), ("ms", TimeSpan.FromMilliseconds(1)),
+        ("h", TimeSpan.FromHours(1)),
+        ("min", TimeSpan.FromMinutes(1)),
+        ("m", TimeSpan.FromMinutes(1)),
+        ("sec", TimeSpan.FromSeconds(1)),
+        ("s", TimeSpan.FromSeconds(1)),
+        ("ms", TimeSpan.FromMilliseconds(1)),
     ];
 
     /// <summary>
@@ -38,7 +43,10 @@ internal static class TypedDuration
             if (end <= 0 || !decimal.TryParse(rest[..end], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
                 return false;
             rest = rest[end..].TrimStart();
-            if (TakeUnit(ref rest) is not { } unit || unit >= before || (!rest.IsEmpty && !decimal.IsInteger(number)))
+            if (TakeUnit(ref rest) is not { } unit)
+                return false;
+            var hasMisplacedFraction = !rest.IsEmpty && !decimal.IsInteger(number);
+            if (unit >= before || hasMisplacedFraction)
                 return false;
             sum += number < Longest.Ticks / unit.Ticks ? TimeSpan.FromTicks((long)(number * unit.Ticks)) : Longest;
             before = unit;

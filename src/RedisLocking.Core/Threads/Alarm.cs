@@ -1,9 +1,9 @@
 namespace RedisLocking.Core.Threads;
 
-/// <summary>Calls back once after a time span. By the injected clock it is never early, and the span can be of any length.</summary>
+/// <summary>Invokes a callback once after a delay of any length. The callback never runs early according to the injected clock.</summary>
 internal sealed class Alarm : IDisposable
 {
-    // The limit of a timer is 49 days. A timer below its resolution could fire early again and again.
+    // A timer supports at most 49 days. A due time below the timer's resolution could fire early repeatedly.
     private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(1);
     private static readonly TimeSpan ShortestTimer = TimeSpan.FromMilliseconds(1);
 

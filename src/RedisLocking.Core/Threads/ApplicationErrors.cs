@@ -1,8 +1,11 @@
 namespace RedisLocking.Core.Threads;
 
-/// <summary>Exceptions of the application's loggers, listeners and callbacks. They must not interrupt the work on a lock.</summary>
+/// <summary>Handles exceptions from the application's loggers, listeners and callbacks, which must not interrupt lock operations.</summary>
 internal static class ApplicationErrors
 {
-    /// <summary>Leaves the exception to <see cref="TaskScheduler.UnobservedTaskException"/>, because the logger may be its source.</summary>
+    /// <summary>
+    /// Reports the exception through <see cref="TaskScheduler.UnobservedTaskException"/> instead of logging it, because the logger might be
+    /// its source.
+    /// </summary>
     public static void Report(Exception error) => _ = Task.FromException(error);
 }

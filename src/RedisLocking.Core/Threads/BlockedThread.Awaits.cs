@@ -3,15 +3,15 @@ using System.Runtime.CompilerServices;
 namespace RedisLocking.Core.Threads;
 
 /// <summary>
-/// The part that code uses where it would continue on the thread pool. It changes nothing unless a thread is blocked. The continuation
-/// must not run the code of an asynchronous caller, which would hold up the blocked one.
+/// Contains the helpers for code that would otherwise continue on the thread pool. They have no effect unless a thread is blocked. A
+/// continuation must not run the code of an asynchronous caller, because that would delay the blocked thread.
 /// </summary>
 internal sealed partial class BlockedThread
 {
-    /// <summary>Returns a task with the same result, whose continuations need no thread of the pool.</summary>
+    /// <summary>Returns a task with the same result, whose continuations don't require a thread pool thread.</summary>
     public static Task<T> Relay<T>(Task<T> task) => Current is { } thread && !task.IsCompleted ? thread.RelayCore(task) : task;
 
-    /// <summary>Continues later, outside of the locks that the caller holds.</summary>
+    /// <summary>Yields, so that the continuation runs outside any locks that the caller holds.</summary>
     public static ConfiguredTaskAwaitable Yield()
     {
         if (Current is not { } thread)
@@ -22,7 +22,7 @@ internal sealed partial class BlockedThread
         return turn.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
-    /// <summary>Runs the work later.</summary>
+    /// <summary>Queues the work to the current blocked thread, or to the thread pool if there is none.</summary>
     public static void Enqueue(IThreadPoolWorkItem work)
     {
         if (Current is { } thread)
@@ -32,13 +32,20 @@ internal sealed partial class BlockedThread
     }
 
     /// <summary>
-    /// Treats this thread as blocked until the result is disposed. Use it for steps that a blocked thread waits for, because this thread
-    /// may be the last free one of the pool. The blocked threads get the continuations after the disposal.
+    /// Treats this thread as blocked until the result is disposed. Use this for steps that a blocked thread waits for, because this thread
+    /// might be the last available thread pool thread. After the disposal, the continuations are passed to the blocked threads.
     /// </summary>
-    public static StandIn StandInIf(bool isWaitedFor) =>
-        new(isWaitedFor && Volatile.Read(ref _count) > 0 && _current is null ? _current = new BlockedThread(threadId: 0) : null);
+    public static StandIn StandInIf(bool isWaitedFor)
+    {
+        var needsStandIn = isWaitedFor && Volatile.Read(ref _count) > 0 && _current is null;
+        if (!needsStandIn)
+            return new StandIn(null);
 
-    /// <summary>Makes this the current context until the result is disposed.</summary>
+        _current = new BlockedThread(threadId: 0);
+        return new StandIn(_current);
+    }
+
+    /// <summary>Makes this the current synchronization context until the result is disposed.</summary>
     public Captured Capture()
     {
         var captured = new Captured(SynchronizationContext.Current);

@@ -1,26 +1,30 @@
 namespace RedisLocking.Core.Threads;
 
 /// <summary>
-/// A thread that waits in a synchronous method, and meanwhile does the work that its call would give to the thread pool. If all threads
-/// of the pool wait like this, none is left for their answers.
+/// Represents a thread that is blocked in a synchronous method and runs the continuations of its call while it waits. Otherwise, if all
+/// thread pool threads were blocked in such calls, no thread would be left to process their replies.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Work goes back to the thread that began it, which takes it only after it has set up its awaits. An answer that overtook an await
-/// would send the continuation to the pool.
+/// Work is posted to the thread that started it, and that thread runs it only after it has registered its awaits. Otherwise, a reply that
+/// arrived before an await was registered would send the continuation to the thread pool.
 /// </para>
 /// <para>
-/// The pool also gets the work unless this thread sleeps here, and the first to take it runs it. So application code that blocks the
-/// thread, such as a logger, stops nothing. Work that outlasts the call goes to another blocked thread, because that may wait for it.
+/// Unless the thread is sleeping in this class, the work is also queued to the thread pool, and whichever dequeues it first runs it.
+/// Application code that blocks the thread, such as a logger, therefore doesn't stall the work. Work that outlives the call is passed to
+/// another blocked thread, which might be waiting for it.
 /// </para>
-/// <para>The object is the current context only while a continuation is registered. Awaits of the application never see it.</para>
+/// <para>
+/// This object is the current synchronization context only while a continuation is being registered, so the application's awaits never
+/// capture it.
+/// </para>
 /// </remarks>
 internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoolWorkItem
 {
     private static readonly Lock Gate = new();
     private static readonly HashSet<BlockedThread> Sleeping = [];
 
-    /// <summary>Has the work that any blocked thread may do.</summary>
+    /// <summary>The shared queue for work that any blocked thread can run.</summary>
     private static readonly BlockedThread Any = new(threadId: 0);
 
     [ThreadStatic]
@@ -35,19 +39,31 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
 
     private BlockedThread(int threadId) => _threadId = threadId;
 
-    /// <summary>Gets the work of the running code. Null if the thread pool does. The timers work for all callers, so also for blocked ones.</summary>
-    public static new BlockedThread? Current => Volatile.Read(ref _count) == 0 ? null : _current ?? (TimeCritical.IsActive ? Any : null);
+    /// <summary>
+    /// Gets the blocked thread that receives the continuations of the running code, or null if the thread pool does. Timers serve all
+    /// callers, including blocked ones, so they use the shared queue.
+    /// </summary>
+    public static new BlockedThread? Current
+    {
+        get
+        {
+            if (Volatile.Read(ref _count) == 0)
+                return null;
+            return _current ?? (TimeCritical.IsActive ? Any : null);
+        }
+    }
 
-    /// <summary>Whether the running code is a synchronous call on its own thread, so that it may block.</summary>
+    /// <summary>Gets a value indicating whether the running code is a synchronous call on its own thread, so that it may block.</summary>
     public static bool MayBlock => Current?._threadId == Environment.CurrentManagedThreadId;
 
     public static T Wait<T>(Func<ValueTask<T>> call)
     {
-        var (outer, callers) = (_current, SynchronizationContext.Current);
+        var outer = _current;
+        var callers = SynchronizationContext.Current;
         var thread = _current = new BlockedThread(Environment.CurrentManagedThreadId);
         Interlocked.Increment(ref _count);
 
-        // A provider of the application may await without ConfigureAwait(false), and the caller's context would wait for this thread.
+        // A custom provider might await without ConfigureAwait(false), which would deadlock if the caller's context needs this thread.
         SetSynchronizationContext(null);
         try
         {
@@ -93,7 +109,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
                 return;
         }
 
-        // This may have been the last free thread of the pool, so further work goes to the blocked thread again.
+        // This might have been the last available thread pool thread, so post further work to the blocked thread again.
         _current = this == Any ? null : this;
         using (StandInIf(this == Any))
             work.Callback(work.State);
@@ -115,7 +131,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         return answer.GetResult();
     }
 
-    /// <summary>Does one piece of work, or sleeps until there may be one. Returns false when the call has ended.</summary>
+    /// <summary>Runs one work item, or sleeps until one might be available. Returns false when the call has completed.</summary>
     private bool TryWork()
     {
         (SendOrPostCallback Callback, object? State) work;
@@ -126,12 +142,13 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
                 return false;
             if (!_work.TryDequeue(out work) && !Any._work.TryDequeue(out work))
             {
-                woken = (_wake = new TaskCompletionSource()).Task;
+                _wake = new TaskCompletionSource();
+                woken = _wake.Task;
                 Sleeping.Add(this);
             }
         }
 
-        // The pool adds threads sooner for those that wait for a task. A Redis client without threads of its own needs them.
+        // Wait on a task, because the thread pool then adds threads sooner. A Redis client without dedicated threads needs them.
         if (woken is not null)
             woken.Wait();
         else
@@ -162,7 +179,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
             left = _work.ToArray();
             _work.Clear();
 
-            // This thread may have been woken for that work.
+            // This thread might have been woken for shared work, so wake another thread instead.
             next = Any._work.Count > 0 ? Any.TakeWake_NeedsGate() : null;
         }
 
@@ -171,6 +188,14 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
             Post(callback, state);
     }
 
-    /// <summary>Returns what wakes a thread for the work of this object. Null if none sleeps.</summary>
-    private TaskCompletionSource? TakeWake_NeedsGate() => (this == Any ? Sleeping.FirstOrDefault() : this) is { } thread && Sleeping.Remove(thread) ? thread._wake : null;
+    /// <summary>Returns the signal that wakes a thread for this object's work, or null if no suitable thread is sleeping.</summary>
+    private TaskCompletionSource? TakeWake_NeedsGate()
+    {
+        var thread = this == Any ? Sleeping.FirstOrDefault() : this;
+        if (thread is null)
+            return null;
+
+        var wasSleeping = Sleeping.Remove(thread);
+        return wasSleeping ? thread._wake : null;
+    }
 }

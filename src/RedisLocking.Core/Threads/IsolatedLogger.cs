@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace RedisLocking.Core.Threads;
 
 /// <summary>
-/// Stands before the application's logger, which may be slow, block or throw. Lines of <see cref="TimeCritical"/> threads go
-/// through a queue. Other lines are written at once, so that they have the scopes of their caller.
+/// Wraps the application's logger, which might be slow, block or throw. Entries from <see cref="TimeCritical"/> threads are queued. Other
+/// entries are written synchronously, so that they include the caller's scopes.
 /// </summary>
 internal sealed partial class IsolatedLogger : ILogger
 {
@@ -28,7 +28,7 @@ internal sealed partial class IsolatedLogger : ILogger
     {
         try
         {
-            // A filter is code of the application too, so the queue asks it.
+            // A log filter is also application code, so on a time-critical thread it's evaluated later by the queue.
             return _inner is not NullLogger && (TimeCritical.IsActive || _inner.IsEnabled(logLevel));
         }
         catch (Exception error)
@@ -53,11 +53,14 @@ internal sealed partial class IsolatedLogger : ILogger
         }
     }
 
-    private void LogLater<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => _queue.Add(() =>
+    private void LogLater<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
-        if (IsEnabled(logLevel))
-            Log(logLevel, eventId, state, exception, formatter);
-    });
+        _queue.Add(() =>
+        {
+            if (IsEnabled(logLevel))
+                Log(logLevel, eventId, state, exception, formatter);
+        });
+    }
 
     [LoggerMessage(21, LogLevel.Warning, "{Count} log lines were dropped, because the logger did not keep up")]
     private static partial void LinesDropped(ILogger logger, long count);

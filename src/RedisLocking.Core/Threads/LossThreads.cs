@@ -1,12 +1,12 @@
 namespace RedisLocking.Core.Threads;
 
 /// <summary>
-/// Cancels the tokens of lost leases. Their callbacks are user code, which may block, and they also cancel linked tokens. They
-/// therefore run on their own threads: on the thread pool they would have to wait while all of its threads are blocked.
+/// Cancels the tokens of lost leases on dedicated threads. Cancellation callbacks are application code that can block, and they also cancel
+/// linked tokens. On the thread pool, they would be delayed whenever all of its threads are blocked.
 /// </summary>
 /// <remarks>
-/// A thread cancels one token after the other. Before each of them, it makes sure that another thread is free for the rest. Quick
-/// callbacks therefore cost no thread switch, and a callback that blocks holds up no other token.
+/// A thread cancels tokens one at a time. Before each one, it ensures that another thread is available for the remaining tokens. Fast
+/// callbacks therefore need no thread switch, and a callback that blocks doesn't delay other tokens.
 /// </remarks>
 internal static class LossThreads
 {
@@ -23,7 +23,7 @@ internal static class LossThreads
     // The threads that are not in a callback. A thread adds itself before it waits for the gate.
     private static int _free;
 
-    /// <summary>Cancels the tokens. Returns when they are cancelled, and does not wait for their callbacks.</summary>
+    /// <summary>Cancels the tokens. Returns when they are canceled, and does not wait for their callbacks.</summary>
     public static void Cancel(params ReadOnlySpan<CancellationTokenSource> sources)
     {
         lock (Gate)
@@ -40,7 +40,10 @@ internal static class LossThreads
         }
     }
 
-    /// <summary>Makes sure that a free thread comes for the waiting tokens. If there can be none, cancels them here.</summary>
+    /// <summary>
+    /// Ensures that a thread is available for the queued tokens. If no thread can be started, cancels them here and lets the thread pool
+    /// run the callbacks.
+    /// </summary>
     private static void CallThread_NeedsGate()
     {
         if (Waiting.Count == 0 || Volatile.Read(ref _free) > _sleeping)
@@ -93,7 +96,7 @@ internal static class LossThreads
         }
     }
 
-    /// <summary>Returns null if the thread was idle for too long and must end.</summary>
+    /// <summary>Dequeues the next token, or returns null if the thread was idle for too long and must exit.</summary>
     private static CancellationTokenSource? TakeNext()
     {
         lock (Gate)

@@ -1,13 +1,13 @@
 namespace RedisLocking.Core.Threads;
 
 /// <summary>
-/// Takes log lines or measurements from <see cref="TimeCritical"/> threads, and passes them to the application in their order.
-/// It uses one thread of the thread pool at most.
+/// Queues log entries or measurements from <see cref="TimeCritical"/> threads, and delivers them to the application in order. It uses at
+/// most one thread pool thread.
 /// </summary>
-/// <param name="onDropped">Gets the number of items for which there was no room, when the queue is empty again. It must not throw.</param>
+/// <param name="onDropped">A delegate that receives the number of dropped items when the queue is empty again. It must not throw.</param>
 internal sealed class TelemetryQueue(Action<long>? onDropped = null) : IThreadPoolWorkItem
 {
-    /// <summary>So many log lines take a few megabytes.</summary>
+    /// <summary>The maximum number of queued items. This many log entries use a few megabytes.</summary>
     public const int Capacity = 10_000;
 
     private readonly Lock _gate = new();
@@ -37,7 +37,7 @@ internal sealed class TelemetryQueue(Action<long>? onDropped = null) : IThreadPo
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
-    /// <summary>Completes when the application has got all items.</summary>
+    /// <summary>Returns a task that completes when all items have been delivered.</summary>
     public Task EmptiedAsync() => Volatile.Read(ref _emptied)?.Task ?? Task.CompletedTask;
 
     void IThreadPoolWorkItem.Execute()

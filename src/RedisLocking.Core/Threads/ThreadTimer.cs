@@ -1,23 +1,32 @@
 namespace RedisLocking.Core.Threads;
 
 /// <summary>
-/// A timer that fires once, on a thread that all timers of this type share. The system's timers fire on the thread pool.
-/// If all of its threads are blocked, they are late, possibly by more than the TTL of a lease.
+/// Represents a one-shot timer that fires on a dedicated thread, which all timers of this type share. System timers fire on the thread
+/// pool, so if all of its threads are blocked, they can be late by more than the TTL of a lease.
 /// </summary>
 internal sealed class ThreadTimer : ITimer
 {
     private readonly TimerCallback _ring;
     private readonly object? _state;
 
-    private ThreadTimer(TimerCallback ring, object? state) => (_ring, _state) = (ring, state);
+    private ThreadTimer(TimerCallback ring, object? state)
+    {
+        _ring = ring;
+        _state = state;
+    }
 
-    /// <summary>When the timer fires, on the clock of <see cref="TimerThread"/>. Null if it is not set. Guarded by that thread's gate.</summary>
+    /// <summary>
+    /// Gets or sets the time at which the timer fires, on the clock of <see cref="TimerThread"/>, or null if it isn't set. That class's
+    /// gate guards this property.
+    /// </summary>
     public TimeSpan? Due { get; set; }
 
-    /// <summary>Distinguishes timers that are due at the same time.</summary>
+    /// <summary>Gets a number that orders timers with the same due time.</summary>
     public long Number { get; } = TimerThread.NextNumber();
 
-    /// <summary>Creates a timer that is not set yet. If the clock is not the system's, it creates the timer.</summary>
+    /// <summary>
+    /// Creates a timer that isn't set yet. If <paramref name="time"/> isn't the system clock, the timer is created by that time provider.
+    /// </summary>
     /// <param name="time">The clock.</param>
     /// <param name="ring">Called when the timer fires. It must be short, must not throw, and must not call user code.</param>
     /// <param name="state">The argument of <paramref name="ring"/>.</param>

@@ -1,8 +1,8 @@
 namespace RedisLocking.Core.Threads;
 
 /// <summary>
-/// Marks the current thread while it renews leases or signals their loss. Code of the application may be slow or block, so it
-/// must not run there. Logs and measurements go to a queue instead, and no span is started.
+/// Marks the current thread while it renews leases or signals their loss. Application code can be slow or block, so it must not run on a
+/// marked thread. Log entries and measurements are queued instead, and no span is started.
 /// </summary>
 internal readonly ref struct TimeCritical
 {
@@ -18,7 +18,7 @@ internal readonly ref struct TimeCritical
     /// <summary>Marks the thread until the result is disposed.</summary>
     public static TimeCritical Enter() => EnterIf(isCritical: true);
 
-    /// <summary>Same, for code that serves both renewals and other calls.</summary>
+    /// <summary>Marks the thread if <paramref name="isCritical"/> is true, for code that handles both renewals and other calls.</summary>
     public static TimeCritical EnterIf(bool isCritical)
     {
         var scope = new TimeCritical(_isActive);

@@ -1,6 +1,6 @@
 namespace RedisLocking.Core.Threads;
 
-/// <summary>The thread on which every <see cref="ThreadTimer"/> fires. It starts when the first timer is set.</summary>
+/// <summary>Manages the thread on which every <see cref="ThreadTimer"/> fires. The thread starts when the first timer is set.</summary>
 internal static class TimerThread
 {
     private static readonly object Gate = new();

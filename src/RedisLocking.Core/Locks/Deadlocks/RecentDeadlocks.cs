@@ -3,28 +3,32 @@ using RedisLocking.Core.Locks.Flows;
 namespace RedisLocking.Core.Locks.Deadlocks;
 
 /// <summary>
-/// What a provider's searches have found in the last seconds. A cycle also harms the waits behind it, and they may outlive its victim.
+/// Stores the deadlocks that a provider's searches found in the last few seconds. A cycle also blocks the waits that are queued behind it,
+/// and those waits can time out after its victim was aborted.
 /// </summary>
-/// <remarks>Times are on the provider's clock, unless they are those of a record. Each search replaces the dictionaries, so readers need no gate.</remarks>
+/// <remarks>
+/// Times are measured by the provider's clock, except for the times in a <see cref="WaitRecord"/>. Each search replaces the dictionaries,
+/// so readers don't need the gate.
+/// </remarks>
 internal sealed class RecentDeadlocks
 {
-    // A victim leaves up to a second before the other waits time out, and the last search may be older than that.
+    // A victim is aborted up to a second before the other waits time out, and the last search can be older than that.
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(3);
 
-    // The longest time from the end of a victim to the timeout of the wait that made its cycle due.
+    // The maximum time between aborting a victim and the timeout of the wait that made its cycle due.
     private static readonly TimeSpan HandOver = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private volatile Dictionary<LockName, BlockedLock> _blocked = [];
 
-    // The locks that victims free for the rest of their cycles, each with the time at which its victim is ended.
+    // The locks that victims release to the other callers in their cycles, each with the time at which the victim is aborted.
     private volatile Dictionary<LockName, TimeSpan> _freed = [];
 
     /// <summary>Records the result of a search.</summary>
     /// <param name="waits">All waits that the search has seen.</param>
-    /// <param name="cycles">Their cycles.</param>
+    /// <param name="cycles">The cycles among these waits.</param>
     /// <param name="recordTime">The time of the search on the clock of the records.</param>
-    /// <param name="now">The same time on the provider's clock, or a moment before.</param>
+    /// <param name="now">The time of the search on the provider's clock, or slightly earlier.</param>
     public void Add(IEnumerable<WaitRecord> waits, List<WaitCycle> cycles, TimeSpan recordTime, TimeSpan now)
     {
         if (cycles.Count == 0 && _blocked.Count == 0)
@@ -39,27 +43,29 @@ internal sealed class RecentDeadlocks
             var freed = _freed.Where(one => now - one.Value <= HandOver && blocked.ContainsKey(one.Key)).ToDictionary();
             foreach (var cycle in cycles.Where(cycle => cycle.IsLate))
                 freed[cycle.FreedByVictim] = cycle.Due > recordTime ? now + (cycle.Due - recordTime) : now;
-            (_blocked, _freed) = (blocked, freed);
+            _blocked = blocked;
+            _freed = freed;
         }
     }
 
-    /// <summary>The exception for a wait that has timed out. Null unless a deadlock has kept its lock taken.</summary>
-    /// <param name="name">The lock.</param>
+    /// <summary>Returns the exception for a wait that timed out because a deadlock blocked its lock, or null if no deadlock did.</summary>
+    /// <param name="name">The name of the lock.</param>
     /// <param name="permits">See <see cref="WaitRecord.Permits"/>.</param>
     /// <param name="waited">The length of the wait.</param>
-    /// <param name="retryAfter">The hint of the conflict.</param>
-    /// <param name="now">The time.</param>
+    /// <param name="retryAfter">The suggested delay before a retry.</param>
+    /// <param name="now">The current time.</param>
     public LockDeadlockException? ExplainTimeout(LockName name, int permits, TimeSpan waited, TimeSpan? retryAfter, TimeSpan now) =>
         _blocked.TryGetValue(name, out var blocked) && blocked.Holders >= permits && now - blocked.Seen <= Remembered
             ? new LockDeadlockException(name, waited, blocked.Cycle.ToWaits(blocked.RecordTime), retryAfter)
             : null;
 
-    /// <summary>Whether a victim has just been ended, and the rest of its cycle may be about to time out.</summary>
+    /// <summary>Determines whether a victim was just aborted, so that the other waits in its cycle might be about to time out.</summary>
     public bool IsHandingOver(TimeSpan now) => _freed is { Count: > 0 } freed && freed.Values.Any(ended => IsHandingOver(ended, now));
 
     /// <summary>
-    /// Whether the current flow holds a lock that a victim has just freed for the rest of its cycle. The flow was queued first, so it got the
-    /// lock in their place. If its next wait closes the cycle again, that wait must be the victim. Otherwise no caller would ever finish.
+    /// Determines whether the current async flow holds a lock that a victim just released for the other callers in its cycle. Such a flow
+    /// acquired the lock instead of them because it was first in the queue. If its next wait recreates the cycle, that wait must be the
+    /// victim, or no caller would ever finish.
     /// </summary>
     public bool MustGiveWay(FlowRules rules, TimeSpan now) =>
         !rules.HasQuickVictims && IsHandingOver(now)

@@ -1,12 +1,18 @@
 namespace RedisLocking.Core.Locks.Deadlocks;
 
-/// <summary>How the provider of a wait chooses victims. If a cycle has several rules, its victim has the last of them.</summary>
+/// <summary>
+/// Specifies how the provider of a wait chooses victims. If the waits in a cycle have different rules, the victim is a wait with the
+/// highest value.
+/// </summary>
 internal enum VictimRule
 {
-    /// <summary>The second release: it ends a wait at once if that is the youngest of a cycle, and never otherwise.</summary>
+    /// <summary>
+    /// The rule of the second release of this library, which aborts a wait immediately if it's the youngest in a cycle, and never
+    /// otherwise.
+    /// </summary>
     Youngest,
 
-    /// <summary>A cycle gets as much time as possible to end by itself.</summary>
+    /// <summary>The victim is aborted as late as possible, so that the cycle has time to resolve without intervention.</summary>
     Late,
 
     /// <summary>See <see cref="DeadlockOptions.QuickVictim"/>.</summary>

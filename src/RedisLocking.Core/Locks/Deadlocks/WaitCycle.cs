@@ -4,36 +4,42 @@ using RedisLocking.Core.Locks.Flows;
 
 namespace RedisLocking.Core.Locks.Deadlocks;
 
-/// <summary>Waits that block each other, if each flow still has the leases that it has acquired. That is a guess, so the cycle may end by itself.</summary>
-/// <param name="waits">The victim first. Each waits for a lock that the next one holds.</param>
+/// <summary>
+/// Represents waits that block each other, assuming that each async flow still holds the leases that it acquired. The assumption can be
+/// wrong, so the cycle might resolve without intervention.
+/// </summary>
+/// <param name="waits">The waits, starting with the victim. Each waits for a lock that the next one holds.</param>
 internal sealed class WaitCycle(WaitRecord[] waits)
 {
     private static readonly TimeSpan WithoutLimit = TimeSpan.FromSeconds(30);
 
-    // Reports are refreshed four times in this time. An older one may be a late copy, or its process may have died.
+    // Reports are refreshed four times within this period. An older report might be a delayed duplicate, or its process might have crashed.
     private static readonly TimeSpan MaxReportAge = TimeSpan.FromSeconds(1);
 
     public WaitRecord Victim => waits[0];
 
     public IReadOnlyList<WaitRecord> Waits => waits;
 
-    /// <summary>Whether the cycle gets as much time as possible to end by itself.</summary>
+    /// <summary>Gets a value indicating whether the victim is aborted as late as possible.</summary>
     public bool IsLate => Array.TrueForAll(waits, wait => wait.Rule == VictimRule.Late);
 
-    /// <summary>The victim's lock that another wait of the cycle wants.</summary>
+    /// <summary>Gets the lock that the victim holds and that another caller in the cycle waits for.</summary>
     public LockName FreedByVictim => waits[^1].Name;
 
-    /// <summary>When the victim's wait is ended. The second release does not report its limits, so its waits get a quick victim too.</summary>
+    /// <summary>
+    /// Gets the time at which the victim is aborted. Processes of the second release don't report their timeouts, so a cycle that includes
+    /// one of their waits is due immediately, as with a quick victim.
+    /// </summary>
     public TimeSpan Due { get; } = Array.TrueForAll(waits, wait => wait.Rule == VictimRule.Late)
         ? waits.Min(wait => wait.Due) ?? waits.Max(wait => wait.Since) + WithoutLimit
         : waits.Max(wait => wait.Since);
 
     public bool IsDue(TimeSpan now) => now >= Due && Array.TrueForAll(waits, wait => wait.Confirmed >= Due - MaxReportAge);
 
-    /// <summary>The exception for the victim.</summary>
+    /// <summary>Creates the exception for the victim.</summary>
     public LockDeadlockException ToException(TimeSpan now) => new(ToWaits(now));
 
-    /// <summary>The waits as users see them.</summary>
+    /// <summary>Converts the waits to their public representation.</summary>
     public LockWait[] ToWaits(TimeSpan now) => Array.ConvertAll(waits, wait => wait.ToWait(now));
 
     /// <summary>Logs a cycle that is not due yet.</summary>

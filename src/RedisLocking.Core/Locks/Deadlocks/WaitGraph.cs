@@ -1,6 +1,6 @@
 namespace RedisLocking.Core.Locks.Deadlocks;
 
-/// <summary>Finds the deadlocks among waits, and chooses their victims. <c>tests/System/model/deadlock.pml</c> checks the choice.</summary>
+/// <summary>Finds the deadlocks among waits, and chooses their victims. <c>tests/System/model/deadlock.pml</c> verifies the choice of victims.</summary>
 internal sealed class WaitGraph
 {
     private readonly List<WaitRecord> _waits;
@@ -12,28 +12,33 @@ internal sealed class WaitGraph
         _holders = waits.SelectMany(wait => wait.Holds, (wait, hold) => (wait, hold)).ToLookup(one => one.hold.Name, one => (one.wait, one.hold.Token));
     }
 
-    /// <summary>Returns one cycle for each victim, whether it is due or not. The victims of the second release are left out.</summary>
+    /// <summary>
+    /// Returns one cycle for each victim, even if it isn't due yet. Victims that use <see cref="VictimRule.Youngest"/> are excluded.
+    /// </summary>
     /// <remarks>
-    /// The victim is the last wait of its cycle in one order of all waits. That order uses only values that never change,
-    /// so processes that search at different times agree.
+    /// All waits are sorted, and the victim is the last wait of its cycle in that order. The order depends only on values that never
+    /// change, so processes that search at different times choose the same victim.
     /// </remarks>
     public static List<WaitCycle> FindCycles(IEnumerable<WaitRecord> waits, TimeSpan now)
     {
         var graph = Reduce(waits);
         var byAge = graph._waits.OrderBy(wait => wait.Since).ThenBy(wait => wait.Id.Provider, StringComparer.Ordinal).ThenBy(wait => wait.Id.Number).ToList();
 
-        // The second release ends these waits whatever this process decides, so their cycles need no other victim.
+        // Processes of the second release abort these waits regardless of what this process decides, so their cycles need no other victim.
         var ended = byAge.Exists(wait => wait.Rule == VictimRule.Youngest)
             ? graph.AddInOrder(byAge, isEnded: _ => true).Select(cycle => cycle.Victim).Where(wait => wait.Rule == VictimRule.Youngest)
             : [];
 
-        // The wait that is about to time out loses the least, and its caller may have planned to give way. The sort is stable.
+        // Prefer the wait that is about to time out, because it loses the least and its caller might expect to fail. The sort is stable.
         var inOrder = byAge.Except(ended).OrderBy(wait => wait.Rule).ThenBy(wait => wait.IsTry)
             .ThenByDescending(wait => wait is { Rule: VictimRule.Late, Due: { } due } ? due : TimeSpan.MaxValue);
         return graph.AddInOrder(inOrder, isEnded: cycle => cycle.IsDue(now));
     }
 
-    /// <summary>Returns the locks that are held by the waits of the cycles, or by waits behind them, with the number of such holders.</summary>
+    /// <summary>
+    /// Returns the locks that are held by the callers in the cycles or by callers that the cycles block, each with the number of such
+    /// holders.
+    /// </summary>
     public static Dictionary<LockName, (WaitCycle Cycle, int Holders)> FindBlockedLocks(IEnumerable<WaitRecord> waits, List<WaitCycle> cycles)
     {
         var waitsFor = waits.ToLookup(wait => wait.Name);
@@ -56,7 +61,7 @@ internal sealed class WaitGraph
         return locks;
     }
 
-    /// <summary>Removes the waits that can end, and those that block no other wait, until only deadlocks are left.</summary>
+    /// <summary>Removes the waits that aren't blocked and the waits that block no other wait, until only deadlocks remain.</summary>
     private static WaitGraph Reduce(IEnumerable<WaitRecord> waits)
     {
         var graph = new WaitGraph([.. waits]);
@@ -70,7 +75,7 @@ internal sealed class WaitGraph
         }
     }
 
-    /// <summary>Returns the cycles that each wait completes with those before it. A victim that is ended blocks no later wait.</summary>
+    /// <summary>Adds the waits in order, and returns the cycle that each one completes. A victim that is aborted doesn't block later waits.</summary>
     private List<WaitCycle> AddInOrder(IEnumerable<WaitRecord> waits, Func<WaitCycle, bool> isEnded)
     {
         HashSet<WaitRecord> survivors = [];
@@ -88,7 +93,7 @@ internal sealed class WaitGraph
         return cycles;
     }
 
-    /// <summary>A cycle of the victim whose waits have all existed at one moment. Null if there is none.</summary>
+    /// <summary>Returns a cycle that contains the victim and whose waits all existed at the same moment, or null if there is none.</summary>
     private WaitCycle? FindDeadlock(WaitRecord victim, HashSet<WaitRecord> among)
     {
         var reached = Reach(victim, among);
@@ -106,7 +111,7 @@ internal sealed class WaitGraph
         static bool Existed(WaitRecord wait, TimeSpan moment) => wait.Since <= moment && moment <= wait.Confirmed;
     }
 
-    /// <summary>The waits that hold the lock that this one wants, those that hold their locks, and so on.</summary>
+    /// <summary>Returns the waits that block the specified wait, directly or transitively.</summary>
     private HashSet<WaitRecord> Reach(WaitRecord start, HashSet<WaitRecord> among)
     {
         HashSet<WaitRecord> reached = [];
@@ -116,7 +121,9 @@ internal sealed class WaitGraph
         {
             foreach (var (holder, _) in _holders[name])
             {
-                if (among.Contains(holder) && reached.Add(holder) && seen.Add(holder.Name))
+                if (!among.Contains(holder) || !reached.Add(holder))
+                    continue;
+                if (seen.Add(holder.Name))
                     wanted.Enqueue(holder.Name);
             }
         }
@@ -127,11 +134,11 @@ internal sealed class WaitGraph
     // Tasks that share a lease count as one holder.
     private bool IsBlocked(WaitRecord wait) => BlockersOf(wait).DistinctBy(holder => holder.Token).Skip(wait.Permits - 1).Any();
 
-    // A reader waits for other readers too: it is only queued behind them if a writer in front of it waits for them.
+    // A reader is also blocked by other readers, because it's queued only if a writer ahead of it waits for them.
     private IEnumerable<(WaitRecord Wait, long Token)> BlockersOf(WaitRecord wait) =>
         wait.IsUpgrade ? _holders[wait.Name].Where(holder => !wait.Holds.Contains((wait.Name, holder.Token))) : _holders[wait.Name];
 
-    /// <summary>A shortest cycle that begins with this wait. Null if there is none.</summary>
+    /// <summary>Returns a shortest cycle that starts with the specified wait, or null if there is none.</summary>
     private WaitRecord[]? FindCycle(WaitRecord start)
     {
         HashSet<WaitRecord> seen = [];

@@ -3,10 +3,12 @@ namespace RedisLocking.Core.Locks.Deadlocks;
 /// <summary>Creates the result of <see cref="ILockAdministration.ListWaitsAsync"/>.</summary>
 internal static class WaitListing
 {
-    public static async ValueTask<IReadOnlyList<LockWait>> CreateAsync(IEnumerable<WaitRecord> records, TimeSpan now, ILockAdministration locks, CancellationToken cancellationToken)
+    public static async ValueTask<IReadOnlyList<LockWait>> CreateAsync(
+        IEnumerable<WaitRecord> records, TimeSpan now, ILockAdministration locks, CancellationToken cancellationToken)
     {
         var longest = records.OrderBy(wait => wait.Since).Take(ILockAdministration.MaxPageSize).ToList();
-        var found = await Task.WhenAll(longest.Select(wait => wait.Name).Distinct().Select(name => locks.FindAsync(name, cancellationToken).AsTask())).ConfigureAwait(false);
+        var lookups = longest.Select(wait => wait.Name).Distinct().Select(name => locks.FindAsync(name, cancellationToken).AsTask());
+        var found = await Task.WhenAll(lookups).ConfigureAwait(false);
         var holders = found.OfType<LockInfo>().ToDictionary(one => one.Name, one => one.Holders);
         return longest.ConvertAll(wait => wait.ToWait(now) with { Holders = holders.GetValueOrDefault(wait.Name, []) });
     }

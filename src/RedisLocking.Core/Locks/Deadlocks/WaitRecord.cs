@@ -1,24 +1,26 @@
 namespace RedisLocking.Core.Locks.Deadlocks;
 
 /// <summary>
-/// States that a caller has waited for a lock, and has held other locks, during the whole time from <see cref="Since"/> to
-/// <see cref="Confirmed"/>. All records use the clock of the store.
+/// Records that a caller waited for a lock while it held other locks, for the entire time from <see cref="Since"/> to
+/// <see cref="Confirmed"/>. All records use the store's clock.
 /// </summary>
 internal sealed class WaitRecord
 {
-    /// <summary>Unique among the waits of all processes. Decides between two waits of the same age.</summary>
+    /// <summary>Gets an ID that is unique across all processes. It breaks ties between waits of the same age.</summary>
     public required (string Provider, long Number) Id { get; init; }
 
-    /// <summary>The lock that the caller waits for.</summary>
+    /// <summary>Gets the lock that the caller waits for.</summary>
     public required LockName Name { get; init; }
 
-    /// <summary>How many holders it takes to keep the caller waiting: the permits of a semaphore, otherwise 1.</summary>
+    /// <summary>
+    /// Gets the number of holders that is required to block the caller: the number of permits for a semaphore, and 1 for other locks.
+    /// </summary>
     public int Permits { get; init; } = 1;
 
-    /// <summary>Whether the caller is a reader that waits to become the writer. It does not wait for its own lease.</summary>
+    /// <summary>Gets a value indicating whether the caller is a reader that waits to upgrade. Its own read lease doesn't block it.</summary>
     public bool IsUpgrade { get; init; }
 
-    /// <summary>The leases of the caller. A token identifies a lease among those of its lock.</summary>
+    /// <summary>Gets the leases that the caller holds. Each is identified by its lock name and fencing token.</summary>
     public required IReadOnlyList<(LockName Name, long Token)> Holds { get; init; }
 
     public required TimeSpan Since { get; init; }
@@ -27,10 +29,13 @@ internal sealed class WaitRecord
 
     public required VictimRule Rule { get; init; }
 
-    /// <summary>Whether the wait is preferred as the victim: its caller gets null and no exception, or it must give way to an earlier cycle.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the wait is preferred as the victim, because its caller gets null instead of an exception or must
+    /// yield to a previous cycle.
+    /// </summary>
     public bool IsTry { get; init; }
 
-    /// <summary>When a cycle with this wait needs its victim, so that the wait does not time out. Null if it has no limit.</summary>
+    /// <summary>Gets the time by which a cycle must be broken so that this wait doesn't time out, or null if the wait has no timeout.</summary>
     public TimeSpan? Due { get; init; }
 
     public string? Owner { get; init; }
@@ -41,16 +46,22 @@ internal sealed class WaitRecord
 
     private static string ThisMachine { get; } = Environment.MachineName;
 
-    /// <summary>The time from the beginning of a wait of this length until <see cref="Due"/>.</summary>
-    /// <remarks>The rest of the wait is for the victim to release its locks: a tenth, from 250 ms to 1 s. A hundred years count as no limit.</remarks>
+    /// <summary>Returns the time from the start of a wait with the specified timeout until <see cref="Due"/>.</summary>
+    /// <remarks>
+    /// A tenth of the timeout, clamped to between 250 ms and 1 s, is reserved for the victim to release its locks. A timeout of 100 years
+    /// or more is treated as infinite.
+    /// </remarks>
     public static TimeSpan? DueAfter(TimeSpan wait) => wait == Timeout.InfiniteTimeSpan || wait.TotalDays >= 36_500
         ? null
         : wait - TimeSpan.FromMilliseconds(Math.Clamp(wait.TotalMilliseconds / 10, 250, 1000));
 
-    /// <summary>The leases that a waiter still holds, for <see cref="Holds"/>.</summary>
-    /// <param name="leases">The leases that it held when it began to wait.</param>
+    /// <summary>Returns the leases that a waiter still holds, for <see cref="Holds"/>.</summary>
+    /// <param name="leases">The leases that the waiter held when the wait started.</param>
     /// <param name="wanted">The lock that it waits for.</param>
-    /// <param name="readerId">The lease that it upgrades, or null. Other leases of that lock then count as passed on to other tasks.</param>
+    /// <param name="readerId">
+    /// The ID of the lease that the waiter upgrades, or null. During an upgrade, other leases on the same lock are assumed to belong to
+    /// other tasks.
+    /// </param>
     public static (LockName Name, long Token)[] StillHeld(IEnumerable<LockLease> leases, LockName wanted, string? readerId) =>
     [
         .. leases
@@ -58,7 +69,7 @@ internal sealed class WaitRecord
             .Select(lease => (lease.Name, lease.FencingToken.Value)),
     ];
 
-    /// <summary>The wait as users see it.</summary>
+    /// <summary>Converts the record to its public representation.</summary>
     public LockWait ToWait(TimeSpan now) =>
         new(Name, [.. Holds.Select(hold => hold.Name).Distinct()], Owner, Machine, ProcessId, now > Since ? now - Since : TimeSpan.Zero);
 }

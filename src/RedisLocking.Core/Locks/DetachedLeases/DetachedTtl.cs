@@ -9,10 +9,13 @@ internal static class DetachedTtl
             throw new ArgumentOutOfRangeException(nameof(ttl), ttl, "A detached lease's TTL must be between 100 ms and 24 h.");
     }
 
-    /// <exception cref="ArgumentOutOfRangeException">A new TTL was given for a lease that keeps the TTL of its handle.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">A different TTL was specified for a lease that must retain the TTL of its handle.</exception>
     public static void ThrowIfGivenAgain(TimeSpan? ttl, TimeSpan own)
     {
         if (ttl is { } given && given != own)
-            throw new ArgumentOutOfRangeException(nameof(ttl), ttl, $"The lease came from a handle and keeps its TTL of {own}. Do not pass another one.");
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(ttl), ttl, $"The lease came from a handle and keeps its TTL of {own}. Do not specify a different TTL.");
+        }
     }
 }

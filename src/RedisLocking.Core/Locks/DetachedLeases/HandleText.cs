@@ -5,14 +5,13 @@ using System.Text;
 namespace RedisLocking.Core.Locks.DetachedLeases;
 
 /// <summary>
-/// The text of a handle, version 1, in URL-safe base64. It consists of the byte 1, the data of each lock (kind, secret,
-/// TTL in ticks, token, name and owner), and a checksum of four bytes. The checksum distinguishes a truncated or mistyped
-/// handle from a handle whose lease has ended. It is not a signature: a forged handle can be read, but no lease is found
-/// for it.
+/// Serializes and parses lease handles. A version 1 handle is the URL-safe Base64 encoding of the byte 1, the data of each lock (type,
+/// secret, TTL in ticks, fencing token, name and owner), and a four-byte checksum. The checksum distinguishes a truncated or mistyped
+/// handle from a handle whose lease no longer exists. It isn't a signature: a forged handle can be parsed, but it doesn't match any lease.
 /// </summary>
 /// <remarks>
-/// Version 2 adds the MinHold in ticks to each lock. It is written only if a lock has one. The first two releases refuse it, so they cannot
-/// free such a lock too soon.
+/// Version 2 adds the minimum hold time in ticks to each lock, and is written only if a lock has one. The first two releases reject this
+/// version, so they can't release such a lock too early.
 /// </remarks>
 internal static class HandleText
 {
@@ -43,14 +42,18 @@ internal static class HandleText
         return new LeaseHandle(Base64Url.EncodeToString(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
     }
 
-    /// <exception cref="ArgumentException">The text is not a handle of this version, or is truncated or altered. The message does not repeat it.</exception>
+    /// <exception cref="ArgumentException">
+    /// The text is not a handle of this version, or is truncated or altered. The message does not include it.
+    /// </exception>
     public static IReadOnlyList<DetachedGrant> Read(LeaseHandle handle)
     {
         ArgumentNullException.ThrowIfNull(handle);
         try
         {
             var bytes = Base64Url.DecodeFromChars(handle.Value);
-            if (bytes.Length > ChecksumBytes && Checksum(bytes.AsSpan(0, bytes.Length - ChecksumBytes)).SequenceEqual(bytes.AsSpan(bytes.Length - ChecksumBytes)))
+            var hasValidChecksum = bytes.Length > ChecksumBytes
+                && Checksum(bytes.AsSpan(0, bytes.Length - ChecksumBytes)).SequenceEqual(bytes.AsSpan(bytes.Length - ChecksumBytes));
+            if (hasValidChecksum)
                 return Read(bytes.AsMemory(0, bytes.Length - ChecksumBytes));
         }
         catch (Exception malformed) when (malformed is FormatException or IOException or ArgumentException or OverflowException)
@@ -61,7 +64,7 @@ internal static class HandleText
         throw Unreadable(inner: null);
     }
 
-    /// <summary>Whether the handle is whole, and of a version that the first two releases refuse.</summary>
+    /// <summary>Determines whether the handle is valid and contains a minimum hold time, which the first two releases reject.</summary>
     public static bool HasMinHold(LeaseHandle handle)
     {
         try
@@ -79,7 +82,7 @@ internal static class HandleText
         using var reader = new BinaryReader(new MemoryStream(bytes.ToArray(), writable: false), Encoding.UTF8);
         var version = reader.ReadByte();
         if (version is not (Version or VersionWithMinHold))
-            throw new FormatException("The handle has another version.");
+            throw new FormatException("The handle has an unsupported version.");
 
         var grants = new List<DetachedGrant>();
         while (reader.BaseStream.Position < reader.BaseStream.Length)
@@ -107,6 +110,8 @@ internal static class HandleText
 
     private static ReadOnlySpan<byte> Checksum(ReadOnlySpan<byte> bytes) => SHA256.HashData(bytes).AsSpan(0, ChecksumBytes);
 
-    private static ArgumentException Unreadable(Exception? inner) =>
-        new("This is not a lease handle of this version, or it was truncated or altered. Pass the text that DetachAsync returned without changes.", "handle", inner);
+    private static ArgumentException Unreadable(Exception? inner) => new(
+        "This is not a lease handle of this version, or it was truncated or altered. Pass the text that DetachAsync returned without changes.",
+        "handle",
+        inner);
 }

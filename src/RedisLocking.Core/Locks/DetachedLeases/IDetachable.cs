@@ -1,6 +1,6 @@
 namespace RedisLocking.Core.Locks.DetachedLeases;
 
-/// <summary>The lease of one lock that can be detached, alone or together with others under one handle.</summary>
+/// <summary>Represents the lease of one lock that can be detached, alone or together with others under one handle.</summary>
 internal interface IDetachable
 {
     /// <inheritdoc cref="ILockLease.DetachAsync"/>

@@ -2,7 +2,7 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Locks.DetachedLeases;
 
-/// <summary>The detached leases of several locks under one handle.</summary>
+/// <summary>Represents the detached leases of multiple locks under one handle.</summary>
 internal sealed class JointDetachedLease(IReadOnlyList<IDetachedLease> parts) : IDetachedLease
 {
     public LockName Name => parts[0].Name;
@@ -40,14 +40,15 @@ internal sealed class JointDetachedLease(IReadOnlyList<IDetachedLease> parts) : 
         }
         catch
         {
-            // The leases that were attached go back to the handle.
+            // Return the leases that were already attached to the handle.
             foreach (var lease in held)
                 await LeaveAsync(lease).ConfigureAwait(false);
             throw;
         }
     }
 
-    private async Task<T[]> ForAllAsync<T>(Func<IDetachedLease, ValueTask<T>> ask) => await Task.WhenAll(parts.Select(part => ask(part).AsTask())).ConfigureAwait(false);
+    private async Task<T[]> ForAllAsync<T>(Func<IDetachedLease, ValueTask<T>> ask) =>
+        await Task.WhenAll(parts.Select(part => ask(part).AsTask())).ConfigureAwait(false);
 
     private static async ValueTask LeaveAsync(ILockLease lease)
     {
@@ -57,7 +58,7 @@ internal sealed class JointDetachedLease(IReadOnlyList<IDetachedLease> parts) : 
         }
         catch (LockException)
         {
-            // The lease has ended, or will end by its TTL.
+            // The lease is no longer valid, or it expires after its TTL.
         }
     }
 }

@@ -14,7 +14,7 @@ internal static class CallSite
 
     private static readonly SearchValues<char> Identifier = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
 
-    /// <summary>The method, with file and line if the build contains them.</summary>
+    /// <summary>Returns the name of the calling method, with its file and line if debug symbols are available.</summary>
     public static string Here()
     {
         var trace = new StackTrace(skipFrames: 1, fNeedFileInfo: true);
@@ -41,7 +41,8 @@ internal static class CallSite
         var type = method.DeclaringTypeName ?? "";
         var generated = type.IndexOf("+<", StringComparison.Ordinal);
         var written = generated < 0 ? type : type[..generated];
-        return $"{written}.{Between((generated < 0 ? "" : type[generated..]) + method.Name) ?? method.Name}";
+        var generatedName = (generated < 0 ? "" : type[generated..]) + method.Name;
+        return $"{written}.{Between(generatedName) ?? method.Name}";
     }
 
     private static string? Between(string generated)

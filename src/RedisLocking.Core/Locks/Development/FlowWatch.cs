@@ -3,18 +3,18 @@ using System.Runtime.CompilerServices;
 namespace RedisLocking.Core.Locks.Development;
 
 /// <summary>
-/// Records in which order async flows take their locks, to help developers. If two flows take the same two locks in
-/// opposite orders, they can deadlock. This rarely happens on a developer's machine, so it is reported before it does.
+/// Records the order in which async flows acquire locks during development. Two flows that acquire the same two locks in opposite orders
+/// can deadlock. That rarely happens on a developer's machine, so the opposite orders are reported even if no deadlock occurs.
 /// </summary>
 /// <param name="report">
-/// Called once for each pair of locks: the held lock, the requested lock, where it was requested, and where the opposite
-/// order occurred.
+/// A delegate that is called once for each pair of locks. It receives the held lock, the requested lock, the call site of the request, and
+/// the call site of the opposite order.
 /// </param>
 internal sealed class FlowWatch(Action<LockName, LockName, string, string> report)
 {
     private const int MostOrders = 1024;
 
-    // A field in every lease would take memory outside of development too.
+    // A field in each lease would also use memory outside of development.
     private readonly ConditionalWeakTable<ILockLease, string> _sites = [];
     private readonly Lock _gate = new();
     private readonly Dictionary<(LockName Held, LockName Asked), string> _orders = [];
@@ -29,19 +29,22 @@ internal sealed class FlowWatch(Action<LockName, LockName, string, string> repor
         }
     }
 
-    /// <summary>Records where the lease of a request was taken.</summary>
+    /// <summary>Records the call site that acquired the lease.</summary>
     public async ValueTask<ILockLease?> RecordGrantAsync(ValueTask<ILockLease?> request, string site)
     {
         var lease = await request.ConfigureAwait(false);
-        foreach (var part in lease is null ? [] : lease.Parts is { Count: > 0 } parts ? parts : [lease])
+        if (lease is null)
+            return null;
+
+        foreach (var part in lease.Parts is { Count: > 0 } parts ? parts : [lease])
             _sites.AddOrUpdate(part, site);
         return lease;
     }
 
-    /// <summary>Where the application took the lease.</summary>
+    /// <summary>Returns the call site at which the application acquired the lease.</summary>
     public string SiteOf(ILockLease lease) => _sites.TryGetValue(lease, out var site) ? site : "framework code";
 
-    // Returns the place of the opposite order when both orders have been seen for the first time.
+    // Returns the call site of the opposite order the first time that both orders have been seen; otherwise, null.
     private string? Note(LockName held, LockName asked, string site)
     {
         lock (_gate)

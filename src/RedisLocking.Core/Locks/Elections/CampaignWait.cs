@@ -1,6 +1,6 @@
 namespace RedisLocking.Core.Locks.Elections;
 
-/// <summary>The remaining wait of a campaign. A campaign tries again if a leadership ended before its value was proclaimed.</summary>
+/// <summary>Tracks the remaining wait time of a campaign, which is retried if the leadership is lost before its value is proclaimed.</summary>
 internal readonly struct CampaignWait(TimeSpan wait, TimeProvider time)
 {
     private readonly long _began = time.GetTimestamp();

@@ -1,6 +1,9 @@
 namespace RedisLocking.Core.Locks.Elections;
 
-/// <summary>The common part of all providers' elections. It checks the arguments, and makes sure that a candidate campaigns only once at a time.</summary>
+/// <summary>
+/// Provides the base class for the elections of all providers. It validates arguments and ensures that a candidate runs only one campaign
+/// at a time.
+/// </summary>
 internal abstract class Election(LockName name) : IElection
 {
     private readonly Lock _gate = new();
@@ -20,7 +23,11 @@ internal abstract class Election(LockName name) : IElection
     {
         LeaderValue.Checked(value);
         if (wait < TimeSpan.Zero && wait != Timeout.InfiniteTimeSpan)
-            throw new ArgumentOutOfRangeException(nameof(wait), wait, $"The wait for the leadership of election '{name}' must be 0 or more, or Timeout.InfiniteTimeSpan.");
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(wait), wait, $"The wait for the leadership of election '{name}' must be 0 or more, or Timeout.InfiniteTimeSpan.");
+        }
+
         Enter();
         return RunCampaignAsync(value, wait, cancellationToken);
     }
@@ -34,8 +41,8 @@ internal abstract class Election(LockName name) : IElection
     /// another candidate led during the whole wait.
     /// </summary>
     /// <param name="value">The value to proclaim.</param>
-    /// <param name="wait">0 or more, or infinite.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="wait">The maximum time to wait, which is nonnegative or infinite.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the wait.</param>
     protected abstract ValueTask<LockLease?> CampaignCoreAsync(string value, TimeSpan wait, CancellationToken cancellationToken);
 
     private async ValueTask<ILeadership?> RunCampaignAsync(string value, TimeSpan wait, CancellationToken cancellationToken)
@@ -61,9 +68,18 @@ internal abstract class Election(LockName name) : IElection
         lock (_gate)
         {
             if (_campaigns)
-                throw new InvalidOperationException($"This candidate of election '{name}' already campaigns. Ask the provider for another candidate.");
+            {
+                throw new InvalidOperationException(
+                    $"This candidate of election '{name}' is already campaigning. Call Election() again to create another candidate.");
+            }
+
             if (_leadership is { IsLive: true })
-                throw new InvalidOperationException($"This candidate already leads election '{name}' and would wait for itself. Resign first, or ask the provider for another candidate.");
+            {
+                throw new InvalidOperationException(
+                    $"This candidate already leads election '{name}' and would wait for itself. "
+                    + "Resign first, or call Election() again to create another candidate.");
+            }
+
             _campaigns = true;
         }
     }

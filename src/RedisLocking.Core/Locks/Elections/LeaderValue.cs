@@ -7,7 +7,7 @@ internal static class LeaderValue
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <exception cref="ArgumentException">The value is too long or not valid Unicode. The message does not repeat the value.</exception>
+    /// <exception cref="ArgumentException">The value is too long or not valid Unicode. The message does not include the value.</exception>
     public static string Checked(string value)
     {
         ArgumentNullException.ThrowIfNull(value);
@@ -23,6 +23,6 @@ internal static class LeaderValue
 
         return bytes <= IElection.MaxValueBytes
             ? value
-            : throw new ArgumentException($"A leader's value has at most 65,536 bytes of UTF-8; this one has {bytes}.", nameof(value));
+            : throw new ArgumentException($"A leader's value must be at most 65,536 bytes of UTF-8; this one has {bytes}.", nameof(value));
     }
 }

@@ -7,13 +7,13 @@ namespace RedisLocking.Core.Locks.Elections;
 /// </summary>
 /// <remarks>
 /// <para>
-/// An observer learns only from reading the state, one read after the other. A message or a timer only triggers the next
-/// read. An old or wrong message therefore does no harm, and a lost one delays the report by one interval.
+/// An observer gets the state only through sequential reads. A message or timer merely triggers the next read, so an outdated or incorrect
+/// message is harmless, and a lost message delays the report by one polling interval.
 /// </para>
 /// <para>
-/// Each read returns a newer state than the one before, with one exception: a server that was promoted, or restarted from a
-/// snapshot, can return an earlier leader again. The token of that leader is smaller than one already seen, so another
-/// leader has replaced it since. It is treated as "no leader".
+/// Each read returns a newer state than the previous read, with one exception: a Redis server that was promoted or restarted from a
+/// snapshot can return a previous leader. Its fencing token is less than one that was already seen, which shows that it has been replaced,
+/// so the state is treated as "no leader".
 /// </para>
 /// <code>
 ///   state read                        last report      reported now
@@ -33,7 +33,7 @@ internal sealed class LeadershipSequence
     private Proclamation? _reported;
     private Proclamation? _newest;
 
-    /// <summary>Takes the state that was read, and returns the change to report. Null if there is nothing to report.</summary>
+    /// <summary>Processes the state that was read, and returns the change to report, or null if there is none.</summary>
     /// <param name="current">The current leader, or null if there is none.</param>
     public LeadershipChange? Look(Proclamation? current)
     {
@@ -50,7 +50,8 @@ internal sealed class LeadershipSequence
             return null;
 
         var change = new LeadershipChange(current?.Leader, _reported?.Leader);
-        (_hasReported, _reported) = (true, current);
+        _hasReported = true;
+        _reported = current;
         return change;
     }
 }

@@ -1,6 +1,6 @@
 namespace RedisLocking.Core.Locks.Elections;
 
-/// <summary>The leader of an election and its value, as the store has them.</summary>
+/// <summary>Represents the stored leader of an election and its value.</summary>
 /// <param name="Leader">The leader.</param>
-/// <param name="Revision">Counts the values that this leader has proclaimed.</param>
+/// <param name="Revision">The number of values that this leader has proclaimed.</param>
 internal sealed record Proclamation(LeaderInfo Leader, long Revision);

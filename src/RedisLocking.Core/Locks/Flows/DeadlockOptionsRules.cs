@@ -3,15 +3,15 @@ namespace RedisLocking.Core.Locks.Flows;
 /// <summary>Validates <see cref="DeadlockOptions"/>.</summary>
 internal static class DeadlockOptionsRules
 {
-    /// <summary>A sentence that names the invalid option, or null if all options are valid.</summary>
+    /// <summary>Returns an error message that identifies the invalid option, or null if all options are valid.</summary>
     public static string? FindMistake(DeadlockOptions? options)
     {
         if (options is null)
-            return "Deadlocks is null; to search for no deadlocks, set Deadlocks.Detect to false.";
+            return "Deadlocks is null; to disable deadlock detection, set Deadlocks.Detect to false.";
         if (options.SearchAfter < TimeSpan.FromMilliseconds(10) || options.SearchAfter > TimeSpan.FromHours(1))
             return $"Deadlocks.SearchAfter is {options.SearchAfter}; it must be between 10 ms and 1 h.";
         if (options.Order is not { } order || order.Any(string.IsNullOrEmpty) || order.Distinct(StringComparer.Ordinal).Count() != order.Count)
-            return "Deadlocks.Order must list the beginnings of lock names, each once and none empty.";
+            return "Deadlocks.Order must contain distinct, non-empty lock name prefixes.";
         return FindMistake(options.Recursion, nameof(options.Recursion)) ?? FindMistake(options.OutOfOrder, nameof(options.OutOfOrder));
     }
 

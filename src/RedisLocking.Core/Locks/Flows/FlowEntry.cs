@@ -1,14 +1,19 @@
 namespace RedisLocking.Core.Locks.Flows;
 
-/// <summary>A request of an async flow for a lock, and later its lease. The entries of a flow form a list, the latest first.</summary>
+/// <summary>
+/// Represents an async flow's request for a lock, and later its lease. The entries of a flow form a linked list, starting with the latest.
+/// </summary>
 /// <remarks>
-/// An async method cannot change the context of its caller. The entry is therefore added before the first await, and gets
-/// its lease later. Each request adds a new entry, because tasks that the flow has started share the older ones, and must
-/// not see each other's leases.
+/// An async method can't change the execution context of its caller, so the entry is added before the first await and receives its lease
+/// later. Each request adds a new entry, because tasks that the flow has started share the older entries and must not see each other's
+/// leases.
 /// </remarks>
 internal sealed class FlowEntry
 {
-    /// <summary>How many requests a flow remembers. Each request reads the whole list, and a flow may hold a million locks.</summary>
+    /// <summary>
+    /// The maximum number of requests that are tracked for a flow. Each request traverses the whole list, and a flow can hold a million
+    /// locks.
+    /// </summary>
     private const int MaxEntries = 64;
 
     private static readonly AsyncLocal<FlowEntry?> Latest = new();
@@ -18,10 +23,10 @@ internal sealed class FlowEntry
 
     private FlowEntry(FlowEntry? earlier) => _earlier = earlier;
 
-    /// <summary>Whether the current flow holds a lease that it has acquired.</summary>
+    /// <summary>Gets a value indicating whether the current flow holds a lease that it has acquired.</summary>
     public static bool HasLeases => FirstHeld(Latest.Value) is not null;
 
-    /// <summary>The leases of the current flow, the latest first. A lease of several locks is returned as its parts.</summary>
+    /// <summary>Returns the leases of the current flow, the latest first. A lease of multiple locks is returned as its parts.</summary>
     public static IEnumerable<ILockLease> Leases()
     {
         for (var entry = FirstHeld(Latest.Value); entry is not null; entry = FirstHeld(entry._earlier))
@@ -32,21 +37,28 @@ internal sealed class FlowEntry
     }
 
     /// <summary>Adds an entry to the current flow, and removes the entries that hold nothing.</summary>
-    /// <param name="passedOn">A lock that the flow does not hold any more. The flow forgets its lease and all later ones.</param>
+    /// <param name="passedOn">
+    /// A lock whose lease the flow is assumed to have passed to another task. That lease and all later leases are removed from the flow's
+    /// list.
+    /// </param>
     public static FlowEntry Add(DistributedLock? passedOn = null)
     {
         var earlier = FirstHeld(Latest.Value);
         var count = 0;
         for (var entry = earlier; entry is not null; entry = entry._earlier)
         {
-            // Other flows may read or shorten the list at the same time. That is safe, because an ended lease stays ended.
+            // Other flows can read or shorten the list concurrently. That's safe, because a lease that is no longer held never becomes held
+            // again.
             entry._earlier = FirstHeld(entry._earlier);
             count++;
             if (passedOn is not null && Holds(entry._lease, passedOn))
-                (earlier, count) = (entry._earlier, 0);
+            {
+                earlier = entry._earlier;
+                count = 0;
+            }
         }
 
-        // A full list loses its latest entry. Removing an older one would take it from the flows that share it.
+        // If the list is full, drop its latest entry. Removing an older entry would also remove it from the flows that share it.
         return Latest.Value = new FlowEntry(count < MaxEntries ? earlier : earlier!._earlier);
     }
 
@@ -69,7 +81,7 @@ internal sealed class FlowEntry
         return entry;
     }
 
-    // Whether the lease or one of its parts holds the wanted lock. Null stands for any lock.
+    // Determines whether the lease or one of its parts holds the specified lock. Null matches any lock.
     private static bool Holds(ILockLease? lease, DistributedLock? wanted)
     {
         if (lease is LockLease single)

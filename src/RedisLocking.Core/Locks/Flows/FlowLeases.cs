@@ -1,18 +1,20 @@
 namespace RedisLocking.Core.Locks.Flows;
 
-/// <summary>The leases that an async flow holds: those that it has acquired, and those that it runs under.</summary>
+/// <summary>
+/// Provides access to the leases that an async flow holds, which are the leases that it acquired and the leases that it runs under.
+/// </summary>
 internal static class FlowLeases
 {
     private static readonly LockLeaseAccessor Scopes = new();
 
-    /// <summary>Whether the current flow holds a lease of any provider. Allocates nothing.</summary>
+    /// <summary>Gets a value indicating whether the current async flow holds a lease of any provider. This property doesn't allocate.</summary>
     public static bool Any => FlowEntry.HasLeases || Scopes.Lease is not null;
 
-    /// <summary>The leases of the current flow that the provider with these rules has granted.</summary>
+    /// <summary>Returns the leases of the current async flow that belong to the provider with the specified rules.</summary>
     public static LockLease[] Of(FlowRules rules) =>
         Any ? [.. FlowEntry.Leases().Concat(Scopes.Leases).OfType<LockLease>().Where(lease => lease.Rules == rules && lease.IsHeld).Distinct()] : [];
 
-    /// <summary>Same, for a flow whose context was captured.</summary>
+    /// <summary>Returns the leases that the async flow of a captured execution context holds from the provider with the specified rules.</summary>
     public static LockLease[] Of(FlowRules rules, ExecutionContext flow)
     {
         LockLease[] leases = [];
@@ -20,15 +22,15 @@ internal static class FlowLeases
         return leases;
     }
 
-    /// <summary>The lease of this single lock that the current flow runs under. Null if there is none.</summary>
+    /// <summary>Returns the lease of an individual lock that the current flow runs under, or null if there is none.</summary>
     public static LockLease? FindScoped(DistributedLock wanted) => Scopes.Find(wanted.Name) is null ? null : FindAmongScopes(wanted);
 
-    /// <summary>Lets the flow hold the lease until the calling <c>async</c> method returns.</summary>
+    /// <summary>Adds the lease to the current async flow until the calling <c>async</c> method returns.</summary>
     public static void Lend(ILockLease lease) => Scopes.Enter(lease);
 
     /// <summary>
-    /// For a provider that wraps another one: lends the flow the inner lease of each of its leases, so that the inner
-    /// provider knows what a waiter holds.
+    /// Adds the inner lease of each of a wrapping provider's leases to the current async flow, so that the wrapped provider knows what a
+    /// waiter holds.
     /// </summary>
     public static void LendInner<TLease>(FlowRules rules, Func<TLease, ILockLease> inner)
         where TLease : LockLease

@@ -5,10 +5,10 @@ using RedisLocking.Core.Locks.Development;
 namespace RedisLocking.Core.Locks.Flows;
 
 /// <summary>
-/// Checks a request against the locks that its async flow holds. Each provider has one object, so it also tells whether a
-/// lock and a lease belong to the same provider.
+/// Validates a request against the locks that its async flow holds. Each provider has one instance, so the instance also identifies the
+/// provider of a lock or lease.
 /// </summary>
-/// <param name="options">Valid options. They are read only once.</param>
+/// <param name="options">The validated options, which are read only once.</param>
 /// <param name="logger">The provider's logger.</param>
 /// <param name="watch">See <see cref="Watch"/>.</param>
 internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWatch? watch = null)
@@ -23,27 +23,30 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     {
     }
 
-    /// <summary>Records where and in which order locks are taken. Null unless the provider's DevelopmentHelp is on.</summary>
+    /// <summary>
+    /// Gets the object that records where and in which order locks are acquired, or null if the provider's DevelopmentHelp option is
+    /// disabled.
+    /// </summary>
     public FlowWatch? Watch => watch;
 
     public ILogger Logger => logger;
 
-    /// <summary>After how long a wait searches for a deadlock. Null if no wait does.</summary>
+    /// <summary>Gets the time after which a waiter searches for a deadlock, or null if detection is disabled.</summary>
     public TimeSpan? SearchAfter { get; } = options.Detect ? options.SearchAfter : null;
 
-    /// <summary>Whether a cycle gets its victim as soon as it is found.</summary>
+    /// <summary>Gets a value indicating whether a victim is aborted as soon as a cycle is found.</summary>
     public bool HasQuickVictims { get; } = options.QuickVictim;
 
-    /// <summary>Whether anything needs to know the leases that a flow has acquired.</summary>
+    /// <summary>Gets a value indicating whether any enabled feature needs to track the leases that an async flow acquires.</summary>
     public bool TracksLeases => SearchAfter is not null || watch is not null || _recursion != LockRuleAction.Allow || _outOfOrder != LockRuleAction.Allow;
 
-    /// <summary>Whether a wait of this length can last long enough to search for a deadlock.</summary>
+    /// <summary>Determines whether a wait of this length can last long enough to search for a deadlock.</summary>
     public bool Searches(TimeSpan wait) => SearchAfter is { } after && (wait > after || wait == Timeout.InfiniteTimeSpan);
 
     /// <summary>Adds a request to the current flow.</summary>
     /// <remarks>
-    /// Unless recursion is refused, a flow that expects to get a lock again has given the first lease to another task. An
-    /// example is a loop that takes a permit for each task that it starts. Such a flow does not wait for itself.
+    /// Unless recursion is rejected, an async flow that expects to acquire a lock again is assumed to have passed the first lease to
+    /// another task, so it doesn't wait for itself. An example is a loop that acquires a permit for each task that it starts.
     /// </remarks>
     public FlowEntry AddEntry(DistributedLock requested, TimeSpan wait)
     {
@@ -51,7 +54,7 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
         return FlowEntry.Add(passedOn: expectsGrant && _recursion != LockRuleAction.Refuse ? requested : null);
     }
 
-    /// <summary>Checks that the flow does not hold a single lock already.</summary>
+    /// <summary>Checks that the async flow doesn't already hold an individual lock.</summary>
     /// <exception cref="LockHeldByFlowException">The flow would wait for itself.</exception>
     public void CheckRecursion(DistributedLock requested, TimeSpan wait)
     {
@@ -67,11 +70,11 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
         if (requested.SharesHeld)
             logger.CannotShare(held.Name);
         else if (wait != TimeSpan.Zero)
-            logger.RequestedAgain(held.Name, CallSite.Here(), watch?.SiteOf(held) ?? "a place that DevelopmentHelp would name");
+            logger.RequestedAgain(held.Name, CallSite.Here(), watch?.SiteOf(held) ?? "an unknown location (enable DevelopmentHelp to record it)");
     }
 
     /// <summary>Checks the order of the locks. A request that does not wait cannot deadlock, so it may have any order.</summary>
-    /// <exception cref="LockOrderException">The request is against the order.</exception>
+    /// <exception cref="LockOrderException">The request violates the lock order.</exception>
     public void CheckOrder(DistributedLock requested, TimeSpan wait)
     {
         if (_outOfOrder == LockRuleAction.Allow || wait == TimeSpan.Zero)
@@ -85,5 +88,5 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     }
 
     private LockHeldByFlowException HeldByFlow(LockLease held) =>
-        new(held.Name, watch is null ? null : $"It was taken at {watch.SiteOf(held)} and requested again at {CallSite.Here()}.");
+        new(held.Name, watch is null ? null : $"It was acquired at {watch.SiteOf(held)} and requested again at {CallSite.Here()}.");
 }

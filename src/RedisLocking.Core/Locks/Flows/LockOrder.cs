@@ -2,12 +2,12 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Locks.Flows;
 
-/// <summary>The order of <see cref="DeadlockOptions.Order"/>.</summary>
+/// <summary>Compares lock names according to <see cref="DeadlockOptions.Order"/>.</summary>
 internal sealed class LockOrder(string[] prefixes) : IComparer<LockName>
 {
-    /// <summary>The first request for a lock that comes before a held one. Null if there is none.</summary>
+    /// <summary>Returns the first request for a lock that comes before a held one, or null if there is none.</summary>
     /// <param name="held">The locks that the flow holds.</param>
-    /// <param name="requested">The locks that it requests, in the order in which it will take them.</param>
+    /// <param name="requested">The requested locks, in acquisition order.</param>
     public (LockName Requested, LockName Held)? FindViolation(IEnumerable<LockName> held, IEnumerable<LockName> requested)
     {
         var last = held.Max(this);
@@ -21,16 +21,23 @@ internal sealed class LockOrder(string[] prefixes) : IComparer<LockName>
         return null;
     }
 
-    public int Compare(LockName? x, LockName? y) =>
-        PlaceOf(x!).CompareTo(PlaceOf(y!)) is var byPlace and not 0 ? byPlace : NameOrder.Compare(x!.Value, y!.Value);
+    public int Compare(LockName? x, LockName? y)
+    {
+        var byPosition = PlaceOf(x!).CompareTo(PlaceOf(y!));
+        return byPosition != 0 ? byPosition : NameOrder.Compare(x!.Value, y!.Value);
+    }
 
     private int PlaceOf(LockName name)
     {
-        var (place, length) = (prefixes.Length, 0);
+        var place = prefixes.Length;
+        var length = 0;
         for (var index = 0; index < prefixes.Length; index++)
         {
             if (prefixes[index].Length > length && name.Value.StartsWith(prefixes[index], StringComparison.Ordinal))
-                (place, length) = (index, prefixes[index].Length);
+            {
+                place = index;
+                length = prefixes[index].Length;
+            }
         }
 
         return place;

@@ -1,19 +1,25 @@
 namespace RedisLocking.Core.Locks.Idempotency;
 
-/// <summary>An <see cref="IAnswerStore"/> that can begin a request in the call that takes the lock of its key.</summary>
+/// <summary>
+/// Represents an <see cref="IAnswerStore"/> that can record the start of a request in the same call that acquires the lock for its
+/// idempotency key.
+/// </summary>
 internal interface IAnswersBesideLocks
 {
-    /// <summary>Does what <see cref="IDistributedLock.TryAcquireAsync(TimeSpan, CancellationToken)"/> does, for the lock of any provider.</summary>
+    /// <summary>
+    /// Acquires a lock of any provider like <see cref="IDistributedLock.TryAcquireAsync(TimeSpan, CancellationToken)"/>, and starts or
+    /// reads the records if it can do so in the same call.
+    /// </summary>
     ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken);
 }
 
-/// <summary>The arguments of <see cref="IAnswerStore.BeginAsync"/>, without the token.</summary>
+/// <summary>Represents the arguments of <see cref="IAnswerStore.BeginAsync"/>, without the token.</summary>
 internal readonly record struct RecordToBegin(LockName Name, ReadOnlyMemory<byte> Request, TimeSpan KeepFor);
 
-/// <summary>The result of a request for the lock of a key.</summary>
-/// <param name="Lease">Null if the lock is held.</param>
+/// <summary>Represents the result of an attempt to acquire the lock for an idempotency key.</summary>
+/// <param name="Lease">The lease, or null if another caller holds the lock.</param>
 /// <param name="Records">
-/// With a lease, what <see cref="IAnswerStore.BeginAsync"/> returns for each record. Without one, what <see cref="IAnswerStore.FindAsync"/>
-/// returns. Null if the caller must make these calls itself.
+/// The result of <see cref="IAnswerStore.BeginAsync"/> for each record if the lock was acquired, or the result of
+/// <see cref="IAnswerStore.FindAsync"/> if it wasn't. If the array is null, the caller must make these calls.
 /// </param>
 internal readonly record struct KeyAttempt(ILockLease? Lease, AnswerRecord?[]? Records);

@@ -3,14 +3,14 @@ using RedisLocking.Jobs;
 namespace RedisLocking.Core.Locks.Jobs;
 
 /// <summary>
-/// The records of the jobs of a provider. Each method is one atomic step, and can be repeated. Those with a lease check it in the store.
-/// All throw <see cref="LockUnavailableException"/> if the store does not answer.
+/// Stores the job records of a provider. Every method is atomic and safe to retry, and throws <see cref="LockUnavailableException"/> if the
+/// store doesn't respond. Methods that have a lease parameter verify the lease in the store.
 /// </summary>
 internal interface IJobRecords
 {
     ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken);
 
-    /// <summary>Same, but first creates the record if there is none.</summary>
+    /// <summary>Creates the record if it doesn't exist, and returns the status.</summary>
     ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken);
 
     /// <summary>Sets <see cref="JobStatus.Scheduler"/> and <see cref="JobStatus.ScheduledSince"/>.</summary>
@@ -18,13 +18,15 @@ internal interface IJobRecords
 
     /// <summary>Counts an attempt for the occurrence, unless it must not run.</summary>
     /// <exception cref="LockLostException">The lease does not hold the mutex.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">The occurrence breaks a rule of <see cref="Occurrences"/>.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The occurrence violates a rule of <see cref="Occurrences"/>.</exception>
     ValueTask<JobStart> BeginAsync(JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken);
 
     /// <summary>Records the occurrence as complete. Returns false if the lease does not hold the mutex.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">The occurrence breaks a rule of <see cref="Occurrences"/>, or is settled without this lease.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// The occurrence violates a rule of <see cref="Occurrences"/>, was completed under another lease, or is superseded.
+    /// </exception>
     ValueTask<bool> CompleteAsync(JobLease lease, DateTimeOffset occurrence, CancellationToken cancellationToken);
 
-    /// <summary>Takes back the attempt of this lease, unless it is complete or another one has begun.</summary>
+    /// <summary>Reverts the attempt of this lease, unless it's complete or another attempt has started.</summary>
     ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken);
 }

@@ -4,7 +4,10 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Core.Locks.Jobs;
 
-/// <summary>A job of any provider: reads the record, waits for the mutex, begins an attempt, works, and records the completion.</summary>
+/// <summary>
+/// Implements a job for any provider. A run reads the record, waits for the mutex, starts an attempt, does the work, and records the
+/// completion.
+/// </summary>
 internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOptions? options, TimeProvider time, ILogger? logger = null) : IDistributedJob
 {
     private readonly JobOptions _options = options ?? new JobOptions();
@@ -13,7 +16,10 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
 
     private JobScheduler Scheduler => _options.Scheduler ?? JobSchedulers.OfProcess;
 
-    /// <summary>The host of a cron job reads the record itself, and its warning names its own options.</summary>
+    /// <summary>
+    /// Gets a value indicating whether to warn about other applications that use the same job name. The host of a cron job reads the record
+    /// and logs a separate warning that refers to its options.
+    /// </summary>
     private bool WarnsOfOthers => logger is not null && Scheduler.Schedule is null;
 
     public Task<JobOutcome> RunOnceAsync(DateTimeOffset occurrence, Func<JobRun, CancellationToken, Task> work, CancellationToken cancellationToken = default)
@@ -34,7 +40,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
     {
         try
         {
-            // A late server must not wait for the run of a later occurrence.
+            // An instance that is late must not wait for the run of a later occurrence.
             var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
             Occurrences.ThrowIfUnset(occurrence, Name, status);
             if (status.OutcomeOf(occurrence) is { } settled)
@@ -45,22 +51,30 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
         }
         catch (LockUnavailableException) when (_options.Wait != TimeSpan.Zero)
         {
-            // The wait for the mutex outlasts a failover, and the beginning checks the record again.
+            // The wait for the mutex can outlast a failover, and the record is checked again when the attempt starts.
         }
 
         var outcome = JobOutcome.Busy;
         try
         {
             await mutex.TryRunAsync(
-                _options.Wait, async (lease, stop) => outcome = await AttemptAsync(lease, occurrence, run => work(run, stop), cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+                _options.Wait,
+                async (lease, workCancellation) =>
+                    outcome = await AttemptAsync(lease, occurrence, run => work(run, workCancellation), cancellationToken).ConfigureAwait(false),
+                cancellationToken).ConfigureAwait(false);
         }
         catch (LockLostException) when (outcome != JobOutcome.Busy)
         {
-            // The store has decided the outcome while the lease was held.
+            // The store determined the outcome while the lease was still held.
         }
 
-        if (outcome != JobOutcome.Completed && WarnsOfOthers && await TryReadAsync(cancellationToken).ConfigureAwait(false) is { } after)
-            WarnIfTaken(occurrence, after);
+        if (outcome != JobOutcome.Completed && WarnsOfOthers)
+        {
+            var latestStatus = await TryReadAsync(cancellationToken).ConfigureAwait(false);
+            if (latestStatus is not null)
+                WarnIfTaken(occurrence, latestStatus);
+        }
+
         return outcome;
     }
 
@@ -84,14 +98,15 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
 
     private async Task<JobOutcome> AttemptAsync(ILockLease lease, DateTimeOffset occurrence, Func<JobRun, Task> work, CancellationToken cancellationToken)
     {
-        // Not cancellable, because the attempt could be counted without a chance to take it back.
-        var (held, ttl) = (JobLease.Of(lease), lease.Ttl ?? LeaseOptions.DefaultTtl);
+        // The start isn't cancelable, because the store could count the attempt without this method being able to revert it.
+        var held = JobLease.Of(lease);
+        var ttl = lease.Ttl ?? LeaseOptions.DefaultTtl;
         var start = await JobStep.RepeatAsync(
             () => records.BeginAsync(held, occurrence, _options.MaxAttempts, Scheduler, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
             .ConfigureAwait(false);
         if (start.Refusal is { } refusal)
         {
-            // Each waiting server would otherwise keep the mutex for its MinHold in turn, and delay the next occurrence.
+            // Otherwise, each waiting instance in turn would hold the mutex for its MinHold and delay the next occurrence.
             LockLease.MarkUnused(lease);
             return refusal;
         }
@@ -106,16 +121,23 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
         }
         catch (Exception) when (!hasStarted || cancellationToken.IsCancellationRequested)
         {
-            // A rolling deployment would otherwise use up the attempts of a long job. Database drivers report a cancellation in their own ways.
+            // Don't count the attempt, or a rolling deployment could use up the attempts of a long job. Any exception is caught, because
+            // database drivers report cancellation with their own exception types.
             LockLease.MarkUnused(lease);
             await CancelAsync(held, start.Attempt).ConfigureAwait(false);
             throw;
         }
 
         lease.ThrowIfLost();
-        return await JobStep.RepeatAsync(() => records.CompleteAsync(held, occurrence, CancellationToken.None).AsTask(), ttl, time, lease.Lost).ConfigureAwait(false)
-            ? JobOutcome.Completed
-            : throw new LockLostException(Name, string.Create(CultureInfo.InvariantCulture, $"The lease of job '{Name}' was lost before its run for {occurrence:u} was recorded as complete."));
+        var completed = await JobStep.RepeatAsync(
+            () => records.CompleteAsync(held, occurrence, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
+            .ConfigureAwait(false);
+        if (completed)
+            return JobOutcome.Completed;
+
+        throw new LockLostException(
+            Name,
+            string.Create(CultureInfo.InvariantCulture, $"The lease of job '{Name}' was lost before its run for {occurrence:u} was recorded as complete."));
     }
 
     private async Task CancelAsync(JobLease lease, int attempt)

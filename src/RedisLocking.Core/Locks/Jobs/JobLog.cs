@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Core.Locks.Jobs;
 
-/// <summary>The log messages of jobs, in the category of their provider.</summary>
+/// <summary>Defines the log messages for jobs, which are written in the category of their provider.</summary>
 internal static partial class JobLog
 {
     [LoggerMessage(

@@ -2,19 +2,21 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Core.Locks.Jobs;
 
-/// <summary>What the records of all providers have in common.</summary>
+/// <summary>Provides the job record logic that all providers share.</summary>
 internal static class JobRecords
 {
-    /// <summary>How long a record lasts after its last change: longer than a yearly job pauses.</summary>
+    /// <summary>The time for which a record is retained after its last change. It's longer than the interval of a yearly job.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(400);
 
-    /// <exception cref="NotSupportedException">The provider has no jobs.</exception>
+    /// <exception cref="NotSupportedException">The provider doesn't support jobs.</exception>
     public static IJobRecords Of(ILockProvider locks) =>
-        ProviderFeatures.Of(locks).Jobs ?? throw new NotSupportedException($"{locks.GetType().Name} has no jobs.");
+        ProviderFeatures.Of(locks).Jobs ?? throw new NotSupportedException($"{locks.GetType().Name} does not support jobs.");
 
-    /// <summary>Why the occurrence will never run again. Null if it may.</summary>
-    public static JobOutcome? OutcomeOf(this JobStatus status, DateTimeOffset occurrence) =>
-        occurrence == status.LastCompleted ? JobOutcome.AlreadyCompleted
-        : occurrence < status.LastStarted ? JobOutcome.Superseded
-        : null;
+    /// <summary>Returns the outcome of an occurrence that will never run again, or null if it can still run.</summary>
+    public static JobOutcome? OutcomeOf(this JobStatus status, DateTimeOffset occurrence)
+    {
+        if (occurrence == status.LastCompleted)
+            return JobOutcome.AlreadyCompleted;
+        return occurrence < status.LastStarted ? JobOutcome.Superseded : null;
+    }
 }

@@ -3,16 +3,23 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Core.Locks.Jobs;
 
-/// <summary>Compares, names and stores the schedulers of jobs.</summary>
+/// <summary>Compares, formats and parses job schedulers.</summary>
 internal static class JobSchedulers
 {
-    /// <summary>The scheduler of a caller that names none. A host names its application after the entry assembly too.</summary>
+    /// <summary>
+    /// The scheduler for a caller that doesn't specify one. Like a generic host, it uses the name of the entry assembly as the application
+    /// name.
+    /// </summary>
     public static readonly JobScheduler OfProcess = new(Label(Assembly.GetEntryAssembly()?.GetName().Name) ?? "unnamed");
 
-    /// <summary>Makes a valid text of one that the user did not choose for a job, and so must not be refused. Null if it is blank.</summary>
+    /// <summary>
+    /// Converts a string to a valid scheduler value, or returns null if it's blank. The string is sanitized instead of rejected, because
+    /// the user didn't choose it for a job.
+    /// </summary>
     public static string? Label(string? text)
     {
-        var printable = string.Concat((text ?? "").EnumerateRunes().Take(JobScheduler.MaxLength / 2).Where(static rune => !System.Text.Rune.IsControl(rune)));
+        var runes = (text ?? "").EnumerateRunes().Take(JobScheduler.MaxLength / 2);
+        var printable = string.Concat(runes.Where(static rune => !System.Text.Rune.IsControl(rune)));
         return string.IsNullOrWhiteSpace(printable) ? null : printable.Trim();
     }
 
@@ -20,17 +27,20 @@ internal static class JobSchedulers
         one.Application == other.Application
         && (one.Environment is null || other.Environment is null || one.Environment.Equals(other.Environment, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>The application and its environment, for a message.</summary>
+    /// <summary>Formats the application and its environment for a message.</summary>
     public static string NameOf(JobScheduler scheduler) =>
         scheduler.Environment is null ? $"'{scheduler.Application}'" : $"'{scheduler.Application}' ({scheduler.Environment})";
 
-    /// <summary>One line for each text, as the record keeps them.</summary>
+    /// <summary>Formats a scheduler for the job record, with one line for each property.</summary>
     public static string Format(JobScheduler? scheduler) => scheduler is null ? "" : $"{scheduler.Application}\n{scheduler.Environment}\n{scheduler.Schedule}";
 
-    /// <summary>Returns null if the text names no scheduler. A later version may add lines.</summary>
-    public static JobScheduler? Parse(string? text) => text?.Split('\n') is [var first, var environment, var schedule, ..] && Line(first) is { } application
-        ? new JobScheduler(application) { Environment = Line(environment), Schedule = Line(schedule) }
-        : null;
+    /// <summary>Parses a stored scheduler, or returns null if there is none. Additional lines are ignored, so a later version can add some.</summary>
+    public static JobScheduler? Parse(string? text)
+    {
+        if (text?.Split('\n') is not [{ Length: > 0 } application, var environment, var schedule, ..])
+            return null;
+        return new JobScheduler(application) { Environment = Line(environment), Schedule = Line(schedule) };
+    }
 
     private static string? Line(string text) => text.Length == 0 ? null : text;
 }

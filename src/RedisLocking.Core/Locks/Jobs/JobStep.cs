@@ -1,13 +1,19 @@
 namespace RedisLocking.Core.Locks.Jobs;
 
-/// <summary>Takes a step of a job also across a short outage. An unanswered beginning would use up an attempt, and an unanswered completion would repeat the work.</summary>
+/// <summary>
+/// Retries a job's store call during a short outage. Otherwise, a lost reply to the start would use up an attempt, and a lost reply to the
+/// completion could cause the work to run again.
+/// </summary>
 internal static class JobStep
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Repeats <paramref name="step"/> until the store answers, the patience is over, or <paramref name="stop"/> is cancelled.</summary>
-    /// <returns>The answer of the store.</returns>
-    /// <exception cref="LockUnavailableException">The store did not answer, so it is unknown whether the record has changed.</exception>
+    /// <summary>
+    /// Retries <paramref name="step"/> until the store responds, <paramref name="patience"/> elapses, or <paramref name="stop"/> is
+    /// canceled.
+    /// </summary>
+    /// <returns>The result of the step.</returns>
+    /// <exception cref="LockUnavailableException">The store did not respond, so it is unknown whether the record has changed.</exception>
     public static async Task<T> RepeatAsync<T>(Func<Task<T>> step, TimeSpan patience, TimeProvider time, CancellationToken stop)
     {
         var began = time.GetTimestamp();

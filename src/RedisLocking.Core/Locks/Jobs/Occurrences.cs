@@ -3,16 +3,19 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Core.Locks.Jobs;
 
-/// <summary>The rules for the time that names an occurrence.</summary>
+/// <summary>Validates the time that identifies an occurrence.</summary>
 internal static class Occurrences
 {
     /// <summary>
-    /// How far an occurrence may be ahead of the store's clock. Without a limit, one server with a wrong date would make all others
-    /// skip the job until that date.
+    /// The maximum time by which an occurrence can be ahead of the store's clock. Without a limit, one instance with an incorrect date
+    /// would make all other instances skip the job until that date.
     /// </summary>
     public static readonly TimeSpan MostAhead = TimeSpan.FromMinutes(10);
 
-    /// <summary>A fraction of a second shows that the caller has read its clock. Each server would then have an occurrence of its own.</summary>
+    /// <summary>
+    /// Throws if the time is invalid. A fraction of a second indicates that the caller used the current time, which would give each
+    /// instance a different occurrence.
+    /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The time is before 1970, or has a fraction of a second.</exception>
     public static void ThrowIfInvalid(DateTimeOffset occurrence, LockName job)
     {
@@ -20,13 +23,14 @@ internal static class Occurrences
         {
             throw new ArgumentOutOfRangeException(nameof(occurrence), string.Create(
                 CultureInfo.InvariantCulture,
-                $"The occurrence of job '{job}' is {occurrence:O}. It must be the time at which the work was due, in whole seconds and not before 1970. The current time would differ on each server."));
+                $"The occurrence of job '{job}' is {occurrence:O}. It must be the time at which the work was due, in whole seconds and not before 1970. "
+                + $"The current time would differ on each server."));
         }
     }
 
     /// <summary>
-    /// The Unix time 0 is what a missing number becomes, and the call would do nothing without an error. It stays allowed for a job that
-    /// runs once ever, or numbers its runs in seconds or days from there.
+    /// Throws if the occurrence appears to be unset. A missing number defaults to Unix time 0, and the call would then silently do nothing.
+    /// That value remains valid for a job that runs only once, or that numbers its runs in seconds or days from the epoch.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The time is 0, and the job has had an occurrence of this century.</exception>
     public static void ThrowIfUnset(DateTimeOffset occurrence, LockName job, JobStatus status)
@@ -34,16 +38,19 @@ internal static class Occurrences
         if (occurrence == DateTimeOffset.UnixEpoch && status.LastStarted?.Year >= 2000)
         {
             throw new ArgumentOutOfRangeException(
-                nameof(occurrence), $"The occurrence of job '{job}' is the Unix time 0, so the scheduler gave none. Pass the time at which the work was due.");
+                nameof(occurrence),
+                $"The occurrence of job '{job}' is the Unix time 0, which indicates that the scheduler did not specify one. "
+                + "Pass the time at which the work was due.");
         }
     }
 
     public static ArgumentOutOfRangeException Settled(DateTimeOffset occurrence, LockName job) => new(nameof(occurrence), string.Create(
         CultureInfo.InvariantCulture,
         $"Job '{job}' cannot be completed for {occurrence:u}, because another lease has completed that occurrence, or a later one has started. "
-        + $"The lease still holds the lock. Complete the occurrence that it has begun."));
+        + $"The lease still holds the lock. Complete the occurrence that it started."));
 
     public static ArgumentOutOfRangeException TooFarAhead(DateTimeOffset occurrence, LockName job, DateTimeOffset now) => new(nameof(occurrence), string.Create(
         CultureInfo.InvariantCulture,
-        $"The occurrence of job '{job}' is {occurrence:u}, but the store's clock says {now:u}. It may be at most {MostAhead.TotalMinutes} minutes ahead, because all earlier occurrences would be skipped. Check the clocks and the time zone."));
+        $"The occurrence of job '{job}' is {occurrence:u}, but the store's time is {now:u}. "
+        + $"It may be at most {MostAhead.TotalMinutes} minutes ahead, because all earlier occurrences would be skipped. Check the clocks and the time zone."));
 }

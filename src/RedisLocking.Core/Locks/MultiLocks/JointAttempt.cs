@@ -3,30 +3,32 @@ using System.Runtime.InteropServices;
 namespace RedisLocking.Core.Locks.MultiLocks;
 
 /// <summary>
-/// The result of an attempt to take several locks: a lease for each, in the order in which the caller named them, or the
-/// lock that was taken.
+/// Represents the result of an attempt to acquire multiple locks: either a lease for each lock, in the order that the caller specified, or
+/// the name of the lock that wasn't available.
 /// </summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct JointAttempt(ILockLease[]? Leases, LockName? Refused, TimeSpan? RetryAfter)
 {
-    /// <summary>Set if a deadlock has caused the conflict.</summary>
+    /// <summary>Gets the deadlock that caused the conflict, or null.</summary>
     public LockDeadlockException? Deadlock { get; init; }
 
     public static JointAttempt Granted(ILockLease[] leases) => new(leases, null, null);
 
     public static JointAttempt Conflict(LockName refused, TimeSpan? retryAfter) => new(null, refused, retryAfter);
 
-    /// <summary>Returns one lease for all locks. On a conflict, returns null or throws, as the caller asked for.</summary>
-    /// <param name="order">The order in which the locks were taken, as indices.</param>
-    /// <param name="wait">How long the caller was willing to wait.</param>
+    /// <summary>Returns one lease for all locks. On a conflict, returns null or throws, as <paramref name="onConflict"/> specifies.</summary>
+    /// <param name="order">The indexes of the locks in acquisition order.</param>
+    /// <param name="wait">The maximum wait time that the caller specified.</param>
     /// <param name="onConflict">Whether a conflict throws or returns null.</param>
-    /// <exception cref="LockConflictException">The attempt ended with a conflict, and the caller asked for an exception.</exception>
+    /// <exception cref="LockConflictException">
+    /// The attempt resulted in a conflict, and <paramref name="onConflict"/> is <see cref="OnConflict.Throw"/>.
+    /// </exception>
     public ILockLease? ToLease(int[] order, TimeSpan wait, OnConflict onConflict)
     {
         if (Leases is not { } leases)
             return onConflict == OnConflict.ReturnNull ? null : throw Deadlock ?? new LockConflictException(Refused!, wait, RetryAfter);
 
-        // A shared part is no LockLease, and keeps the time of its outer call.
+        // A shared part isn't a LockLease, so it retains the minimum hold time of its outer call.
         foreach (var lease in leases)
             (lease as LockLease)?.RestartMinHold();
         return new JointLease(leases, order);

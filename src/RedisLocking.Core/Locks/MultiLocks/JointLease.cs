@@ -2,7 +2,10 @@ using RedisLocking.Core.Locks.DetachedLeases;
 
 namespace RedisLocking.Core.Locks.MultiLocks;
 
-/// <summary>Several leases that were taken together, as one. It is lost as soon as one of them is lost, and releases all of them.</summary>
+/// <summary>
+/// Combines leases that were acquired together. The combined lease is lost as soon as any part is lost, and releasing it releases all
+/// parts.
+/// </summary>
 internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceableLease
 {
     private readonly ILockLease[] _parts;
@@ -11,10 +14,12 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
     private JointLoss? _lostWithReplacements;
     private bool _isReleased;
 
-    /// <param name="parts">The leases in the order in which the caller named their locks. The first gives this lease its name and its token.</param>
+    /// <param name="parts">
+    /// The leases in the order that the caller specified. The first one provides the name and fencing token of this lease.
+    /// </param>
     /// <param name="order">
-    /// The order in which the locks were taken, as indices. They are released in the same order. Null if it is the order
-    /// of <paramref name="parts"/>.
+    /// The indexes of the parts in acquisition order, which is also the release order, or null to use the order of
+    /// <paramref name="parts"/>.
     /// </param>
     public JointLease(ILockLease[] parts, int[]? order = null)
     {
@@ -55,8 +60,7 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
     {
         UnlinkShared();
 
-        // All releases are sent before the first answer is awaited. They share a round trip, and a failure of one does
-        // not stop the others.
+        // Send all releases before awaiting any reply, so that they share a round trip and one failure doesn't prevent the others.
         var allOurs = true;
         List<Task<bool>>? unanswered = null;
         for (var index = 0; index < _parts.Length; index++)
@@ -91,11 +95,11 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
     {
         DetachedTtl.ThrowIfOutOfRange(ttl);
         if (_parts.FirstOrDefault(part => part is not IDetachable) is { } other)
-            throw new NotSupportedException($"The lease of lock '{other.Name}' is a {other.GetType().Name}, which cannot be detached.");
+            throw new NotSupportedException($"The lease on lock '{other.Name}' is a {other.GetType().Name}, which cannot be detached.");
         return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<LeaseHandle>(cancellationToken) : DetachAllAsync(ttl, isUnused: false);
     }
 
-    /// <summary>Same, for a lease that no caller has got. After a failure, no lock stays taken for its MinHold.</summary>
+    /// <summary>Detaches a lease that no caller has used. After a failure, the locks are released regardless of their minimum hold time.</summary>
     public ValueTask<LeaseHandle> DetachUnusedAsync() => DetachAllAsync(ttl: null, isUnused: true);
 
     private async ValueTask<LeaseHandle> DetachAllAsync(TimeSpan? ttl, bool isUnused)
@@ -104,7 +108,8 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
         var parts = _parts.Select(part => ((IDetachable)part).DetachPartAsync(ttl).AsTask()).ToArray();
         try
         {
-            return HandleText.Write(Array.ConvertAll(await Task.WhenAll(parts).ConfigureAwait(false), part => part.Grant));
+            var detachments = await Task.WhenAll(parts).ConfigureAwait(false);
+            return HandleText.Write(Array.ConvertAll(detachments, part => part.Grant));
         }
         catch (LockException)
         {
@@ -121,7 +126,7 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
         }
         catch (LockUnavailableException)
         {
-            // The provider frees the lock, as it does for a single lease.
+            // The provider releases the lock later, as it does for a single lease.
         }
     }
 
@@ -135,18 +140,23 @@ internal sealed class JointLease : ILockLease, IBackgroundReleasable, IReplaceab
         try
         {
             if (isUnused && detached.Grant.MinHold is not null)
-                await LockLease.GiveBackAsync(await detached.Lease.HoldAsync().ConfigureAwait(false)).ConfigureAwait(false);
+            {
+                var attached = await detached.Lease.HoldAsync().ConfigureAwait(false);
+                await LockLease.GiveBackAsync(attached).ConfigureAwait(false);
+            }
             else
+            {
                 await detached.Lease.ReleaseAsync().ConfigureAwait(false);
+            }
         }
         catch (LockException)
         {
-            // The lease ends by its TTL at the latest.
+            // At the latest, the lease expires after its TTL.
         }
     }
 
-    // This method checks for a release after it has written the link, and a release checks for a link after it has written the flag, each
-    // with a memory barrier. So one of them sees the other.
+    // This method checks for a release after it publishes the link, and a release checks for a link after it sets the flag. Both writes are
+    // memory barriers, so at least one side sees the other.
     private JointLoss Link(ref JointLoss? link, Func<ILockLease, CancellationToken> tokenOf)
     {
         if (Volatile.Read(ref link) is { } known)

@@ -3,9 +3,9 @@ using RedisLocking.Core.Locks.Flows;
 namespace RedisLocking.Core.Locks.MultiLocks;
 
 /// <summary>
-/// Takes several locks together: all of them, or none. First it tries to take all at once, and keeps none if one is held.
-/// If the caller is willing to wait, it then takes them one after the other in the order of their names. Two callers
-/// therefore neither deadlock nor both fail because of each other.
+/// Acquires multiple locks together, either all of them or none. It first tries to acquire all of them in one step, and holds none if one
+/// is unavailable. If the caller specified a wait time, it then acquires them one at a time in name order. Two callers therefore can't
+/// deadlock, and can't both fail because of each other.
 /// </summary>
 internal abstract class JointLock : DistributedLock
 {
@@ -20,19 +20,20 @@ internal abstract class JointLock : DistributedLock
         Order = InOrderOfNames(locks);
         for (var place = 1; place < Order.Length; place++)
         {
-            if (locks[Order[place]].Name is var name && name == locks[Order[place - 1]].Name)
+            var name = locks[Order[place]].Name;
+            if (name == locks[Order[place - 1]].Name)
                 throw new ArgumentException($"Lock '{name}' occurs twice in AllOf. Pass each lock once.", nameof(locks));
         }
     }
 
-    /// <summary>The locks in the order in which the caller named them.</summary>
+    /// <summary>Gets the locks in the order that the caller specified.</summary>
     public DistributedLock[] Locks { get; }
 
     public override IEnumerable<LockName> Names => Order.Select(index => Locks[index].Name);
 
     public override FlowRules Rules => Locks[0].Rules;
 
-    /// <summary>The indices of the locks in the order in which they are taken.</summary>
+    /// <summary>Gets the indexes of the locks in acquisition order.</summary>
     protected int[] Order { get; }
 
     public override bool IsLockOf(LockLease lease) => Array.Exists(Locks, part => part.IsLockOf(lease));
@@ -47,9 +48,9 @@ internal abstract class JointLock : DistributedLock
     /// Releases locks after a conflict, a cancellation or a failure. Callers wait for the release, so that no other
     /// caller waits for unused locks.
     /// </summary>
-    /// <param name="leases">The leases in the order in which the caller named the locks.</param>
-    /// <param name="order">The order in which the locks are taken, as indices.</param>
-    /// <param name="taken">How many were taken.</param>
+    /// <param name="leases">The leases in the order that the caller specified.</param>
+    /// <param name="order">The indexes of the locks in acquisition order.</param>
+    /// <param name="taken">The number of locks that were acquired.</param>
     public static Task GiveBackAsync(ILockLease[] leases, int[] order, int taken)
     {
         var released = new Task[taken];
@@ -66,7 +67,8 @@ internal abstract class JointLock : DistributedLock
         return Array.Exists(shared, static lease => lease is not null) ? shared : null;
     }
 
-    protected override ValueTask<ILockLease?> AcquireSharingAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    protected override ValueTask<ILockLease?> AcquireSharingAsync(
+        ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         foreach (var part in Locks.Where((_, index) => shared[index] is null))
             part.ThrowIfAgainstRules(wait);
@@ -76,13 +78,24 @@ internal abstract class JointLock : DistributedLock
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         var budget = new WaitBudget(_time, wait);
-        var attempt = wait == TimeSpan.Zero
-            ? await TakeAllAsync(cancellationToken).ConfigureAwait(false)
-            : await TakeAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false) ?? await TakeInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
+        JointAttempt attempt;
+        if (wait == TimeSpan.Zero)
+        {
+            attempt = await TakeAllAsync(cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            var immediate = await TakeAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false);
+            attempt = immediate ?? await TakeInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
+        }
+
         return attempt.ToLease(Order, wait, onConflict);
     }
 
-    /// <summary>Returns null if the caller must wait, because a lock is held or the store is away for a moment.</summary>
+    /// <summary>
+    /// Tries to acquire all locks in one step. Returns null if the caller must wait, because a lock is held or the store is temporarily
+    /// unavailable.
+    /// </summary>
     protected async ValueTask<JointAttempt?> TakeAllBeforeWaitAsync(WaitBudget wait, CancellationToken cancellationToken)
     {
         try
@@ -95,17 +108,21 @@ internal abstract class JointLock : DistributedLock
         }
     }
 
-    /// <summary>Takes all locks if all of them are free now. Otherwise takes none.</summary>
+    /// <summary>Acquires all locks if all of them are available; otherwise, acquires none.</summary>
     protected abstract ValueTask<JointAttempt> TakeAllAsync(CancellationToken cancellationToken);
 
-    /// <summary>Takes the locks one after the other without waiting: all of them, or none.</summary>
+    /// <summary>Acquires the locks one at a time without waiting. If one is unavailable, the others are released.</summary>
     protected ValueTask<JointAttempt> TakeInOrderAsync(CancellationToken cancellationToken) =>
         TakeInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
 
-    private async ValueTask<ILockLease?> AcquireOthersAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        (await TakeInOrderAsync(new WaitBudget(_time, wait), onConflict, cancellationToken, shared).ConfigureAwait(false)).ToLease(Order, wait, onConflict);
+    private async ValueTask<ILockLease?> AcquireOthersAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        var attempt = await TakeInOrderAsync(new WaitBudget(_time, wait), onConflict, cancellationToken, shared).ConfigureAwait(false);
+        return attempt.ToLease(Order, wait, onConflict);
+    }
 
-    private async ValueTask<JointAttempt> TakeInOrderAsync(WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken, ILockLease?[]? shared = null)
+    private async ValueTask<JointAttempt> TakeInOrderAsync(
+        WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken, ILockLease?[]? shared = null)
     {
         var leases = new ILockLease[Order.Length];
         var taken = 0;
@@ -114,7 +131,8 @@ internal abstract class JointLock : DistributedLock
             for (; taken < Order.Length; taken++)
             {
                 var index = Order[taken];
-                if ((shared?[index] ?? await Locks[index].AcquirePartAsync(wait.Left, onConflict, cancellationToken).ConfigureAwait(false)) is not { } lease)
+                var lease = shared?[index] ?? await Locks[index].AcquirePartAsync(wait.Left, onConflict, cancellationToken).ConfigureAwait(false);
+                if (lease is null)
                     return JointAttempt.Conflict(Locks[index].Name, null);
                 leases[index] = lease;
                 FlowLeases.Lend(lease);
@@ -152,8 +170,7 @@ internal abstract class JointLock : DistributedLock
         return order;
     }
 
-    // A separate method, because the closure would otherwise be allocated at the start of the calling method even if it
-    // is not needed.
+    // This is a separate method so that the caller allocates the closure only if sorting is necessary.
     private static void Sort(int[] order, DistributedLock[] locks) =>
         Array.Sort(order, (left, right) => NameOrder.Compare(locks[left].Name.Value, locks[right].Name.Value));
 }

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RedisLocking.Core.Locks.MultiLocks;
 
-/// <summary>A token that is cancelled with that of any part of a <see cref="JointLease"/>.</summary>
+/// <summary>Provides a cancellation token that is canceled when the token of any part of a <see cref="JointLease"/> is canceled.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and holders may read its token after the release.")]
 internal sealed class JointLoss
 {
@@ -24,7 +24,8 @@ internal sealed class JointLoss
     {
         get
         {
-            // Each part reads its clock. The link to its token is a callback, which may not have run yet.
+            // Check each part directly, because that reads its clock, and because the callback that links the tokens might not have run
+            // yet.
             for (var index = 0; index < _parts.Length && !_source.IsCancellationRequested; index++)
             {
                 if (_tokenOf(_parts[index]) is { IsCancellationRequested: true } lost)
@@ -35,12 +36,12 @@ internal sealed class JointLoss
         }
     }
 
-    /// <summary>Removes the links to shared parts. Their leases outlive the joint one, and would keep this object.</summary>
+    /// <summary>Removes the links to shared parts, whose leases outlive the combined lease and would keep this object alive.</summary>
     public void UnlinkShared()
     {
         for (var index = 0; index < _parts.Length; index++)
         {
-            // The callback for an earlier loss must still run.
+            // If the part is already lost, its callback must still run.
             if (_parts[index] is SharedLease shared && !_tokenOf(shared).IsCancellationRequested)
                 _links[index].Unregister();
         }

@@ -3,12 +3,12 @@ namespace RedisLocking.Core.Locks.MultiLocks;
 /// <summary>Validates the arguments of <see cref="ILockProvider.AllOf"/>.</summary>
 internal static class JointParts
 {
-    /// <summary>Returns the single locks. A lock that stands for several is replaced by its parts.</summary>
+    /// <summary>Returns the individual locks, replacing each combined lock with its parts.</summary>
     /// <param name="locks">The locks that the caller passed.</param>
-    /// <param name="owner">The provider's table, or another object that only its locks have.</param>
-    /// <param name="isOf">Whether a lock belongs to that owner.</param>
+    /// <param name="owner">An object that identifies the provider or session, such as its lock table.</param>
+    /// <param name="isOf">A predicate that determines whether a lock belongs to the owner.</param>
     /// <exception cref="ArgumentException">
-    /// There are no locks or too many, or a lock belongs to another provider or to a session. The message names it.
+    /// There are no locks or too many, or a lock belongs to another provider or to a session. The message identifies it.
     /// </exception>
     public static TLock[] Of<TLock, TOwner>(IReadOnlyList<IDistributedLock> locks, TOwner owner, Func<TLock, TOwner, bool> isOf)
         where TLock : DistributedLock
@@ -44,8 +44,10 @@ internal static class JointParts
         return named switch
         {
             TLock part when isOf(part, owner) => part,
-            null => throw new ArgumentException("AllOf takes 1 to 1,000 locks; one of those passed is null.", "locks"),
-            _ => throw new ArgumentException($"Lock '{named.Name}' belongs to another provider or session. AllOf takes only locks that were created by the same object.", "locks"),
+            null => throw new ArgumentException("AllOf takes 1 to 1,000 locks; one of the specified locks is null.", "locks"),
+            _ =>
+                throw new ArgumentException(
+                    $"Lock '{named.Name}' belongs to another provider or session. AllOf takes only locks that were created by the same object.", "locks"),
         };
     }
 }

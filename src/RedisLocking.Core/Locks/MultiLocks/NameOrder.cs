@@ -1,9 +1,8 @@
 namespace RedisLocking.Core.Locks.MultiLocks;
 
 /// <summary>
-/// The order in which several locks are taken. It compares the UTF-8 bytes of their names, so that every process and
-/// every language uses the same order. UTF-16 code units have this order too, except for surrogates, which UTF-8 sorts
-/// above U+E000 to U+FFFF.
+/// Defines the order in which multiple locks are acquired. Names are ordered by their UTF-8 bytes, so that all processes and languages
+/// agree. UTF-16 code units have the same order, except that UTF-8 sorts surrogate pairs after U+E000 to U+FFFF.
 /// </summary>
 internal static class NameOrder
 {
