@@ -21,9 +21,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// A versioned store in Redis. Use one instance per application. With dependency injection,
-/// <c>AddRedisOptimisticStore</c> creates it. Each request is executed once or not at all, even if the connection fails:
-/// if an answer is lost, the request is sent again, and Redis recognizes it by its number.
+/// Provides a versioned store in Redis. Use one instance per application, or register it with <c>AddRedisOptimisticStore</c>. Each write is
+/// executed at most once, even if the connection fails: if a reply is lost, the request is resent, and Redis recognizes the duplicate by
+/// its number.
 /// </summary>
 public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsyncDisposable, IDisposable
 {
@@ -39,47 +39,76 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
     private readonly ScriptRunner _runner;
     private volatile bool _disposed;
 
-    /// <summary>Creates a store with its own connection, which the first call opens.</summary>
+    /// <summary>
+    /// Initializes a new instance of the <see cref="RedisVersionedStore"/> class with a dedicated connection, which is opened by the first
+    /// call.
+    /// </summary>
     /// <param name="options">The options. <see cref="RedisStoreOptions.ConnectionString"/> is required.</param>
-    /// <param name="timeProvider">The clock. Null uses the system clock.</param>
-    /// <param name="loggerFactory">Creates the logger, with the category <c>RedisLocking.Optimistic</c>. Null logs nothing.</param>
-    /// <exception cref="ArgumentException">An option is missing or out of range. The message names it.</exception>
+    /// <param name="timeProvider">The clock. If null, the system clock is used.</param>
+    /// <param name="loggerFactory">The factory for the logger, whose category is <c>RedisLocking.Optimistic</c>. If null, nothing is logged.</param>
+    /// <exception cref="ArgumentException">An option is missing or out of range. The message identifies it.</exception>
     public RedisVersionedStore(RedisStoreOptions options, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null)
         : this(options, timeProvider, loggerFactory, meterFactory: null)
     {
     }
 
-    /// <summary>Same, with a factory for the meter <c>RedisLocking.Optimistic</c>. If it is null, the store creates the meter.</summary>
+    /// <summary>
+    /// Initializes a new instance of the <see cref="RedisVersionedStore"/> class with a dedicated connection and a factory for the
+    /// <c>RedisLocking.Optimistic</c> meter. If the factory is null, the store creates the meter.
+    /// </summary>
     public RedisVersionedStore(RedisStoreOptions options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
-        : this(RedisStoreOptionsRules.Validated(options, needsConnection: true), (clock, logger) => RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials), timeProvider, loggerFactory, meterFactory)
+        : this(
+            RedisStoreOptionsRules.Validated(options, needsConnection: true),
+            (clock, logger) => RedisConnection.To(options.ConnectionString!, clock, logger, options.Credentials),
+            timeProvider,
+            loggerFactory,
+            meterFactory)
     {
     }
 
-    /// <summary>Creates a store that uses a connection of the application and never closes it.</summary>
+    /// <summary>
+    /// Initializes a new instance of the <see cref="RedisVersionedStore"/> class with an application-managed connection, which the store
+    /// never closes.
+    /// </summary>
     /// <param name="connection">The connection.</param>
-    /// <param name="options">The options. Null uses the defaults.</param>
-    /// <param name="timeProvider">The clock. Null uses the system clock.</param>
-    /// <param name="loggerFactory">Creates the logger, with the category <c>RedisLocking.Optimistic</c>. Null logs nothing.</param>
-    /// <exception cref="ArgumentException">An option is out of range. The message names it.</exception>
-    public RedisVersionedStore(IConnectionMultiplexer connection, RedisStoreOptions? options = null, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null)
+    /// <param name="options">The options. If null, the defaults are used.</param>
+    /// <param name="timeProvider">The clock. If null, the system clock is used.</param>
+    /// <param name="loggerFactory">The factory for the logger, whose category is <c>RedisLocking.Optimistic</c>. If null, nothing is logged.</param>
+    /// <exception cref="ArgumentException">An option is out of range. The message identifies it.</exception>
+    public RedisVersionedStore(
+        IConnectionMultiplexer connection, RedisStoreOptions? options = null, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null)
         : this(connection, options, timeProvider, loggerFactory, meterFactory: null)
     {
     }
 
-    /// <summary>Same, with a factory for the meter <c>RedisLocking.Optimistic</c>. If it is null, the store creates the meter.</summary>
-    public RedisVersionedStore(IConnectionMultiplexer connection, RedisStoreOptions? options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
-        : this(RedisStoreOptionsRules.Validated(options ?? new RedisStoreOptions(), needsConnection: false), (clock, logger) => RedisConnection.Of(connection, clock, logger), timeProvider, loggerFactory, meterFactory)
+    /// <summary>
+    /// Initializes a new instance of the <see cref="RedisVersionedStore"/> class with an application-managed connection and a factory for
+    /// the <c>RedisLocking.Optimistic</c> meter. If the factory is null, the store creates the meter.
+    /// </summary>
+    public RedisVersionedStore(
+        IConnectionMultiplexer connection, RedisStoreOptions? options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
+        : this(
+            RedisStoreOptionsRules.Validated(options ?? new RedisStoreOptions(), needsConnection: false),
+            (clock, logger) => RedisConnection.Of(connection, clock, logger),
+            timeProvider,
+            loggerFactory,
+            meterFactory)
     {
         ArgumentNullException.ThrowIfNull(connection);
     }
 
-    private RedisVersionedStore(RedisStoreOptions options, Func<MonotonicClock, ILogger, RedisConnection> connect, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
+    private RedisVersionedStore(
+        RedisStoreOptions options,
+        Func<MonotonicClock, ILogger, RedisConnection> connect,
+        TimeProvider? timeProvider,
+        ILoggerFactory? loggerFactory,
+        IMeterFactory? meterFactory)
     {
         TimeProvider = timeProvider ?? TimeProvider.System;
         SerializerOptions = JsonSettings.Frozen(options.SerializerOptions);
         var clock = new MonotonicClock(TimeProvider);
         _connection = connect(clock, new IsolatedLogger(loggerFactory?.CreateLogger(LogCategory)));
-        _connection.WarnOfEviction("versioned values, or the records that keep a repeated request from running twice");
+        _connection.WarnOfEviction("versioned values, or the records that prevent a retried request from running twice");
         _keys = new StoreKeys(options.KeyPrefix, options.Partition, _connection.Cluster);
         _metrics = new StoreMetrics(meterFactory);
         _runner = new ScriptRunner(_connection, new KeySpace(options.KeyPrefix), clock);
@@ -133,7 +162,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
         return new RedisSequence(_keys.Sequence(name), options, _calls);
     }
 
-    /// <summary>Closes the store's own connection, if it has one.</summary>
+    /// <summary>Disposes the store, and closes its connection unless the connection is application-managed.</summary>
     public void Dispose()
     {
         _disposed = true;

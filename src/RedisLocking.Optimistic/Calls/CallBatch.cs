@@ -12,22 +12,27 @@ internal sealed class CallBatch
     private readonly List<StoreCall> _calls;
     private int _size;
 
-    public CallBatch(StoreCall first, RedisScript script) => (_calls, _size, Script) = ([first], first.Arguments.Length, script);
+    public CallBatch(StoreCall first, RedisScript script)
+    {
+        _calls = [first];
+        _size = first.Arguments.Length;
+        Script = script;
+    }
 
     public CallKind Kind => _calls[0].Kind;
 
-    /// <summary>The script of the kind, with or without the flag for undeclared keys.</summary>
+    /// <summary>Gets the script of the kind, with or without the flag for undeclared keys.</summary>
     public RedisScript Script { get; }
 
     public IReadOnlyList<StoreCall> Calls => _calls;
 
-    /// <summary>The first deadline of the calls that still wait. Null if none waits.</summary>
+    /// <summary>Gets the earliest deadline of the pending calls, or null if no call is pending.</summary>
     public TimeSpan? NextDeadline => _calls.Min(call => call.IsCompleted ? default(TimeSpan?) : call.Deadline);
 
     /// <inheritdoc cref="MeteredCalls.AreLarge"/>
     public bool IsLarge => _calls.Exists(static call => call.Meter is { AreLarge: true });
 
-    /// <summary>Tells the meters of the calls in a copy when that copy is answered.</summary>
+    /// <summary>Passes the reply task of a sent copy of this batch to the meters of its pending calls.</summary>
     public void OnSent(Task answer)
     {
         foreach (var call in _calls)
@@ -46,16 +51,17 @@ internal sealed class CallBatch
         return true;
     }
 
-    /// <summary>Removes calls that nothing waits for any more. Use only before the batch is sent.</summary>
+    /// <summary>Removes the calls that have already completed. Call this method only before the batch is sent.</summary>
     public void RemoveCompleted() => _calls.RemoveAll(call => call.IsCompleted);
 
-    /// <summary>Builds the arguments of the script. A call that has ended keeps its position, but is not sent again.</summary>
+    /// <summary>Builds the arguments of the script. A call that has completed keeps its position, but is not sent again.</summary>
     /// <param name="number">The number of this script call, or 0 if it changes nothing.</param>
-    /// <param name="recordTtl">How long its record is kept, in milliseconds.</param>
+    /// <param name="recordTtl">The time for which its record is retained, in milliseconds.</param>
     public RedisValue[] ArgumentsOf(RedisValue number, RedisValue recordTtl)
     {
         var arguments = new RedisValue[2 + _calls.Count];
-        (arguments[0], arguments[1]) = (number, recordTtl);
+        arguments[0] = number;
+        arguments[1] = recordTtl;
         for (var index = 0; index < _calls.Count; index++)
             arguments[2 + index] = _calls[index].IsCompleted ? EmptyPartOf(_calls[index]) : _calls[index].Arguments;
         return arguments;
@@ -65,7 +71,7 @@ internal sealed class CallBatch
     /// <param name="keys">The key names of the store.</param>
     /// <param name="cluster">Whether all keys must be in one hash slot.</param>
     /// <param name="lane">The lane of this script call, or null if it changes nothing.</param>
-    /// <exception cref="ArgumentException">The keys are in several hash slots.</exception>
+    /// <exception cref="ArgumentException">The keys are in multiple hash slots.</exception>
     public RedisKey[] KeysOf(StoreKeys keys, bool cluster, string? lane)
     {
         StoreKey? first = cluster ? FirstOfSingleSlot(keys.Partition) : null;
@@ -92,7 +98,13 @@ internal sealed class CallBatch
     {
         var first = _calls[0].Keys[0];
         if (first.Tag.Length == 0)
-            throw new ArgumentException($"The entries of this call are in different hash slots of the Cluster, and one call uses only one. Name a group or a prefix with a whole {{tag}}, or set {nameof(RedisStoreOptions.Partition)}.", "request");
+        {
+            throw new ArgumentException(
+                "The entries of this call are in different hash slots of the Cluster, but a call can use only one slot. "
+                + $"Specify a group or a prefix with a complete {{tag}}, or set {nameof(RedisStoreOptions.Partition)}.",
+                "request");
+        }
+
         var slot = first.Slot;
         foreach (var key in _calls.SelectMany(call => call.Keys))
         {
@@ -100,8 +112,11 @@ internal sealed class CallBatch
                 continue;
             var advice = partition is null
                 ? $"Give the keys the same {{tag}}, or set {nameof(RedisStoreOptions.Partition)}."
-                : $"The {nameof(RedisStoreOptions.Partition)} has the slot of its name, so transactions can use only the sequence and the lock with the name '{partition}'.";
-            throw new ArgumentException($"'{first.Name}' and '{key.Name}' are in different hash slots of the Cluster, but all keys of a transaction must be in one. {advice}", "request");
+                : $"The {nameof(RedisStoreOptions.Partition)} has the slot of its name, "
+                    + $"so transactions can use only the sequence and the lock with the name '{partition}'.";
+            throw new ArgumentException(
+                $"'{first.Name}' and '{key.Name}' are in different hash slots of the Cluster, but all keys of a transaction must be in one. {advice}",
+                "request");
         }
 
         return first;

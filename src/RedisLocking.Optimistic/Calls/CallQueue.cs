@@ -3,18 +3,21 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Optimistic.Calls;
 
 /// <summary>
-/// Queues calls of one kind and sends them in batches. While batches are in flight, new calls wait and are sent together
-/// when an answer arrives, or turns out to be slow. A call never waits just to fill a batch. In a Cluster, each call is sent
-/// alone and at once, because a script must stay in one slot.
+/// Queues calls of one kind and sends them in batches. While batches are in flight, new calls wait and are sent together when a reply
+/// arrives or is found to be slow. A call never waits just to fill a batch. In a Cluster, each call is sent individually and immediately,
+/// because a script can access only one slot.
 /// </summary>
-/// <remarks>A queued call needs no timer of its own. The batches in flight have earlier deadlines, and make room when they end.</remarks>
+/// <remarks>
+/// A queued call doesn't need a timer, because the batches in flight have earlier deadlines and free up capacity when they complete.
+/// </remarks>
 internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRunner runner)
 {
-    // Two batches keep Redis busy while the answer to one is processed. With more, the batches would be smaller, and each
-    // call would cost more.
+    // Two batches keep Redis busy while one reply is being processed. With more, the batches would be smaller and each call would cost
+    // more.
     private const int UsualInFlight = 2;
 
-    // On a slow network, a call has no time to wait for the round trip of another. This limits what a stalled server is sent.
+    // On a slow network, a call can't afford to wait for another call's round trip, so more batches are sent. This limit bounds what is
+    // sent to a stalled server.
     private const int MaxInFlight = 64;
 
     private readonly Lock _gate = new();
@@ -48,7 +51,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
                 return;
             }
 
-            // Send the next batch before the answers are processed, so that Redis can work in the meantime.
+            // Send the next batch before the replies are processed, so that Redis can work in the meantime.
             sending = sender.SendAsync(next, OnSlow);
             DeliverAnswers(batch, answers);
             batch = next;
@@ -73,12 +76,13 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
     {
         for (var index = 0; index < answers?.Length; index++)
         {
-            var (call, answer) = (batch.Calls[index], answers[index]);
+            var call = batch.Calls[index];
+            var answer = answers[index];
             if (call.IsCompleted)
                 continue;
             if (answer.Error is { } error && batch.Script.NeedsFlag(error))
             {
-                // The flag stays, because most later calls need the same keys, such as those of the index.
+                // Continue to use the flagged script, because most later calls need the same undeclared keys, such as the index keys.
                 _script = batch.Script.Flagged;
                 Send(call);
             }
@@ -101,9 +105,10 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
 
     private CallBatch? TakeNext_NeedsGate(int limit)
     {
-        // While the type of the server is unknown, for example during an outage, keep few attempts in flight, because
-        // each may fail.
-        if (_waiting.Count == 0 || (_inFlight >= Math.Min(limit, MaxInFlight) && !runner.Connection.Cluster.IsKnownToBeCluster))
+        // While the server type is unknown, for example during an outage, limit the attempts in flight, because each of them might fail.
+        if (_waiting.Count == 0)
+            return null;
+        if (_inFlight >= Math.Min(limit, MaxInFlight) && !runner.Connection.Cluster.IsKnownToBeCluster)
             return null;
         _inFlight++;
         var batch = new CallBatch(_waiting.Dequeue(), _script);

@@ -5,19 +5,18 @@ using StackExchange.Redis;
 namespace RedisLocking.Optimistic.Calls;
 
 /// <summary>
-/// Sends batches to Redis, and sends them again if an answer is lost. A call that changes something is still executed
-/// only once, because Redis keeps its answer (see <c>record.lua</c>). A call that changes nothing can safely be executed
-/// twice.
+/// Sends batches to Redis, and resends them if a reply is lost. A write is still executed only once, because Redis stores its reply (see
+/// <c>record.lua</c>). A read can safely be executed twice.
 /// </summary>
 internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan operationDeadline)
 {
-    // Longer than a packet of an abandoned call can stay in the network.
+    // This is longer than a packet of an abandoned call can remain in the network.
     private static readonly RedisValue RecordTtl = (long)TimeSpan.FromMinutes(10).TotalMilliseconds;
 
     private readonly ScriptResender _resender = new(runner, operationDeadline);
     private readonly Lanes _lanes = new();
 
-    /// <summary>Returns the answers in the order of the calls. Returns null if all calls were completed with an exception.</summary>
+    /// <summary>Returns the replies in the order of the calls, or null if all calls were completed with an exception.</summary>
     /// <param name="batch">The calls.</param>
     /// <param name="onSlow">Called after each attempt that leaves the batch in flight.</param>
     public async Task<PartAnswer[]?> SendAsync(CallBatch batch, Action<CallBatch> onSlow)
@@ -29,7 +28,7 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
         }
         catch (Exception failure)
         {
-            // Keys in two hash slots, or an answer in an unknown form. Pass it to the callers.
+            // The keys are in different hash slots, or the reply has an unknown format. Pass the exception to the callers.
             foreach (var call in batch.Calls)
                 call.OnFailure(failure);
             return null;
@@ -50,7 +49,7 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
         {
             EndCallsThatAreOver(batch, sending, failure);
 
-            // The answer to an earlier copy has a part for each call that was sent.
+            // The reply to a previous copy has a part for each call that was sent, so calls can be removed only if no copy might have run.
             if (!sending.MayHaveRun)
                 batch.RemoveCompleted();
             if (batch.NextDeadline is not { } deadline)
@@ -78,7 +77,8 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
             if (!mayHaveHappened && call.CancellationToken.IsCancellationRequested)
                 call.Cancel();
             else if (sending.IsRefused || call.Deadline - runner.Clock.Now <= ScriptRunner.TooShort)
-                call.OnFailure(new StoreUnavailableException(call.Name, failure?.Message ?? runner.WhyNoAnswer ?? ServerErrors.NoAnswer, mayHaveHappened, failure));
+                call.OnFailure(
+                    new StoreUnavailableException(call.Name, failure?.Message ?? runner.WhyNoAnswer ?? ServerErrors.NoAnswer, mayHaveHappened, failure));
         }
     }
 }

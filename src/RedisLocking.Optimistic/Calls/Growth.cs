@@ -2,16 +2,16 @@ using System.Runtime.InteropServices;
 
 namespace RedisLocking.Optimistic.Calls;
 
-/// <summary>An estimate of the memory that a call may add to Redis for good.</summary>
-/// <param name="Bytes">The memory. 0 for a call that only reads or removes.</param>
-/// <param name="IsIndex">Whether it is for the index, without which entries cannot be listed.</param>
+/// <summary>Represents an estimate of the persistent memory that a call can add to Redis.</summary>
+/// <param name="Bytes">The number of bytes, which is 0 for a call that only reads or deletes.</param>
+/// <param name="IsIndex">Whether the memory is for the index that listing requires.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct Growth(long Bytes, bool IsIndex = false)
 {
-    // The records of Redis for a key, for its group, and for its place in the index, the history and the list of lifetimes.
+    // The overhead in Redis for a key, its group, and its entries in the index, the history and the list of lifetimes.
     private const int Records = 512;
     private const int CopiesOfKey = 4;
 
-    /// <summary>The bytes of a new key. The allocator of Redis rounds a value up by as much as a quarter.</summary>
+    /// <summary>Estimates the bytes for a new key. The Redis allocator rounds the size of a value up by as much as a quarter.</summary>
     public static long OfKey(string key, int valueBytes = 0) => Records + (CopiesOfKey * key.Length) + valueBytes + (valueBytes / 4);
 }

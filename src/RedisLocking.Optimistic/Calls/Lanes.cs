@@ -4,7 +4,10 @@ using System.Security.Cryptography;
 
 namespace RedisLocking.Optimistic.Calls;
 
-/// <summary>The lanes of this client (see <c>record.lua</c>). There are as many as the client has had calls in flight at once.</summary>
+/// <summary>
+/// Manages the lanes of this client. A lane carries one write batch at a time, and Redis stores the reply of its last batch (see
+/// <c>record.lua</c>). The number of lanes is the peak number of write batches in flight.
+/// </summary>
 internal sealed class Lanes
 {
     private readonly string _client = RandomNumberGenerator.GetString("abcdefghijkmnpqrstuvwxyz23456789", 12);
@@ -12,14 +15,17 @@ internal sealed class Lanes
     private int _count;
     private long _calls;
 
-    /// <summary>Takes a lane that no other call uses.</summary>
+    /// <summary>Rents a lane that no other call is using.</summary>
     public string Take() => _free.TryPop(out var lane)
         ? lane
         : string.Create(CultureInfo.InvariantCulture, $"{_client}:{Interlocked.Increment(ref _count)}");
 
-    /// <summary>Returns the lane after its call has ended or was abandoned. If it was abandoned, the next call in the lane replaces it.</summary>
+    /// <summary>Returns a lane after its call has completed or was abandoned. The next call in the lane supersedes an abandoned call.</summary>
     public void Return(string lane) => _free.Push(lane);
 
-    /// <summary>The number of a call. Ask for it after taking the lane. It is greater than the numbers of all earlier calls in the lane.</summary>
+    /// <summary>
+    /// Returns the number for a call, which is greater than the numbers of all previous calls in the lane. Call this method after renting
+    /// the lane.
+    /// </summary>
     public long NextNumber() => Interlocked.Increment(ref _calls);
 }

@@ -1,8 +1,8 @@
 namespace RedisLocking.Optimistic.Calls;
 
 /// <summary>
-/// The calls that one flow makes to the store, for a server that limits what they cost Redis. A call that has timed out or was
-/// cancelled is still on its way, and Redis will need memory for it and its answer.
+/// Tracks the store calls of one async flow, for a service that limits their memory cost in Redis. A call that timed out or was canceled
+/// can still be in flight, and Redis still needs memory for the call and its reply.
 /// </summary>
 internal sealed class MeteredCalls
 {
@@ -11,25 +11,28 @@ internal sealed class MeteredCalls
     private readonly Lock _gate = new();
     private readonly List<Task> _unanswered = [];
 
-    /// <summary>Null unless the flow has called <see cref="Begin"/>.</summary>
+    /// <summary>Gets the meter of the current async flow, or null if the flow hasn't called <see cref="Begin"/>.</summary>
     public static MeteredCalls? Current => OfFlow.Value;
 
     /// <summary>
-    /// Runs before each call that may add to the store, and throws to refuse it. Its result is disposed when Redis has answered.
-    /// Null admits all calls.
+    /// Gets a delegate that runs before each call that can add data to the store, and throws to reject the call. Its result is disposed
+    /// when Redis has replied. If null, all calls are admitted.
     /// </summary>
     public Func<Growth, CancellationToken, Task<IDisposable?>>? Admit { get; init; }
 
-    /// <summary>How many bytes of values a transaction may read and compare. 0 sets no limit.</summary>
+    /// <summary>Gets the maximum number of value bytes that a transaction can read and compare, or 0 for no limit.</summary>
     public int MaxReadBytes { get; init; }
 
-    /// <summary>Whether the calls or their answers may be large. Then Redis gets one copy of a call at a time.</summary>
+    /// <summary>
+    /// Gets or sets a value indicating whether the calls or their replies can be large. If true, only one copy of a call is sent to Redis
+    /// at a time.
+    /// </summary>
     public bool AreLarge { get; set; }
 
     /// <summary>Meters the calls of this flow, until the calling async method returns.</summary>
     public void Begin() => OfFlow.Value = this;
 
-    /// <summary>Adds the answer to a copy of a call.</summary>
+    /// <summary>Tracks the reply task of a sent copy of a call.</summary>
     public void OnSent(Task answer)
     {
         lock (_gate)
@@ -39,7 +42,10 @@ internal sealed class MeteredCalls
         }
     }
 
-    /// <summary>Disposes <paramref name="memory"/> when Redis has answered all that was sent so far, or the client has given up the connection.</summary>
+    /// <summary>
+    /// Disposes <paramref name="memory"/> when Redis has replied to everything that was sent so far, or the client has abandoned the
+    /// connection.
+    /// </summary>
     public async Task ReleaseWhenAnsweredAsync(IDisposable memory)
     {
         Task[] answers;

@@ -2,7 +2,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Optimistic.Calls;
 
-/// <summary>The answer of a script to one part (see <c>record.lua</c>). Values are read in order.</summary>
+/// <summary>Reads a script's reply to one call in a batch (see <c>record.lua</c>). The values are read sequentially.</summary>
 internal sealed class PartAnswer
 {
     private const int Failed = -1;
@@ -12,12 +12,18 @@ internal sealed class PartAnswer
     private readonly int _length;
     private int _at;
 
-    private PartAnswer(RedisResult[] answers, int start, int length) => (_answers, _start, _length, _at) = (answers, start, length, start);
+    private PartAnswer(RedisResult[] answers, int start, int length)
+    {
+        _answers = answers;
+        _start = start;
+        _length = length;
+        _at = start;
+    }
 
-    /// <summary>The error of a failed part. Null if the part was executed.</summary>
+    /// <summary>Gets the error of a failed part, or null if the part was executed.</summary>
     public string? Error => Number(_start) == Failed ? (string)_answers[_start + 1]! : null;
 
-    /// <summary>The last number of the answer.</summary>
+    /// <summary>Gets the last number of the reply.</summary>
     public long LastNumber => Number(_start + _length - 1);
 
     public long NextNumber() => Number(_at++);
@@ -26,11 +32,16 @@ internal sealed class PartAnswer
 
     public string NextText() => (string)_answers[_at++]!;
 
-    /// <summary>The next entry: 0 if there is none, or else version, value, create revision and modify revision.</summary>
-    public StoredEntry? NextEntry(string key) =>
-        NextNumber() is var version and > 0 ? new StoredEntry(key, NextBytes(), version, NextNumber(), NextNumber()) : null;
+    /// <summary>
+    /// Reads the next entry, which is encoded as 0 if it doesn't exist, or as its version, value, create revision and modify revision.
+    /// </summary>
+    public StoredEntry? NextEntry(string key)
+    {
+        var version = NextNumber();
+        return version > 0 ? new StoredEntry(key, NextBytes(), version, NextNumber(), NextNumber()) : null;
+    }
 
-    /// <summary>Splits the answer of a script into the answers of its parts.</summary>
+    /// <summary>Splits the reply of a script into the replies to its parts.</summary>
     public static PartAnswer[] Split(RedisResult[] answers, int parts)
     {
         var split = new PartAnswer[parts];

@@ -4,18 +4,24 @@ using System.Text;
 namespace RedisLocking.Optimistic.Calls;
 
 /// <summary>
-/// Writes a part in the form that the scripts read (see <c>parts.lua</c>): one MessagePack array of strings and whole
-/// numbers. One argument costs less on both sides than one for each value.
+/// Writes the arguments of one call as a MessagePack array of strings and integers, which is the format that the scripts read (see
+/// <c>parts.lua</c>). A single argument is cheaper for both the client and Redis than one argument per value.
 /// </summary>
 internal sealed class PartWriter
 {
-    private const byte Array32 = 0xdd, UInt32 = 0xce, Int64 = 0xd3, FixedText = 0xa0, Text8 = 0xd9, Text16 = 0xda, Text32 = 0xdb;
+    private const byte Array32 = 0xdd;
+    private const byte UInt32 = 0xce;
+    private const byte Int64 = 0xd3;
+    private const byte FixedText = 0xa0;
+    private const byte Text8 = 0xd9;
+    private const byte Text16 = 0xda;
+    private const byte Text32 = 0xdb;
     private const int HeaderLength = 1 + sizeof(uint);
 
     private byte[] _bytes = new byte[128];
     private int _length = HeaderLength;
 
-    /// <summary>The number of values.</summary>
+    /// <summary>Gets the number of values.</summary>
     public int Count { get; private set; }
 
     public void Add(long number)
@@ -51,7 +57,7 @@ internal sealed class PartWriter
 
     public void Set(int place, int number) => BinaryPrimitives.WriteUInt32BigEndian(_bytes.AsSpan(place + 1), (uint)number);
 
-    /// <summary>The finished array.</summary>
+    /// <summary>Returns the finished array.</summary>
     public byte[] ToArray()
     {
         _bytes[0] = Array32;
@@ -69,7 +75,8 @@ internal sealed class PartWriter
                 break;
             case <= byte.MaxValue:
                 var short8 = Take(2);
-                (short8[0], short8[1]) = (Text8, (byte)length);
+                short8[0] = Text8;
+                short8[1] = (byte)length;
                 break;
             case <= ushort.MaxValue:
                 var medium = Take(1 + sizeof(ushort));

@@ -3,36 +3,36 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Calls;
 
-/// <summary>One call to the store: a part of a script call (see <c>Calls/parts.lua</c>).</summary>
+/// <summary>Represents one call to the store, which is sent as one part of a script call (see <c>Calls/parts.lua</c>).</summary>
 internal abstract class StoreCall(CallKind kind, string name)
 {
-    // The caller continues on another thread. On the client's thread it would delay the answers of other calls.
+    // Resume the caller on another thread. On the client's thread, it would delay the replies to other calls.
     private readonly TaskCompletionSource<PartAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public CallKind Kind => kind;
 
-    /// <summary>The key that errors show.</summary>
+    /// <summary>Gets the key that identifies the call in error messages.</summary>
     public string Name => name;
 
-    /// <summary>The keys of the call.</summary>
+    /// <summary>Gets the keys of the call.</summary>
     public abstract IReadOnlyList<StoreKey> Keys { get; }
 
-    /// <summary>The arguments, written with <see cref="PartWriter"/>.</summary>
+    /// <summary>Gets the arguments, written with <see cref="PartWriter"/>.</summary>
     public abstract byte[] Arguments { get; }
 
-    /// <summary>What the call may add to the store.</summary>
+    /// <summary>Gets the estimated memory that the call can add to the store.</summary>
     public virtual Growth Growth => default;
 
-    /// <summary>Null unless the caller meters its calls.</summary>
+    /// <summary>Gets the caller's meter, or null if the caller doesn't meter its calls.</summary>
     public MeteredCalls? Meter { get; } = MeteredCalls.Current;
 
-    /// <summary>When the call is abandoned.</summary>
+    /// <summary>Gets or sets the time at which the call is abandoned.</summary>
     public TimeSpan Deadline { get; set; }
 
-    /// <summary>Cancels the call as long as it certainly has not been executed.</summary>
+    /// <summary>Gets or sets a cancellation token that cancels the call only while it's certain that the call hasn't changed anything.</summary>
     public CancellationToken CancellationToken { get; set; }
 
-    /// <summary>The answer of the script.</summary>
+    /// <summary>Gets the reply of the script.</summary>
     public Task<PartAnswer> Answer => _answer.Task;
 
     public bool IsCompleted => _answer.Task.IsCompleted;

@@ -11,12 +11,14 @@ internal sealed class StoreCalls(ScriptRunner runner, StoreKeys keys, StoreMetri
     private readonly CallSender _sender = new(runner, keys, operationDeadline);
     private readonly ConcurrentDictionary<CallKind, CallQueue> _queues = new();
 
-    /// <summary>Sends a call and returns its answer.</summary>
+    /// <summary>Sends a call and returns its reply.</summary>
     /// <param name="call">The call. It can be sent only once.</param>
-    /// <param name="cancellationToken">Checked before the request is sent.</param>
-    /// <exception cref="StoreUnavailableException">Redis did not answer within the timeout, or answered with an error.</exception>
+    /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
+    /// <exception cref="StoreUnavailableException">Redis did not respond within the timeout, or returned an error.</exception>
     public Task<PartAnswer> RunAsync(StoreCall call, CancellationToken cancellationToken) =>
-        call is { Meter: { Admit: not null } meter, Growth: { Bytes: > 0 } growth } ? AdmitAndSendAsync(call, meter, growth, cancellationToken) : SendAsync(call, cancellationToken);
+        call is { Meter: { Admit: not null } meter, Growth: { Bytes: > 0 } growth }
+            ? AdmitAndSendAsync(call, meter, growth, cancellationToken)
+            : SendAsync(call, cancellationToken);
 
     private async Task<PartAnswer> AdmitAndSendAsync(StoreCall call, MeteredCalls meter, Growth growth, CancellationToken cancellationToken)
     {

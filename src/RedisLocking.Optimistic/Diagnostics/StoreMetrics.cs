@@ -3,7 +3,7 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Optimistic.Diagnostics;
 
-/// <summary>The meter <c>RedisLocking.Optimistic</c>.</summary>
+/// <summary>Records the metrics of the <c>RedisLocking.Optimistic</c> meter.</summary>
 internal sealed class StoreMetrics : IDisposable
 {
     public const string MeterName = "RedisLocking.Optimistic";
@@ -18,10 +18,12 @@ internal sealed class StoreMetrics : IDisposable
     {
         // A factory disposes the meters that it creates.
         var meter = factory?.Create(MeterName) ?? (_ownMeter = new Meter(MeterName));
-        _calls = meter.CreateHistogram("redislocking.store.call.duration", "s", "From a call to its answer, by operation and result.", advice: LockMetrics.Durations);
+        _calls = meter.CreateHistogram(
+            "redislocking.store.call.duration", "s", "The duration of a store call, by operation and result.", advice: LockMetrics.Durations);
         _watches = meter.CreateUpDownCounter<long>("redislocking.store.watches", "{watch}", "Watches that are open now.");
         _changes = meter.CreateCounter<long>("redislocking.store.watch.changes", "{change}", "Changes that watches have returned.");
-        _compacted = meter.CreateCounter<long>("redislocking.store.history.misses", "{read}", "Reads and watches that needed history which is no longer kept.");
+        _compacted = meter.CreateCounter<long>(
+            "redislocking.store.history.misses", "{read}", "Reads and watches that needed history that is no longer retained.");
         ZeroCounts.Register(meter, () =>
         {
             _watches.Add(0);

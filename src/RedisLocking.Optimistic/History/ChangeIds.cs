@@ -3,7 +3,7 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>Converts positions to the ids of <c>keep.lua</c>, and back.</summary>
+/// <summary>Converts positions to the IDs of <c>keep.lua</c>, and back.</summary>
 internal static class ChangeIds
 {
     public static string Of(ChangePosition position) => position.IsEndOfRevision()
@@ -14,9 +14,11 @@ internal static class ChangeIds
     {
         var separator = id.AsSpan().IndexOfAny('-', '.');
         var revision = long.Parse(id.AsSpan(0, separator), CultureInfo.InvariantCulture);
-        return id[separator] == '.' ? ChangePositions.AfterTransaction(revision) : new(revision, int.Parse(id.AsSpan(separator + 1), CultureInfo.InvariantCulture));
+        if (id[separator] == '.')
+            return ChangePositions.AfterTransaction(revision);
+        return new ChangePosition(revision, int.Parse(id.AsSpan(separator + 1), CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Returns null for the empty text.</summary>
+    /// <summary>Parses an ID, or returns null for an empty string.</summary>
     public static ChangePosition? ReadOptional(string id) => id.Length == 0 ? null : Read(id);
 }

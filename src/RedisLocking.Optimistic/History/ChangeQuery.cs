@@ -4,20 +4,20 @@ using RedisLocking.Optimistic.Keys;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>The arguments of <c>changes.lua</c>.</summary>
-/// <param name="Readers">The range and the place of each reader. The page begins at the first of these places.</param>
-/// <param name="Limit">How many changes Redis looks at, inside the ranges or not.</param>
+/// <summary>Represents the arguments of <c>changes.lua</c>.</summary>
+/// <param name="Readers">The range and cursor of each reader. The page starts at the earliest cursor.</param>
+/// <param name="Limit">The maximum number of changes that Redis examines, including changes outside the ranges.</param>
 internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadPlace Place)> Readers, int Limit)
 {
-    /// <summary>The last revision to read.</summary>
+    /// <summary>Gets the last revision to read.</summary>
     public long Last { get; init; } = StoreLimits.MaxNumber;
 
-    /// <summary>Changes that Redis should have, beside the witnesses of the places.</summary>
+    /// <summary>Gets the changes whose presence Redis must verify, in addition to the witnesses of the cursors.</summary>
     public IReadOnlyList<ChangePosition?> OtherWitnesses { get; init; } = [];
 
     public bool IsForWatches { get; init; }
 
-    /// <summary>Whether the answer has <see cref="ChangeScan.Newest"/>.</summary>
+    /// <summary>Gets a value indicating whether the reply must include <see cref="ChangeScan.Newest"/>.</summary>
     public bool WantsNewest { get; init; }
 
     public HistoryCall ToCall(StoreKeys keys)
@@ -43,10 +43,12 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadPlace Plac
         AddRanges(ranges, after, range => range.IsSingle ? null : range.KeyPrefix);
         AddRanges(ranges, after, range => range.GroupName);
         part.Add(ranges.ToArray());
-        return new HistoryCall(Limit == 1 && Last <= after.Revision ? HistoryCall.ChecksPosition : HistoryCall.ReadsChanges, [keys.Range(KeyRange.All)], part);
+        var onlyChecksPosition = Limit == 1 && Last <= after.Revision;
+        return new HistoryCall(onlyChecksPosition ? HistoryCall.ChecksPosition : HistoryCall.ReadsChanges, [keys.Range(KeyRange.All)], part);
     }
 
-    // A reader that is further on must not make Redis send the changes that it already has.
+    // Each range is sent with the number of revisions by which its readers are ahead, so that Redis omits the changes that they already
+    // have.
     private void AddRanges(PartWriter part, ChangePosition after, Func<KeyRange, string?> textOf)
     {
         var leads = new Dictionary<string, long>(StringComparer.Ordinal);

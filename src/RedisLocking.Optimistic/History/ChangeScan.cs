@@ -3,7 +3,7 @@ using RedisLocking.Optimistic.Calls;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>The answer of <c>changes.lua</c>. Each reader asks it whether the page is complete for its own range and place.</summary>
+/// <summary>Represents the reply of <c>changes.lua</c>. Each reader uses it to check whether the page is complete for its range and cursor.</summary>
 internal sealed class ChangeScan
 {
     private readonly HashSet<ChangePosition> _missing = [];
@@ -11,14 +11,18 @@ internal sealed class ChangeScan
     private readonly ChangePosition _dropped;
     private readonly long _oldestRevision;
 
-    /// <exception cref="InvalidOperationException">The store has no history.</exception>
+    /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     public ChangeScan(PartAnswer answer, bool hasNewest)
     {
         var remarks = answer.NextNumber() - 1;
         if (remarks < 0)
             throw HistoryRules.NoHistory();
         if (remarks > 0)
-            (_dropped, _oldestRevision) = (ChangeIds.Read(answer.NextText()), answer.NextNumber());
+        {
+            _dropped = ChangeIds.Read(answer.NextText());
+            _oldestRevision = answer.NextNumber();
+        }
+
         for (; remarks > 0; remarks--)
         {
             if (answer.NextNumber() == 0)
@@ -35,31 +39,32 @@ internal sealed class ChangeScan
         var changes = new StoredChange[answer.NextNumber()];
         for (var index = 0; index < changes.Length; index++)
         {
-            var (position, key) = (ChangeIds.Read(answer.NextText()), answer.NextText());
+            var position = ChangeIds.Read(answer.NextText());
+            var key = answer.NextText();
             changes[index] = new StoredChange(key, position, answer.NextEntry(key));
         }
 
         Changes = changes;
     }
 
-    /// <summary>The changes of all ranges of the query.</summary>
+    /// <summary>Gets the changes of all ranges of the query.</summary>
     public IReadOnlyList<StoredChange> Changes { get; }
 
-    /// <summary>Where the page ends. Null if the history has no change after its beginning.</summary>
+    /// <summary>Gets the position at which the page ends, or null if the history has no change after the start of the page.</summary>
     public ChangePosition? Reached { get; }
 
-    /// <summary>The last change that Redis looked at. The limits may have removed the others of its transaction.</summary>
+    /// <summary>Gets the last change that Redis examined. The retention limits might have removed the other changes in its transaction.</summary>
     public ChangePosition? LastSeen { get; }
 
     public bool HasMore { get; }
 
-    /// <summary>A change of the newest transaction in the history, if the query asked for it.</summary>
+    /// <summary>Gets a change of the newest transaction in the history, if the query requested it.</summary>
     public ChangePosition? Newest { get; }
 
-    /// <summary>How long it takes until the next entry ends, if one ends at a time.</summary>
+    /// <summary>Gets the time until the next entry with a TTL expires, or null if there is none.</summary>
     public TimeSpan? NextEnd { get; }
 
-    /// <summary>Whether Redis may have lost changes before this place, for example in a failover.</summary>
+    /// <summary>Determines whether Redis might have lost changes before the cursor, for example in a failover.</summary>
     public bool Doubts(ReadPlace place)
     {
         if (place.Witness is not { } witness || !_missing.Contains(witness))
@@ -67,16 +72,17 @@ internal sealed class ChangeScan
         if (witness.IsAfter(_dropped))
             return true;
 
-        // The limits may have removed the witness. That is enough for a reader that has received no change and cannot go back.
+        // The retention limits might have removed the witness. Accept that explanation unless they have also passed the cursor, and the
+        // reader has received a change or can rewind.
         return _dropped.IsAfter(place.After) && (place.After.IsChange() || place.Earlier is not null);
     }
 
-    /// <summary>The error for a reader that relies on this witness. Null unless Redis has certainly lost it.</summary>
+    /// <summary>Returns the exception for a reader that relies on the witness if Redis has definitely lost it; otherwise, null.</summary>
     public HistoryCompactedException? Loss(ChangePosition? witness) => witness is { } change && _missing.Contains(change) && change.IsAfter(_dropped)
         ? new HistoryCompactedException(_oldestRevision, "Redis has lost changes that were read before, for example in a failover. List the entries again.")
         : null;
 
-    /// <summary>The error for a reader at this place. Null if the page has all that the reader lacks.</summary>
+    /// <summary>Returns the exception for a reader at the cursor, or null if the page contains every change that the reader needs.</summary>
     public HistoryCompactedException? Refusal(KeyRange range, ReadPlace place)
     {
         if (Loss(place.Witness) is { } loss)

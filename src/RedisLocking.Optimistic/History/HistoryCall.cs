@@ -5,7 +5,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>A call of one of the scripts of the history.</summary>
+/// <summary>Represents a call of one of the scripts of the history.</summary>
 internal sealed class HistoryCall(CallKind kind, IReadOnlyList<StoreKey> keys, PartWriter part) : StoreCall(kind, keys[0].Name)
 {
     public static readonly CallKind Manages = new(Load("History/manage.lua"), hasRevision: true, writes: true, maxCalls: 1);
@@ -14,10 +14,12 @@ internal sealed class HistoryCall(CallKind kind, IReadOnlyList<StoreKey> keys, P
 
     public static readonly CallKind ReadsChanges = new(Load("History/changes.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
-    /// <summary>The answers are short, so watches that begin together share a script call.</summary>
+    /// <summary>The kind for reading the current revision. The replies are short, so watches that start together share a script call.</summary>
     public static readonly CallKind ReadsRevision = new(Manages.Script, hasRevision: true, writes: false);
 
-    /// <summary>Reads of changes that end where they begin. They only check the position, and share a script call for the same reason.</summary>
+    /// <summary>
+    /// The kind for reads that only validate a position and return no changes. The replies are short, so these reads share a script call.
+    /// </summary>
     public static readonly CallKind ChecksPosition = new(ReadsChanges.Script, hasRevision: true, writes: false);
 
     public override IReadOnlyList<StoreKey> Keys => keys;

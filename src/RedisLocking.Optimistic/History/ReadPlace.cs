@@ -3,20 +3,23 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>
-/// How far a reader has read the history. If Redis has lost the changes of other entries there, a watch goes back to an earlier place.
-/// The earliest is the last change that it has returned, or its beginning. So going back repeats no change.
+/// Represents how far a reader has read the history. If Redis has lost changes to other entries at this position, a watch rewinds to an
+/// earlier cursor. The earliest cursor is the last change that the watch returned, or its start, so rewinding never returns a change twice.
 /// </summary>
 /// <param name="After">The reader has all changes of its range up to this position.</param>
-/// <param name="Witness">A change that Redis still has if it has lost nothing before the position. Null if none is known.</param>
-/// <param name="Earlier">The place to go back to. Null for the earliest.</param>
+/// <param name="Witness">A change that Redis still contains if it has lost nothing before the position, or null if no such change is known.</param>
+/// <param name="Earlier">The cursor to rewind to, or null if this is the earliest cursor.</param>
 internal sealed record ReadPlace(ChangePosition After, ChangePosition? Witness, ReadPlace? Earlier = null)
 {
-    // Longer than a replica usually lags, and well below the minute for which a limit by number keeps a witness.
+    // This is longer than the typical replication lag, and well below the minute for which MaxVersions retains a witness.
     private const long MicrosecondsBetweenPlaces = 10_000_000;
 
     public static ReadPlace At(ChangePosition after) => new(after, after.Witness());
 
-    /// <summary>The place after reading on without a change of the range. It leads back over at most two places to the earliest.</summary>
+    /// <summary>
+    /// Returns the cursor after a read that found no change in the range. The result links to the earliest cursor through at most two
+    /// intermediate cursors.
+    /// </summary>
     public ReadPlace MoveTo(ChangePosition reached, ChangePosition? witness)
     {
         if (!reached.IsAfter(After))

@@ -10,10 +10,11 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>The history of a <see cref="RedisVersionedStore"/>.</summary>
+/// <summary>Represents the history of a <see cref="RedisVersionedStore"/>.</summary>
 internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
 {
-    private const int NoHistory = 0, Compacted = 1;
+    private const int NoHistory = 0;
+    private const int Compacted = 1;
     private const int MoreToRemove = 2;
 
     private readonly StoreCalls _calls;
@@ -21,15 +22,20 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     private readonly StoreMetrics _metrics;
     private readonly WatchReader _reader;
 
-    // Only watches need it.
+    // Created on demand, because only watches need it.
     private readonly Lazy<TimingWheel> _wheel;
 
     public RedisStoreHistory(StoreCalls calls, StoreKeys keys, RedisConnection connection, MonotonicClock clock, StoreMetrics metrics)
     {
-        (_calls, _keys, _metrics, _wheel) = (calls, keys, metrics, new(() => new TimingWheel(clock)));
+        _calls = calls;
+        _keys = keys;
+        _metrics = metrics;
+        _wheel = new(() => new TimingWheel(clock));
         _reader = new WatchReader(
             query => ScanAsync(query, CancellationToken.None),
-            () => new LeaderChangeSignal(connection, _wheel.Value, clock, keys.ChangedChannel(connection.Cluster.IsKnownToBeCluster ? keys.Range(KeyRange.All) : null)));
+            () =>
+                new LeaderChangeSignal(
+                    connection, _wheel.Value, clock, keys.ChangedChannel(connection.Cluster.IsKnownToBeCluster ? keys.Range(KeyRange.All) : null)));
     }
 
     public async ValueTask EnableAsync(HistoryLimits limits, CancellationToken cancellationToken = default)
@@ -53,13 +59,15 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     public ValueTask<IReadOnlyList<StoredEntry?>> ReadAsync(IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default) =>
         ReadStatesAsync(keys, revision, isTime: false, cancellationToken);
 
-    public ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
+    public ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(
+        IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
         ReadStatesAsync(keys, unixMicroseconds, isTime: true, cancellationToken);
 
     public ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default) =>
         ReadRangeChangesAsync(KeyRange.All, after, last, limit, cancellationToken);
 
-    public async ValueTask<ChangePage> ReadRangeChangesAsync(KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
+    public async ValueTask<ChangePage> ReadRangeChangesAsync(
+        KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
     {
         HistoryRules.ThrowIfNoPage(range, after, last, limit);
         var place = ReadPlace.At(after);
@@ -70,7 +78,8 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     public IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default) =>
         WatchRangeAsync(KeyRange.All, after, cancellationToken).Where(page => page.Changes.Count > 0);
 
-    public async IAsyncEnumerable<ChangePage> WatchRangeAsync(KeyRange range, ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<ChangePage> WatchRangeAsync(
+        KeyRange range, ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(range);
         var first = after ?? ChangePosition.EndOf(await ReadLastRevisionAsync(cancellationToken).ConfigureAwait(false));
@@ -97,8 +106,8 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     public async Task<ChangeScan> ScanAsync(ChangeQuery query, CancellationToken cancellationToken) =>
         new(await _calls.RunAsync(query.ToCall(_keys), cancellationToken).ConfigureAwait(false), query.WantsNewest);
 
-    /// <summary>Removes entries that have ended, as each call does.</summary>
-    /// <param name="place">A key in their hash slot.</param>
+    /// <summary>Removes expired entries by making a call that has no other effect.</summary>
+    /// <param name="place">A key in the hash slot of the entries.</param>
     public Task RemoveEndedAsync(StoreKey place) => ManageAsync(HistoryCall.ReadsRevision, PartOf("last"), CancellationToken.None, place);
 
     public void Dispose()
@@ -124,7 +133,8 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         return _reader.TakeAsync(watch).WaitAsync(cancellationToken);
     }
 
-    private async ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
+    private async ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(
+        IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
     {
         HistoryRules.ThrowIfUnreadable(keys, revision);
         var part = new PartWriter();
@@ -134,7 +144,8 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         part.Add(keys.Count);
         foreach (var key in keys)
             part.Add(key);
-        var answer = await _calls.RunAsync(new HistoryCall(HistoryCall.ReadsStates, [.. keys.Select(_keys.Entry)], part), cancellationToken).ConfigureAwait(false);
+        var answer = await _calls.RunAsync(
+            new HistoryCall(HistoryCall.ReadsStates, [.. keys.Select(_keys.Entry)], part), cancellationToken).ConfigureAwait(false);
         return answer.NextNumber() switch
         {
             NoHistory => throw HistoryRules.NoHistory(),
@@ -143,7 +154,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         };
     }
 
-    // Each call removes only some of many states, so that Redis serves others in between.
+    // Each call removes a limited number of states, so that Redis can serve other clients in between.
     private async Task<long> ManageAllAsync(PartWriter part, CancellationToken cancellationToken)
     {
         long outcome;
@@ -153,11 +164,18 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         return outcome;
     }
 
-    private async Task<long> ReadLastRevisionAsync(CancellationToken cancellationToken) =>
-        await ManageAsync(HistoryCall.ReadsRevision, PartOf("last"), cancellationToken).ConfigureAwait(false) is var revision and > 0 ? revision : throw HistoryRules.NoHistory();
+    private async Task<long> ReadLastRevisionAsync(CancellationToken cancellationToken)
+    {
+        var revision = await ManageAsync(HistoryCall.ReadsRevision, PartOf("last"), cancellationToken).ConfigureAwait(false);
+        return revision > 0 ? revision : throw HistoryRules.NoHistory();
+    }
 
-    private async Task<long> ManageAsync(CallKind kind, PartWriter part, CancellationToken cancellationToken, StoreKey? place = null) =>
-        (await _calls.RunAsync(new HistoryCall(kind, [place ?? _keys.Range(KeyRange.All)], part), cancellationToken).ConfigureAwait(false)).NextNumber();
+    private async Task<long> ManageAsync(CallKind kind, PartWriter part, CancellationToken cancellationToken, StoreKey? place = null)
+    {
+        var call = new HistoryCall(kind, [place ?? _keys.Range(KeyRange.All)], part);
+        var reply = await _calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
+        return reply.NextNumber();
+    }
 
     private HistoryCompactedException Counted(HistoryCompactedException missed)
     {

@@ -2,13 +2,19 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>One watch: its place in the history, and the pages that its consumer has not taken yet. The gate of the <see cref="WatchReader"/> guards it.</summary>
+/// <summary>
+/// Contains the state of one watch: its cursor in the history, and the pages that its consumer hasn't received yet. The gate of the
+/// <see cref="WatchReader"/> guards this object.
+/// </summary>
 internal sealed class Watch(KeyRange range, ChangePosition after)
 {
-    /// <summary>The most pages that wait for a consumer.</summary>
+    /// <summary>The maximum number of pages that are queued for a consumer.</summary>
     public const int MostPages = 256;
 
-    /// <summary>A page is kept until the reader has read so many more bytes. Watches share their changes, so this limits the memory of all together.</summary>
+    /// <summary>
+    /// The number of additional bytes that the reader can read before a queued page is dropped. Watches share their changes, so this limits
+    /// the total memory of all watches.
+    /// </summary>
     public const long MostBytes = 4 * StoreLimits.MaxValueBytes;
 
     private readonly Queue<(ChangePage Page, ReadPlace Before, long BytesRead)> _pages = new();
@@ -17,36 +23,40 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
 
     public KeyRange Range => range;
 
-    /// <summary>The place after the pages in the queue.</summary>
+    /// <summary>Gets the cursor after the queued pages.</summary>
     public ReadPlace Place { get; private set; } = ReadPlace.At(after);
 
-    /// <summary>The newest change at the first read, until the watch has passed it. Later pages of a listing may have shown it to the caller.</summary>
+    /// <summary>
+    /// Gets the newest change at the time of the first read, until the watch has passed it. The caller might have seen that change in the
+    /// later pages of a listing.
+    /// </summary>
     public ChangePosition? WitnessAhead { get; private set; }
 
     public WatchStage Stage { get; set; } = WatchStage.Behind;
 
-    /// <summary>Whether Redis has answered a read for this watch.</summary>
+    /// <summary>Gets a value indicating whether Redis has replied to a read for this watch.</summary>
     public bool HasBegun { get; private set; }
 
-    /// <summary>Whether the consumer waits for a page.</summary>
+    /// <summary>Gets a value indicating whether the consumer waits for a page.</summary>
     public bool IsWaiting => _consumer is not null;
 
-    /// <summary>Why the watch has ended.</summary>
+    /// <summary>Gets the exception that terminated the watch, or null.</summary>
     public Exception? Failure { get; private set; }
 
-    /// <summary>Returns the next page, or null after the last one before the <see cref="Failure"/>.</summary>
+    /// <summary>Returns the next page, or null if the watch has a <see cref="Failure"/> and all pages before it have been returned.</summary>
     public Task<ChangePage?> TakeAsync()
     {
         if (_pages.TryDequeue(out var queued) || Failure is not null)
             return Task.FromResult<ChangePage?>(queued.Page);
         if (Stage == WatchStage.Paused)
             Stage = WatchStage.Behind;
-        return (_consumer = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        _consumer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        return _consumer.Task;
     }
 
-    /// <summary>Takes its changes from a read that began at or before its place.</summary>
-    /// <param name="scan">The answer to a query with the range and the witnesses of this watch.</param>
-    /// <param name="bytesRead">The size of all reads so far.</param>
+    /// <summary>Advances the watch with the result of a read that started at or before its cursor.</summary>
+    /// <param name="scan">The reply to a query that included the range and witnesses of this watch.</param>
+    /// <param name="bytesRead">The total size of all reads so far.</param>
     public void Advance(ChangeScan scan, long bytesRead)
     {
         if (_pages.Count == 0 && WitnessAhead?.IsAfter(Place.After) == false)
@@ -59,22 +69,32 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
             return;
         }
 
-        // The caller may have listed the entries before. If Redis loses what it has now, that copy may be wrong.
+        // The caller might have listed the entries before it started the watch. If Redis loses its current data, that listing could be
+        // wrong.
         if (!HasBegun && Place.Witness is null)
-            (Place, WitnessAhead) = (Place with { Witness = scan.Newest }, scan.Newest);
+        {
+            Place = Place with { Witness = scan.Newest };
+            WitnessAhead = scan.Newest;
+        }
+
         HasBegun = true;
         if (!scan.HasMore || scan.Reached is null)
             Stage = WatchStage.Current;
         if (scan.Reached is not { } reached || !reached.IsAfter(Place.After))
             return;
 
-        var (before, changes) = (Place, Select(scan.Changes));
+        var before = Place;
+        var changes = Select(scan.Changes);
         Place = (changes is [.., var last] ? ReadPlace.At(last.Position) : before).MoveTo(reached, scan.LastSeen);
-        if (ChangePages.OfWatch(changes, reached, scan.HasMore, ref _reported) is { } page && !TryWake(page))
+        if (ChangePages.OfWatch(changes, reached, scan.HasMore, ref _reported) is not { } page)
+            return;
+
+        var delivered = TryWake(page);
+        if (!delivered)
             _pages.Enqueue((page, before, bytesRead));
     }
 
-    /// <summary>Drops the queue of a consumer that is too slow. Its pages are read again when it asks for them.</summary>
+    /// <summary>Drops the queued pages if the consumer is too slow. They are read again when the consumer requests them.</summary>
     public void PauseIfSlow(long bytesRead)
     {
         if (_pages.TryPeek(out var oldest) && (_pages.Count > MostPages || bytesRead - oldest.BytesRead > MostBytes))
@@ -98,7 +118,9 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     private void GoBack(ReadPlace earlier, WatchStage stage)
     {
         _pages.Clear();
-        (Place, _reported, Stage) = (earlier, earlier.After, stage);
+        Place = earlier;
+        _reported = earlier.After;
+        Stage = stage;
     }
 
     private IReadOnlyList<StoredChange> Select(IReadOnlyList<StoredChange> changes)
@@ -106,7 +128,8 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
         List<StoredChange>? own = null;
         for (var index = 0; index < changes.Count; index++)
         {
-            if (changes[index] is var change && range.Contains(change.Key) && change.Position.IsAfter(Place.After))
+            var change = changes[index];
+            if (range.Contains(change.Key) && change.Position.IsAfter(Place.After))
                 (own ??= []).Add(change);
         }
 
@@ -123,18 +146,18 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     }
 }
 
-/// <summary>What a watch needs from the reader.</summary>
+/// <summary>Specifies the read state of a watch.</summary>
 internal enum WatchStage
 {
-    /// <summary>It catches up with the history.</summary>
+    /// <summary>The watch is catching up with the history.</summary>
     Behind,
 
-    /// <summary>It has read all changes, and nothing has announced another one since.</summary>
+    /// <summary>The watch has read all changes, and no new change has been signaled since.</summary>
     Current,
 
-    /// <summary>It was current, and there may be new changes.</summary>
+    /// <summary>The watch was current, but there might be new changes.</summary>
     Due,
 
-    /// <summary>Its consumer was too slow. Nothing is read for it until the consumer asks again.</summary>
+    /// <summary>The consumer was too slow. Nothing is read for the watch until the consumer requests another page.</summary>
     Paused,
 }

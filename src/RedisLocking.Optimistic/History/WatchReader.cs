@@ -4,16 +4,16 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>
-/// Reads for all watches of a store, with one call at a time and one subscription. It runs while there are watches, and never waits
-/// for a consumer.
+/// Reads changes for all watches of a store, using one subscription and one call at a time. It runs while there are watches, and never
+/// waits for a consumer.
 /// </summary>
-/// <param name="scan">Reads a page of changes.</param>
-/// <param name="listen">Creates the signal for new changes. Its channel is known after the first answer of Redis.</param>
+/// <param name="scan">A delegate that reads a page of changes.</param>
+/// <param name="listen">A delegate that creates the signal for new changes. Its channel is known only after the first reply from Redis.</param>
 internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func<LeaderChangeSignal> listen) : IDisposable
 {
     private const int PageSize = 100;
 
-    // What a change needs in memory beside its value, roughly.
+    // The approximate memory that a change uses in addition to its key and value.
     private const int BytesPerChange = 256;
 
     private readonly Lock _gate = new();
@@ -75,7 +75,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         if (_isRunning)
             return;
 
-        // The reader does not belong to the flow of the watch that starts it.
+        // Don't flow the execution context, because the reader doesn't belong to the watch that starts it.
         _isRunning = true;
         ThreadPool.UnsafeQueueUserWorkItem(static reader => _ = reader.RunAsync(), this, preferLocal: false);
     }
@@ -125,7 +125,8 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         }
     }
 
-    // Returns null if the reader has stopped. If there is nothing to read, idle completes when that may have changed.
+    // Chooses the watches for the next read, or returns null if the reader has stopped. If there is nothing to read, idle completes when
+    // that might have changed.
     private List<Watch>? Choose(bool isWoken, out Task? idle)
     {
         lock (_gate)
@@ -140,7 +141,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         }
     }
 
-    // Only this loop moves a watch, so its place is the same when the answer arrives. Returns null if the read failed.
+    // Only this loop advances a watch, so its cursor is unchanged when the reply arrives. Returns null if the read failed.
     private async Task<ChangeScan?> TryReadAsync(List<Watch> chosen)
     {
         List<Watch> beginning;
@@ -158,15 +159,16 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
             Deliver(read, chosen);
             return read;
         }
-        catch (StoreUnavailableException refused) when (refused.InnerException is StoreFailure { IsLasting: true } && chosen.Count > 1 && !_closed.Task.IsCompleted)
+        catch (StoreUnavailableException refused)
+            when (refused.InnerException is StoreFailure { IsLasting: true } && chosen.Count > 1 && !_closed.Task.IsCompleted)
         {
-            // The reason may be a single entry, which must end only its own watches.
+            // A single entry might have caused the error. Split the read, so that only the watches of that entry fail.
             var first = await TryReadAsync(chosen[..(chosen.Count / 2)]).ConfigureAwait(false);
             return await TryReadAsync(chosen[(chosen.Count / 2)..]).ConfigureAwait(false) ?? first;
         }
         catch (Exception failure)
         {
-            // A watch that has begun waits until Redis answers again.
+            // A watch that has already started waits until Redis is available again.
             var isOutage = failure is StoreUnavailableException { InnerException: not StoreFailure { IsLasting: true } };
             lock (_gate)
                 Fail_NeedsGate(isOutage ? beginning : chosen, failure);

@@ -3,21 +3,22 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>
-/// Chooses the watches of the next read. Those at the end of the history and those that catch up take turns, so neither waits for
-/// the other. There is a read only if a consumer waits. Watches with a busy consumer join it.
+/// Chooses the watches for the next read. Reads alternate between watches at the end of the history and watches that are catching up, so
+/// neither group starves. A read happens only if a consumer is waiting, and watches whose consumers are busy are included in it.
 /// </summary>
 internal sealed class WatchTurns
 {
-    // Redis looks up each witness.
+    // The number of witnesses is limited, because Redis looks up each one.
     private const int MostWitnesses = 100;
 
-    // Reading from the oldest place collects the watches that are further on. But a watch that lacks little must not wait for that.
+    // A read from the oldest cursor also serves the watches that are further ahead. One in this many reads starts at the newest cursor
+    // instead, so that a watch that is only slightly behind doesn't wait for the others.
     private const int TurnsPerNewest = 4;
 
     private bool _wereDueLast;
     private int _catchUps;
 
-    /// <summary>Returns no watch if there is nothing to read.</summary>
+    /// <summary>Returns the watches for the next read, or an empty list if there is nothing to read.</summary>
     public List<Watch> Next(IReadOnlyCollection<Watch> watches)
     {
         var due = watches.Where(watch => watch.Stage == WatchStage.Due).ToList();
@@ -37,12 +38,14 @@ internal sealed class WatchTurns
     private List<Watch> CatchUp(List<Watch> behind)
     {
         _catchUps = (_catchUps + 1) % TurnsPerNewest;
-        var start = (_catchUps == 0 ? behind.FindLast(watch => watch.IsWaiting) : behind.Find(watch => watch.IsWaiting))!.Place.After;
+        var firstWatch = _catchUps == 0 ? behind.FindLast(watch => watch.IsWaiting) : behind.Find(watch => watch.IsWaiting);
+        var start = firstWatch!.Place.After;
         HashSet<ChangePosition?> witnesses = [];
         List<Watch> chosen = [];
         foreach (var watch in behind.SkipWhile(watch => start.IsAfter(watch.Place.After)))
         {
-            if (witnesses.Add(watch.Place.Witness) && witnesses.Count > MostWitnesses)
+            var isNewWitness = witnesses.Add(watch.Place.Witness);
+            if (isNewWitness && witnesses.Count > MostWitnesses)
                 break;
             chosen.Add(watch);
         }

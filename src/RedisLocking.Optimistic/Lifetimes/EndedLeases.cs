@@ -4,10 +4,10 @@ using RedisLocking.Optimistic.Keys;
 namespace RedisLocking.Optimistic.Lifetimes;
 
 /// <summary>
-/// Removes the entries of a lease as soon as the lease ends in this process, so that watches see it at once. Without this, the
-/// next call to the store would remove them.
+/// Removes the entries that are bound to a lease as soon as the lease becomes invalid in this process, so that watches see the deletions
+/// immediately. Otherwise, they would be removed by the next call to the store.
 /// </summary>
-/// <param name="removeAsync">Makes a call to the store, in the hash slot of a key.</param>
+/// <param name="removeAsync">A delegate that makes a call to the store in the hash slot of a key.</param>
 internal sealed class EndedLeases(Func<StoreKey, Task> removeAsync)
 {
     private int _reasons;
@@ -22,16 +22,18 @@ internal sealed class EndedLeases(Func<StoreKey, Task> removeAsync)
 
     private async Task RemoveAsync(RedisLease lease, bool lost)
     {
-        // A lease can end on the thread that renews all leases. A call to the store reaches the application's metrics and its client.
+        // Yield, because this can be called on the renewal thread, and a store call runs application code such as metrics listeners and its
+        // Redis client.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            // Redis must have released the lock before. A lost lease is not released here, because its holder may still run.
-            // So might the holder of a lease whose session is closing, so this call must not count as the holder's own release.
+            // Redis must release the lock before the entries can be removed. A lost lease isn't released here, because its holder might
+            // still be running. So might the holder of a lease whose session is closing, so this call must not count as the holder's own
+            // release.
             if (!lost)
                 await lease.RevokeAsync().ConfigureAwait(false);
 
-            // Leases that end at the same time share a call.
+            // Leases that become invalid concurrently share one call.
             if (Interlocked.Increment(ref _reasons) > 1)
                 return;
             int seen;

@@ -2,11 +2,14 @@ using RedisLocking.Sessions;
 
 namespace RedisLocking.Optimistic.Lifetimes;
 
-/// <summary>Prepares entries that end with a session, on a server with hash slots.</summary>
+/// <summary>Prepares entries that are bound to a session, on a server with hash slots.</summary>
 internal static class SessionLifetimes
 {
-    /// <summary>Lets the sessions take leases in the slots of the entries. A session that is over takes none, and the put is then refused.</summary>
-    /// <exception cref="StoreUnavailableException">Redis did not answer.</exception>
+    /// <summary>
+    /// Acquires session leases in the hash slots of the entries. A session that is lost or closed acquires none, and the put is then
+    /// rejected.
+    /// </summary>
+    /// <exception cref="StoreUnavailableException">Redis did not respond.</exception>
     public static async Task TakeAsync(IEnumerable<(SlotLeases Leases, int Slot)> missing, string key, CancellationToken cancellationToken)
     {
         try

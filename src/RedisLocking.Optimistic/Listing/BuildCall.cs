@@ -5,14 +5,15 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Listing;
 
-/// <summary>A call of <c>build.lua</c>, which can be repeated.</summary>
+/// <summary>Represents an idempotent call of <c>build.lua</c>.</summary>
 /// <param name="keys">The key of the range, the key of the scan's progress, and the keys that the scan has found.</param>
-/// <param name="step">The number of the step, from 1.</param>
-/// <param name="build">What the first step has returned, or 0.</param>
+/// <param name="step">The one-based number of the step.</param>
+/// <param name="build">The build ID that the first step returned, or 0.</param>
 /// <param name="isLast">Whether the scan is complete.</param>
 internal sealed class BuildCall(IReadOnlyList<StoreKey> keys, int step, long build, bool isLast) : StoreCall(Builds, keys[0].Name)
 {
-    private static readonly CallKind Builds = new(RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/build.lua"), hasRevision: true, writes: false, maxCalls: 1);
+    private static readonly CallKind Builds = new(
+        RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/build.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
     public override IReadOnlyList<StoreKey> Keys => keys;
 
@@ -32,15 +33,15 @@ internal sealed class BuildCall(IReadOnlyList<StoreKey> keys, int step, long bui
     }
 }
 
-/// <summary>The first number of an answer of <c>build.lua</c>.</summary>
+/// <summary>Specifies the first number in a reply of <c>build.lua</c>.</summary>
 internal enum BuildOutcome
 {
-    /// <summary>The build or some of its steps are lost.</summary>
+    /// <summary>The build or some of its steps were lost, so it must be restarted.</summary>
     BeginAgain,
 
     /// <summary>The index is complete.</summary>
     Complete,
 
-    /// <summary>The scan goes on. The build follows.</summary>
+    /// <summary>The scan must continue. The next number in the reply is the build ID.</summary>
     GoOn,
 }

@@ -9,7 +9,7 @@ namespace RedisLocking.Optimistic.Listing;
 /// <summary>Lists entries with the index in Redis, and builds the index if there is none.</summary>
 internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys keys, ClusterDetection cluster)
 {
-    // A build begins again after a failover, and after each write of a process of the first release.
+    // A build restarts after a failover, and after each write by a process that runs the first release.
     private const int MaxBuilds = 20;
 
     private const int AllSlots = -1;
@@ -17,7 +17,7 @@ internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys key
     // The calls of one process share the build of an index. There is one index, or in a Cluster one for each hash slot.
     private readonly ConcurrentDictionary<int, Lazy<Task>> _builds = new();
 
-    /// <exception cref="StoreUnavailableException">Redis did not answer, or the index was removed again and again.</exception>
+    /// <exception cref="StoreUnavailableException">Redis did not respond, or the index was removed repeatedly.</exception>
     public async ValueTask<RangeReply> ReadAsync(RangeRequest request, CancellationToken cancellationToken)
     {
         var place = keys.Range(request.Range);
@@ -31,7 +31,8 @@ internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys key
                 case ListOutcome.NoIndex:
                     builds++;
                     var slot = cluster.IsKnownToBeCluster ? place.Slot : AllSlots;
-                    await _builds.GetOrAdd(slot, _ => new Lazy<Task>(() => BuildAsync(place, slot))).Value.WaitAsync(cancellationToken).ConfigureAwait(false);
+                    var build = _builds.GetOrAdd(slot, _ => new Lazy<Task>(() => BuildAsync(place, slot)));
+                    await build.Value.WaitAsync(cancellationToken).ConfigureAwait(false);
                     break;
             }
         }
@@ -58,5 +59,8 @@ internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys key
     }
 
     private static StoreUnavailableException Interrupted(StoreKey place) => new(
-        place.Name, "the index of the keys was interrupted again and again by processes of the first release, which do not know it. Update them to list entries", mayHaveHappened: false);
+        place.Name,
+        "building the key index was repeatedly interrupted by processes that run the first release, which does not maintain the index. "
+        + "Update them to list entries",
+        mayHaveHappened: false);
 }

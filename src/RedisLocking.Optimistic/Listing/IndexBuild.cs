@@ -5,36 +5,43 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Listing;
 
-/// <summary>One attempt to build an index: scans the keys, and passes them to <c>build.lua</c>.</summary>
-/// <param name="calls">Sends the calls.</param>
-/// <param name="scan">Scans the keys.</param>
+/// <summary>Runs one attempt to build an index, by scanning the keys and passing them to <c>build.lua</c>.</summary>
+/// <param name="calls">The object that sends the calls.</param>
+/// <param name="scan">The object that scans the keys.</param>
 /// <param name="keys">The key names.</param>
 /// <param name="place">The key of the range that is to be listed.</param>
-/// <param name="slot">The hash slot of the index. Null if the server has no slots.</param>
+/// <param name="slot">The hash slot of the index, or null if the server has no slots.</param>
 internal sealed class IndexBuild(StoreCalls calls, KeyScan scan, StoreKeys keys, StoreKey place, int? slot)
 {
-    // Redis serves no other client during a script. This many keys take it about a millisecond.
+    // Redis serves no other client while a script runs. Processing this many keys takes about a millisecond.
     private const int KeysPerStep = 250;
 
     private readonly StoreKey _progress = keys.BuildProgress(place, Guid.NewGuid().ToString("N"));
     private int _steps;
     private long _build;
 
-    /// <summary>Returns false if the build must begin again.</summary>
-    /// <exception cref="StoreUnavailableException">Redis did not answer, or has refused a command.</exception>
+    /// <summary>Builds the index. Returns false if the build must be restarted.</summary>
+    /// <exception cref="StoreUnavailableException">Redis did not respond, or rejected a command.</exception>
     public async Task<bool> TryAsync()
     {
         var outcome = await StepAsync([], isLast: false).ConfigureAwait(false);
         var first = slot is { } one ? new ScanCursor(SlotSet.Of(one)) : ScanCursor.First;
-        var (cursor, isSecondScan) = (first, false);
+        var cursor = first;
+        var isSecondScan = false;
         while (outcome == BuildOutcome.GoOn)
         {
             var (found, next, mayHideShards) = await PageAsync(cursor).ConfigureAwait(false);
 
-            // A failover that the endpoint hides can spoil one scan, and the index would lack entries for good.
+            // A failover behind a proxy endpoint can make one scan miss keys, and the index would then lack them permanently, so scan
+            // twice.
             if (next is null && mayHideShards && !isSecondScan)
-                (next, isSecondScan) = (first, true);
-            var left = new Queue<StoreKey[]>(found.Select(StoreKeys.Found).Where(key => slot is null || key.Slot == slot).Chunk(KeysPerStep).DefaultIfEmpty([]));
+            {
+                next = first;
+                isSecondScan = true;
+            }
+
+            var keysInSlot = found.Select(StoreKeys.Found).Where(key => slot is null || key.Slot == slot);
+            var left = new Queue<StoreKey[]>(keysInSlot.Chunk(KeysPerStep).DefaultIfEmpty([]));
             while (outcome == BuildOutcome.GoOn && left.TryDequeue(out var some))
                 outcome = await StepAsync(some, isLast: next is null && left.Count == 0).ConfigureAwait(false);
             cursor = next ?? cursor;

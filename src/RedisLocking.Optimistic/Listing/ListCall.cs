@@ -6,16 +6,17 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Listing;
 
-/// <summary>A call of <c>list.lua</c>.</summary>
+/// <summary>Represents a call of <c>list.lua</c>.</summary>
 internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey place) : StoreCall(Lists, place.Name)
 {
-    // The largest value is as long. So a page has at most twice as many bytes.
+    // A single value can also be this large, so a page has at most twice this many bytes.
     private const int MaxPageBytes = StoreLimits.MaxValueBytes;
 
-    // Redis serves no other client during a script. This many entries take it about 2 ms.
+    // Redis serves no other client while a script runs. Processing this many entries takes about 2 ms.
     private const int MaxPageEntries = 250;
 
-    private static readonly CallKind Lists = new(RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/list.lua"), hasRevision: true, writes: false, maxCalls: 1);
+    private static readonly CallKind Lists = new(
+        RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/list.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
     public override IReadOnlyList<StoreKey> Keys { get; } = [place];
 
@@ -27,11 +28,14 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey pl
     /// <summary>Reads the page.</summary>
     public static RangeReply ReadPage(PartAnswer answer)
     {
-        var (count, hasMore) = (answer.NextNumber(), answer.NextNumber() == 1);
+        var count = answer.NextNumber();
+        var hasMore = answer.NextNumber() == 1;
         var entries = new StoredEntry[answer.NextNumber()];
         for (var index = 0; index < entries.Length; index++)
         {
-            var (key, version, value) = (answer.NextText(), answer.NextNumber(), answer.NextBytes());
+            var key = answer.NextText();
+            var version = answer.NextNumber();
+            var value = answer.NextBytes();
             entries[index] = new StoredEntry(key, value, version, answer.NextNumber(), answer.NextNumber());
         }
 
@@ -56,7 +60,7 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey pl
     }
 }
 
-/// <summary>The first number of an answer of <c>list.lua</c>.</summary>
+/// <summary>Specifies the first number in a reply of <c>list.lua</c>.</summary>
 internal enum ListOutcome
 {
     /// <summary>The index is not complete.</summary>
@@ -65,6 +69,6 @@ internal enum ListOutcome
     /// <summary>The page follows.</summary>
     Page,
 
-    /// <summary>Keys without an entry, or ended entries, were removed first. So the call is repeated.</summary>
+    /// <summary>The script first removed expired entries or keys without an entry, so the call must be retried.</summary>
     Repeat,
 }

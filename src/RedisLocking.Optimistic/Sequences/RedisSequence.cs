@@ -4,13 +4,14 @@ using RedisLocking.Optimistic.Keys;
 
 namespace RedisLocking.Optimistic.Sequences;
 
-/// <summary>A sequence of a <see cref="RedisVersionedStore"/>.</summary>
+/// <summary>Represents a sequence of a <see cref="RedisVersionedStore"/>.</summary>
 /// <param name="key">The key of the sequence.</param>
-/// <param name="named">The range that the application has named, or null.</param>
-/// <param name="calls">Sends the calls.</param>
+/// <param name="named">The range that the application specified, or null.</param>
+/// <param name="calls">The object that sends the calls.</param>
 internal sealed class RedisSequence(StoreKey key, SequenceOptions? named, StoreCalls calls) : ISequence
 {
-    private const int Refused = 0, OtherRange = 2;
+    private const int Refused = 0;
+    private const int OtherRange = 2;
 
     public string Name => key.Name;
 
@@ -53,13 +54,16 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? named, StoreC
         await CallAsync(new SequenceCall(SequenceCall.Writes, key, "range", 0, 0, range), cancellationToken).ConfigureAwait(false);
     }
 
-    private Task<(bool Done, long Number, SequenceOptions Range)> CallAsync(CallKind kind, string what, long amount, CancellationToken cancellationToken, long first = 0) =>
+    private Task<(bool Done, long Number, SequenceOptions Range)> CallAsync(
+        CallKind kind, string what, long amount, CancellationToken cancellationToken, long first = 0) =>
         CallAsync(new SequenceCall(kind, key, what, amount, first, named), cancellationToken);
 
     private async Task<(bool Done, long Number, SequenceOptions Range)> CallAsync(SequenceCall call, CancellationToken cancellationToken)
     {
         var answer = await calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
-        var (outcome, number, range) = (answer.NextNumber(), answer.NextNumber(), SequenceCall.ReadRange(answer));
+        var outcome = answer.NextNumber();
+        var number = answer.NextNumber();
+        var range = SequenceCall.ReadRange(answer);
         return outcome == OtherRange ? throw new SequenceRangeException(Name, range) : (outcome != Refused, number, range);
     }
 }

@@ -6,7 +6,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Sequences;
 
-/// <summary>A call of <c>sequence.lua</c>.</summary>
+/// <summary>Represents a call of <c>sequence.lua</c>.</summary>
 internal sealed class SequenceCall(CallKind kind, StoreKey key, string what, long amount, long first, SequenceOptions? range) : StoreCall(kind, key.Name)
 {
     private const int IsNotNamed = 2;
@@ -23,7 +23,7 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string what, lon
 
     public override Growth Growth => Kind.Writes ? new(Growth.OfKey(Name)) : default;
 
-    /// <summary>Writes the range that the caller has named, as <c>load_sequence</c> takes it. Null if it has named none.</summary>
+    /// <summary>Writes the range that the caller specified, which can be null, in the format that <c>load_sequence</c> expects.</summary>
     public static void AddRange(PartWriter part, SequenceOptions? range)
     {
         var (minimum, maximum, cycles) = PartsOf(range);
@@ -32,7 +32,7 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string what, lon
         part.Add(cycles);
     }
 
-    /// <summary>Same as a text.</summary>
+    /// <summary>Formats the same values as <see cref="AddRange"/> as a string.</summary>
     public static string TextOf(SequenceOptions? range)
     {
         var (minimum, maximum, cycles) = PartsOf(range);
@@ -43,7 +43,9 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string what, lon
     public static SequenceOptions ReadRange(PartAnswer answer) => SequenceOptions.Range(answer.NextNumber(), answer.NextNumber(), answer.NextNumber() == 1);
 
     private static (long Minimum, long Maximum, int Cycles) PartsOf(SequenceOptions? range) =>
-        range is null ? (SequenceOptions.Unbounded.Minimum, SequenceOptions.Unbounded.Maximum, IsNotNamed) : (range.Minimum, range.Maximum, range.Cycle ? 1 : 0);
+        range is null
+            ? (SequenceOptions.Unbounded.Minimum, SequenceOptions.Unbounded.Maximum, IsNotNamed)
+            : (range.Minimum, range.Maximum, range.Cycle ? 1 : 0);
 
     private static byte[] Write(string what, long amount, long first, SequenceOptions? range)
     {

@@ -9,10 +9,10 @@ using RedisLocking.Sessions;
 
 namespace RedisLocking.Optimistic.Transactions;
 
-/// <summary>Writes a transaction as a part of <c>transact.lua</c>'s arguments. It refers to keys by their position.</summary>
+/// <summary>Encodes a transaction as a part of the arguments of <c>transact.lua</c>. The encoding refers to keys by their position.</summary>
 internal sealed class EncodedTransaction
 {
-    // No lease has this id. So the script refuses such a put, but only if it is executed.
+    // No lease has this ID, so the script rejects a put that uses it, but only if the put is executed.
     private const string NoLease = "-";
 
     private readonly StoreKeys _keySpace;
@@ -40,13 +40,13 @@ internal sealed class EncodedTransaction
 
     public IReadOnlyList<StoreKey> Keys => _keys;
 
-    /// <summary>The positions of entries that are compared with a string by order.</summary>
+    /// <summary>Gets the positions of the entries that are compared with a string by a greater-than or less-than comparison.</summary>
     public IReadOnlySet<int> OrderedAsText => _orderedAsText;
 
-    /// <summary>The leases with which entries are to end.</summary>
+    /// <summary>Gets the leases that entries are bound to.</summary>
     public IReadOnlyCollection<RedisLease> Lifetimes => _lifetimes;
 
-    /// <summary>The slots in which entries are to end with a session that has no lease there yet. Such a put would be refused.</summary>
+    /// <summary>Gets the slots in which an entry is bound to a session that has no lease in that slot yet. Such a put would be rejected.</summary>
     public IReadOnlyCollection<(SlotLeases Leases, int Slot)> MissingSlotLeases => (IReadOnlyCollection<(SlotLeases, int)>?)_missingSlotLeases ?? [];
 
     private void Add(TransactionRequest request)
@@ -123,11 +123,12 @@ internal sealed class EncodedTransaction
         });
         if (comparison is { Target: ComparisonTarget.Text, Operator: ComparisonOperator.Greater or ComparisonOperator.Less })
             _orderedAsText.Add(place);
-        Add(TargetLetter(comparison.Target) + OperatorSymbol(comparison.Operator), place, comparison.Target == ComparisonTarget.NextNumber ? $"{comparison.Operand} {SequenceCall.TextOf(comparison.Range)}" : comparison.Operand);
+        var operand = comparison.Target == ComparisonTarget.NextNumber ? $"{comparison.Operand} {SequenceCall.TextOf(comparison.Range)}" : comparison.Operand;
+        Add(TargetLetter(comparison.Target) + OperatorSymbol(comparison.Operator), place, operand);
     }
 
-    // An ended lease is encoded as an empty id. The lock may still contain its id, because the next lease of this process
-    // can share it.
+    // A lease that is no longer valid is encoded as an empty ID. The lock might still contain its real ID, because the next lease in this
+    // process can share it.
     private void Add(ILockLease lease)
     {
         var ours = Usable(lease);
@@ -144,7 +145,12 @@ internal sealed class EncodedTransaction
             return;
         }
 
-        var (name, key, id) = lifetime.DetachedLease is { } detached ? Find(detached) : lifetime.Session is { } session ? Find(session, entry) : Find(Usable(lifetime.Lease!));
+        var (name, key, id) = lifetime switch
+        {
+            { DetachedLease: { } detached } => Find(detached),
+            { Session: { } session } => Find(session, entry),
+            _ => Find(Usable(lifetime.Lease!)),
+        };
         _part.Add(0);
         _part.Add(Place(StoreKeys.Lock(name, key)));
         _part.Add(id);
@@ -161,7 +167,12 @@ internal sealed class EncodedTransaction
     private (LockName Name, string Key, string Id) Find(IDetachedLease lease)
     {
         if (lease is not RedisDetachedLease ours)
-            throw new ArgumentException($"The detached lease of lock '{lease.Name}' is not in Redis ({lease.GetType().Name}). An entry in Redis can end only with a lease in Redis.", nameof(lease));
+        {
+            throw new ArgumentException(
+                $"The detached lease on lock '{lease.Name}' is not in Redis ({lease.GetType().Name}). An entry in Redis can be bound only to a lease in Redis.",
+                nameof(lease));
+        }
+
         ThrowIfElsewhere(ours.Database, "lock", ours.Name);
         return (ours.Name, ours.Keys.Lock, ours.LeaseId);
     }
@@ -169,7 +180,11 @@ internal sealed class EncodedTransaction
     private (LockName Name, string Key, string Id) Find(ILockSession session, string entry)
     {
         if (session is not RedisSession ours)
-            throw new ArgumentException($"The session is not in Redis ({session.GetType().Name}). An entry in Redis can end only with a session in Redis.", nameof(session));
+        {
+            throw new ArgumentException(
+                $"The session is not in Redis ({session.GetType().Name}). An entry in Redis can be bound only to a session in Redis.", nameof(session));
+        }
+
         ThrowIfElsewhere(ours.Lease.Database, "session", ours.Lease.Name);
         if (ours.SlotLeases is not { } leases)
             return Find(ours.Lease);
@@ -184,9 +199,18 @@ internal sealed class EncodedTransaction
     private RedisLease Usable(ILockLease lease)
     {
         if (lease is not RedisLease ours)
-            throw new ArgumentException($"The lease of lock '{lease.Name}' is not in Redis ({lease.GetType().Name}). A transaction in Redis can depend only on leases in Redis.", nameof(lease));
+        {
+            throw new ArgumentException(
+                $"The lease on lock '{lease.Name}' is not in Redis ({lease.GetType().Name}). A transaction in Redis can depend only on leases in Redis.",
+                nameof(lease));
+        }
+
         if (ours.Database is null)
-            throw new ArgumentException($"No transaction can depend on the lease of lock '{lease.Name}', because the lock is on a quorum of servers.", nameof(lease));
+        {
+            throw new ArgumentException(
+                $"No transaction can depend on the lease on lock '{lease.Name}', because the lock is on a quorum of servers.", nameof(lease));
+        }
+
         ThrowIfElsewhere(ours.Database, "lock", ours.Name);
         return ours;
     }
@@ -194,7 +218,14 @@ internal sealed class EncodedTransaction
     private void ThrowIfElsewhere(int? database, string what, LockName name)
     {
         if (database != _database)
-            throw new ArgumentException(string.Create(CultureInfo.InvariantCulture, $"The {what} '{name}' is in the logical database {database} of its server, and the store is in {_database}. A transaction can depend only on locks in the store's own database. Give both the same defaultDatabase."), "lease");
+        {
+            throw new ArgumentException(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The {what} '{name}' is in the logical database {database} of its server, and the store is in {_database}. "
+                    + $"A transaction can depend only on locks in the store's own database. Give both the same defaultDatabase."),
+                "lease");
+        }
     }
 
     private void Add(string what, int place, string operand)

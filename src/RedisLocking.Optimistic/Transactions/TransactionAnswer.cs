@@ -5,12 +5,14 @@ using RedisLocking.Optimistic.Sequences;
 
 namespace RedisLocking.Optimistic.Transactions;
 
-/// <summary>Reads the answer of <c>transact.lua</c>.</summary>
+/// <summary>Reads the reply of <c>transact.lua</c>.</summary>
 internal static class TransactionAnswer
 {
-    private const int Then = 1, Stale = 2, NoNumbers = 3;
+    private const int Then = 1;
+    private const int Stale = 2;
+    private const int NoNumbers = 3;
 
-    /// <param name="answer">The answer.</param>
+    /// <param name="answer">The reply of the script.</param>
     /// <param name="request">The transaction that was sent.</param>
     /// <param name="keys">The application's keys, by their position.</param>
     /// <exception cref="VersionConflictException">An entry did not have the version that a put expected.</exception>
@@ -39,9 +41,11 @@ internal static class TransactionAnswer
     private static OperationReply Read(PartAnswer answer, long revision, Operation operation) => operation.Kind switch
     {
         OperationKind.Get => new OperationReply(Entry: answer.NextEntry(operation.Key)),
-        OperationKind.Put => new OperationReply(Entry: new StoredEntry(operation.Key, operation.Value, answer.NextNumber(), answer.NextNumber(), answer.NextNumber())),
+        OperationKind.Put =>
+            new OperationReply(Entry: new StoredEntry(operation.Key, operation.Value, answer.NextNumber(), answer.NextNumber(), answer.NextNumber())),
         OperationKind.Delete => new OperationReply(DeletedVersion: answer.NextNumber()),
-        OperationKind.GetGroup => new OperationReply(GroupVersion: answer.NextNumber()) { ChangedMember = answer.NextText() is { Length: > 0 } member ? member : null },
+        OperationKind.GetGroup =>
+            new OperationReply(GroupVersion: answer.NextNumber()) { ChangedMember = answer.NextText() is { Length: > 0 } member ? member : null },
         OperationKind.Next => new OperationReply { NextNumber = answer.NextNumber(), Range = SequenceCall.ReadRange(answer) },
         _ => new OperationReply(Transaction: Read(answer, revision, operation.Transaction!, answer.NextNumber())),
     };
@@ -49,7 +53,10 @@ internal static class TransactionAnswer
     private static Exception ReadRefusal(PartAnswer answer, IReadOnlyList<StoreKey> keys)
     {
         var name = keys[(int)answer.NextNumber() - 1].Name;
-        var (isOtherRange, next, count, range) = (answer.NextNumber() == 1, answer.NextNumber(), (int)answer.NextNumber(), SequenceCall.ReadRange(answer));
+        var isOtherRange = answer.NextNumber() == 1;
+        var next = answer.NextNumber();
+        var count = (int)answer.NextNumber();
+        var range = SequenceCall.ReadRange(answer);
         return isOtherRange ? new SequenceRangeException(name, range) : SequenceSteps.TooFew(range, name, next, count);
     }
 

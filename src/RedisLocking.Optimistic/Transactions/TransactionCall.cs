@@ -7,12 +7,14 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Transactions;
 
-/// <summary>A call of <c>transact.lua</c>.</summary>
+/// <summary>Represents a call of <c>transact.lua</c>.</summary>
 internal sealed class TransactionCall(TransactionRequest request, EncodedTransaction encoded) : StoreCall(request.Writes ? Writes : Reads, request.FirstKey)
 {
-    private const string NotComparable = "COMPARE ", LeaseHasEnded = "ENDED ", ReadsTooMuch = "LARGE ";
+    private const string NotComparable = "COMPARE ";
+    private const string LeaseHasEnded = "ENDED ";
+    private const string ReadsTooMuch = "LARGE ";
 
-    // Only an index, a history, a lifetime, a sequence or a lease of a session leads to an undeclared key.
+    // The script accesses undeclared keys only for an index, a history, a lifetime, a sequence, or a lease of a session.
     private static readonly RedisScript Transact = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Transactions/transact.lua").Unflagged();
 
     private static readonly CallKind Writes = new(Transact, hasRevision: true, writes: true);
@@ -28,7 +30,13 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
     public override Exception Explain(string error)
     {
         if (error.StartsWith(ReadsTooMuch, StringComparison.Ordinal))
-            return new ArgumentException($"The transaction reads and compares more than {error[ReadsTooMuch.Length..]} bytes of values. Nothing was changed. Read fewer values at a time.", nameof(request));
+        {
+            return new ArgumentException(
+                $"The transaction reads and compares more than {error[ReadsTooMuch.Length..]} bytes of values. Nothing was changed. "
+                + "Read fewer values at a time.",
+                nameof(request));
+        }
+
         var isEnded = error.StartsWith(LeaseHasEnded, StringComparison.Ordinal);
         if (!isEnded && !error.StartsWith(NotComparable, StringComparison.Ordinal))
             return base.Explain(error);
