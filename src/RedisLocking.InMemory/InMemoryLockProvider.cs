@@ -20,8 +20,8 @@ using RedisLocking.Sessions;
 namespace RedisLocking;
 
 /// <summary>
-/// Locks inside one process. They behave like those in Redis: the same queues, timeouts, exceptions and rising tokens.
-/// For development and tests. Locks of different providers or processes are independent.
+/// Provides locks within one process, for development and tests. They have the same queues, timeouts, exceptions and increasing fencing
+/// tokens as the locks in Redis. Locks of different providers or processes are independent.
 /// </summary>
 public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDisposable, IAsyncDisposable
 {
@@ -29,14 +29,15 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     private readonly LockTable _table;
     private readonly InMemoryJobRecords _jobs;
 
-    /// <summary>Creates a provider without any held locks.</summary>
-    /// <param name="options">The options. They are read only once, in this call. Null uses the defaults.</param>
-    /// <param name="timeProvider">The clock for waits, <see cref="InMemoryLockOptions.MaxHold"/> and tokens. Null uses the system clock.</param>
-    /// <param name="loggerFactory">
-    /// Creates the logger for the warnings about deadlocks, with the category
-    /// <c>RedisLocking.InMemory</c>. Null logs nothing.
+    /// <summary>Initializes a new instance of the <see cref="InMemoryLockProvider"/> class.</summary>
+    /// <param name="options">The options. They are read only once, in this call. If null, the defaults are used.</param>
+    /// <param name="timeProvider">
+    /// The clock for waits, <see cref="InMemoryLockOptions.MaxHold"/> and tokens. If null, the system clock is used.
     /// </param>
-    /// <exception cref="ArgumentException">An option is out of range. The message names it.</exception>
+    /// <param name="loggerFactory">
+    /// The factory for the logger that writes deadlock warnings in the category <c>RedisLocking.InMemory</c>. If null, nothing is logged.
+    /// </param>
+    /// <exception cref="ArgumentException">An option is out of range. The message identifies it.</exception>
     public InMemoryLockProvider(InMemoryLockOptions? options = null, TimeProvider? timeProvider = null, ILoggerFactory? loggerFactory = null)
     {
         options ??= new InMemoryLockOptions();
@@ -54,10 +55,10 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
         Answers = new InMemoryAnswerStore(timeProvider ?? TimeProvider.System);
     }
 
-    /// <summary>Shows which locks of this provider are held, and takes locks away.</summary>
+    /// <summary>Gets the service that inspects and force-releases the locks of this provider.</summary>
     public ILockAdministration Administration { get; }
 
-    /// <summary>Stores the answers of idempotent requests in this process.</summary>
+    /// <summary>Gets the in-memory store for the responses of idempotent requests.</summary>
     public IAnswerStore Answers { get; }
 
     object? IServiceProvider.GetService(Type serviceType) =>
@@ -81,7 +82,8 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     }
 
     /// <inheritdoc/>
-    public IElection Election(LockName name, LeaseOptions? options = null) => new InMemoryElection(Lock(name, LockRequest.Leader, ElectionOptions.Checked(name, options)), _table);
+    public IElection Election(LockName name, LeaseOptions? options = null) =>
+        new InMemoryElection(Lock(name, LockRequest.Leader, ElectionOptions.Checked(name, options)), _table);
 
     /// <inheritdoc/>
     public IDistributedJob Job(LockName name, JobOptions? options = null) => new Job(Mutex(name, options?.Lease), _jobs, options, _table.Time);
@@ -103,7 +105,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     }
 
     /// <inheritdoc/>
-    /// <remarks>An in-memory session ends only when it or its provider is closed, because there is no connection that can fail.</remarks>
+    /// <remarks>An in-memory session remains valid until it or its provider is closed, because there is no connection that can fail.</remarks>
     public ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default)
     {
         SessionTtl.ThrowIfOutOfRange(ttl);
@@ -116,9 +118,8 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => OpenSessionAsync(_defaults.Ttl, cancellationToken);
 
     /// <summary>
-    /// Closes the provider. Waiting callers get a <see cref="LockUnavailableException"/>, and
-    /// <see cref="ILockLease.Lost"/> signals the end to holders. A held lock stays held until its holder releases it.
-    /// Further calls have no effect.
+    /// Closes the provider. Waiting callers get a <see cref="LockUnavailableException"/>, and holders are notified through
+    /// <see cref="ILockLease.Lost"/>. A held lock remains held until its holder releases it. Subsequent calls have no effect.
     /// </summary>
     public void Dispose() => _table.Close();
 
@@ -129,7 +130,8 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
         return ValueTask.CompletedTask;
     }
 
-    private InMemoryDetachedLease Attach(DetachedGrant grant) => grant.IsLeadership ? new InMemoryDetachedLeadership(grant, _table) : new InMemoryDetachedLease(grant, _table);
+    private InMemoryDetachedLease Attach(DetachedGrant grant) =>
+        grant.IsLeadership ? new InMemoryDetachedLeadership(grant, _table) : new InMemoryDetachedLease(grant, _table);
 
     private InMemoryLock Lock(LockName name, LockRequest request, LeaseOptions? options)
     {
@@ -138,7 +140,8 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
         return new InMemoryLock(name, request, _defaults.Override(options), _table) { SharesHeld = options is { ShareHeld: true } };
     }
 
-    // Tests that share a database each begin with a new fake clock at the same time. Its fence would refuse their repeated tokens.
+    // Tests that share a database often start new fake clocks at the same time. They would then reuse fencing tokens, which the fence in
+    // the database rejects.
     internal InMemoryLockProvider ServingIn(IServiceProvider services)
     {
         if (services.GetService(typeof(FencedDatabase)) is not null)

@@ -5,15 +5,17 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Administration;
 
-/// <summary>Shows the locks of a table and takes them away, for administrators.</summary>
+/// <summary>Implements <see cref="ILockAdministration"/> for a <see cref="LockTable"/>.</summary>
 internal sealed class InMemoryAdministration(LockTable table) : ILockAdministration
 {
     public ValueTask<LockInfo?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return cancellationToken.IsCancellationRequested
-            ? ValueTask.FromCanceled<LockInfo?>(cancellationToken)
-            : new ValueTask<LockInfo?>(table.GetSnapshots([name]) is [var seen] ? Info(seen) with { Queue = Queue(seen) } : null);
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled<LockInfo?>(cancellationToken);
+
+        var info = table.GetSnapshots([name]) is [var seen] ? Info(seen) with { Queue = Queue(seen) } : null;
+        return new ValueTask<LockInfo?>(info);
     }
 
     public ValueTask<LockPage> ListAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
@@ -22,7 +24,9 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(size, ILockAdministration.MaxPageSize);
         var after = PageCursor.Read(cursor);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<LockPage>(cancellationToken) : new ValueTask<LockPage>(List(prefix, after, size));
+        return cancellationToken.IsCancellationRequested
+            ? ValueTask.FromCanceled<LockPage>(cancellationToken)
+            : new ValueTask<LockPage>(List(prefix, after, size));
     }
 
     public async ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default)
@@ -31,7 +35,8 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         return await WaitListing.CreateAsync(table.GetLongWaits(), table.Now, this, cancellationToken).ConfigureAwait(false);
     }
 
-    public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) => Force(name, leaseId: null, cancellationToken);
+    public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) =>
+        Force(name, leaseId: null, cancellationToken);
 
     public ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default)
     {
@@ -42,13 +47,14 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
     private ValueTask<ForcedRelease?> Force(LockName name, string? leaseId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return cancellationToken.IsCancellationRequested
-            ? ValueTask.FromCanceled<ForcedRelease?>(cancellationToken)
-            : new ValueTask<ForcedRelease?>(table.ForceRelease(name, leaseId) is var (taken, token) ? new ForcedRelease(name, Holders(taken), token) : null);
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled<ForcedRelease?>(cancellationToken);
+
+        var revoked = table.ForceRelease(name, leaseId);
+        return new ValueTask<ForcedRelease?>(revoked is var (snapshot, token) ? new ForcedRelease(name, Holders(snapshot), token) : null);
     }
 
-    // Sorts by name, because that order stays the same while locks are taken and released. Sorts outside the table's
-    // gate.
+    // Sorts by name, because that order is stable while locks are acquired and released. The sort runs outside the table's gate.
     private LockPage List(string prefix, string? after, int size)
     {
         var names = table.Names()
@@ -78,7 +84,10 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         [.. seen.Holders.Select(Holder).OrderBy(holder => holder.ExpiresIn).Take(ILockAdministration.MaxHolders)];
 
     private static QueuedWaiter[] Queue(LockSnapshot seen) =>
-        [.. seen.Waiters.Take(ILockAdministration.MaxWaiters).Select(waiter => new QueuedWaiter(waiter.Terms.Owner, Environment.MachineName, Environment.ProcessId, ModeOf(waiter.Request.Mode), Since: null))];
+        [.. seen.Waiters.Take(ILockAdministration.MaxWaiters).Select(ToQueuedWaiter)];
+
+    private static QueuedWaiter ToQueuedWaiter(LockWaiter waiter) =>
+        new(waiter.Terms.Owner, Environment.MachineName, Environment.ProcessId, ModeOf(waiter.Request.Mode), Since: null);
 
     private static LockMode? ModeOf(LockMode mode) => mode == LockMode.Exclusive ? null : mode;
 

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RedisLocking.Administration;
 
-/// <summary>The cursor of a page: <c>1.</c> and the last name of the page in URL-safe base64.</summary>
+/// <summary>Encodes and decodes a page cursor, which is <c>1.</c> followed by the last name of the page in URL-safe Base64.</summary>
 internal static class PageCursor
 {
     private const string Version = "1.";
@@ -12,7 +12,7 @@ internal static class PageCursor
 
     public static string After(LockName last) => Version + Base64Url.EncodeToString(StrictUtf8.GetBytes(last.Value));
 
-    /// <exception cref="ArgumentException">The cursor does not come from a page.</exception>
+    /// <exception cref="ArgumentException">The cursor wasn't returned by a previous page.</exception>
     public static string? Read(string? cursor)
     {
         if (cursor is null)
@@ -31,5 +31,6 @@ internal static class PageCursor
         throw InvalidCursor(inner: null);
     }
 
-    private static ArgumentException InvalidCursor(Exception? inner) => new("This cursor does not come from a page of this provider. Pass LockPage.Next without changes.", "cursor", inner);
+    private static ArgumentException InvalidCursor(Exception? inner) =>
+        new("This cursor does not come from a page of this provider. Pass LockPage.Next without changes.", "cursor", inner);
 }

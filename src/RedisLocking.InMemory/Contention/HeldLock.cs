@@ -4,31 +4,31 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
-/// <summary>A lock with its holders and its queue. Guarded by the table's gate.</summary>
+/// <summary>Represents a lock with its holders and its queue. Guarded by the table's gate.</summary>
 internal sealed class HeldLock(LockKind kind)
 {
     public LockKind Kind => kind;
 
-    /// <summary>The number of permits of a semaphore, as last requested.</summary>
+    /// <summary>Gets or sets the number of permits of a semaphore, as last requested.</summary>
     public int Permits { get; set; }
 
-    /// <summary>The value that the leader of an election has proclaimed. Null if there is none yet.</summary>
+    /// <summary>Gets or sets the value that the leader of an election has proclaimed, or null if there is none yet.</summary>
     public Proclamation? Leader { get; set; }
 
-    /// <summary>In the order of their grants.</summary>
+    /// <summary>Gets the holders in acquisition order.</summary>
     public LinkedList<IHolder> Holders { get; } = [];
 
     public LinkedList<LockWaiter> Waiters { get; } = [];
 
-    /// <summary>The reader that waits to become the writer. It is always first in the queue. Null if there is none.</summary>
+    /// <summary>Gets the reader that waits to upgrade, or null if there is none. It's always first in the queue.</summary>
     public LockWaiter? Upgrader => Waiters.First?.Value is { Upgrades: not null } first ? first : null;
 
-    /// <summary>The holder whose remaining TTL becomes the hint of a conflict.</summary>
+    /// <summary>Gets the holder whose remaining TTL determines the suggested retry delay after a conflict.</summary>
     public IHolder OldestHolder => Holders.First!.Value;
 
     private bool IsWritten => Holders.First?.Value.Mode == LockMode.Write;
 
-    /// <summary>The end of the id of a detached lease, which marks the kind and mode.</summary>
+    /// <summary>Returns the lease ID suffix that identifies the lock type and mode of a detached lease.</summary>
     public string Suffix(LockMode mode) => (kind, mode) switch
     {
         (LockKind.Semaphore, _) => KindSuffix.Semaphore(Permits),
@@ -38,10 +38,17 @@ internal sealed class HeldLock(LockKind kind)
         _ => KindSuffix.Mutex,
     };
 
-    /// <summary>If this reader waits to become the writer, removes it from the queue and returns it. Otherwise returns null.</summary>
-    public LockWaiter? RemoveUpgrader(IHolder reader) => Upgrader is { } waiting && waiting.Upgrades == reader && waiting.TryLeave_NeedsGate() ? waiting : null;
+    /// <summary>Removes the reader's pending upgrade from the queue and returns it, or returns null if there is none.</summary>
+    public LockWaiter? RemoveUpgrader(IHolder reader)
+    {
+        if (Upgrader is not { } upgrader || upgrader.Upgrades != reader)
+            return null;
 
-    /// <summary>Whether a new holder fits, regardless of the queue.</summary>
+        var removed = upgrader.TryLeave_NeedsGate();
+        return removed ? upgrader : null;
+    }
+
+    /// <summary>Determines whether the current holders allow the request to acquire the lock. The queue isn't considered.</summary>
     public bool HasRoomFor(LockRequest request) => request switch
     {
         { Kind: LockKind.Semaphore } => Holders.Count < Permits,

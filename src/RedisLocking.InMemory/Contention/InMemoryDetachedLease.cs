@@ -3,7 +3,7 @@ using RedisLocking.DetachedLeases;
 
 namespace RedisLocking.Contention;
 
-/// <summary>A detached lease in the lock table.</summary>
+/// <summary>Represents a detached lease in the lock table.</summary>
 /// <param name="grant">The part of the handle that describes this lock.</param>
 /// <param name="table">The table that may contain the lease.</param>
 internal class InMemoryDetachedLease(DetachedGrant grant, LockTable table) : IDetachedLease
@@ -20,7 +20,7 @@ internal class InMemoryDetachedLease(DetachedGrant grant, LockTable table) : IDe
 
     protected LockTable Table => table;
 
-    /// <summary>The lease in the table. Null if it has ended.</summary>
+    /// <summary>Returns the lease's entry in the table, or null if the lease no longer exists.</summary>
     public DetachedHold? FindHold() => table.FindHold(LeaseId);
 
     public ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default) => AskAsync(() => table.Check(LeaseId), cancellationToken);
@@ -32,7 +32,7 @@ internal class InMemoryDetachedLease(DetachedGrant grant, LockTable table) : IDe
     public ValueTask<ILockLease> HoldAsync(CancellationToken cancellationToken = default) =>
         AskAsync<ILockLease>(() => table.Hold(LeaseId) ?? throw Ended(), cancellationToken);
 
-    // An async method returns exceptions through its task, as the stores in Redis do.
+    // The method is async so that exceptions are returned through the task, as they are with Redis.
     protected static async ValueTask<T> AskAsync<T>(Func<T> ask, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -40,6 +40,8 @@ internal class InMemoryDetachedLease(DetachedGrant grant, LockTable table) : IDe
         return ask();
     }
 
-    private LockLostException Ended() =>
-        new(grant.Name, $"The detached lease of lock '{grant.Name}' has ended: its TTL of {grant.Ttl} ended, it was released, or an administrator took it away. Somebody else may hold the lock now.");
+    private LockLostException Ended() => new(
+        grant.Name,
+        $"The detached lease on lock '{grant.Name}' is no longer valid. "
+        + $"It expired (TTL: {grant.Ttl}), was released, or was revoked by an administrator. Another caller might hold the lock.");
 }

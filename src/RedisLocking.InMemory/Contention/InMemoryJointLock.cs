@@ -2,7 +2,7 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Takes several locks of one table together, under its gate.</summary>
+/// <summary>Acquires multiple locks of one table atomically, under the table's gate.</summary>
 internal sealed class InMemoryJointLock(InMemoryLock[] locks, LockTable table) : JointLock(locks, table.Time)
 {
     protected override ValueTask<JointAttempt> TakeAllAsync(CancellationToken cancellationToken)

@@ -3,7 +3,7 @@ using RedisLocking.Core.Locks.Flows;
 
 namespace RedisLocking.Contention;
 
-/// <summary>A lock in memory. The <see cref="LockTable"/> has its holders.</summary>
+/// <summary>Represents an in-memory lock. Its holders are stored in the <see cref="LockTable"/>.</summary>
 internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerms terms, LockTable table) : DistributedLock(name)
 {
     public LockRequest Request => request;

@@ -4,7 +4,7 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The lease of a reader or a writer.</summary>
+/// <summary>Represents the lease of a reader or a writer.</summary>
 internal sealed class InMemoryReadWriteLease(LockMode mode, LeaseGrant grant, LockTable table) : InMemoryLease(grant, table), IReadWriteLease
 {
     public override LockMode Mode => mode;
@@ -12,13 +12,17 @@ internal sealed class InMemoryReadWriteLease(LockMode mode, LeaseGrant grant, Lo
     public ValueTask<ILockLease?> TryUpgradeAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckUpgrade(this, wait);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : FlowEntry.Add().CompleteAsync(UpgradeAsync(wait, cancellationToken));
+        return cancellationToken.IsCancellationRequested
+            ? ValueTask.FromCanceled<ILockLease?>(cancellationToken)
+            : FlowEntry.Add().CompleteAsync(UpgradeAsync(wait, cancellationToken));
     }
 
     public ValueTask<ILockLease> DowngradeAsync(CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckDowngrade(this);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease>(cancellationToken) : FlowEntry.Add().CompleteAsync(DowngradeNow());
+        return cancellationToken.IsCancellationRequested
+            ? ValueTask.FromCanceled<ILockLease>(cancellationToken)
+            : FlowEntry.Add().CompleteAsync(DowngradeNow());
     }
 
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)

@@ -1,6 +1,6 @@
 namespace RedisLocking.Contention;
 
-/// <summary>The kind of a lock.</summary>
+/// <summary>Specifies the kind of a lock.</summary>
 internal enum LockKind
 {
     Mutex,
@@ -11,7 +11,7 @@ internal enum LockKind
 
 internal static class LockKindDescription
 {
-    /// <summary>The kind with its article, for messages.</summary>
+    /// <summary>Returns the kind with its article, for messages.</summary>
     public static string Describe(this LockKind kind) => kind switch
     {
         LockKind.Mutex => "a mutex",

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace RedisLocking.Contention;
 
-/// <summary>A request for a lock: its kind, the mode, and the number of permits of a semaphore.</summary>
+/// <summary>Represents a request for a lock: its kind, the mode, and the number of permits of a semaphore.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct LockRequest(LockKind Kind, LockMode Mode, int Permits = 1)
 {

@@ -3,6 +3,6 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
-/// <summary>The state of a lock when an administrator asked for it.</summary>
+/// <summary>Represents the state of a lock at the time of an administration call.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct LockSnapshot(LockName Name, LockKind Kind, IReadOnlyList<IHolder> Holders, IReadOnlyList<LockWaiter> Waiters, int Permits);

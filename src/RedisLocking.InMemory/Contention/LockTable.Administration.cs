@@ -2,9 +2,9 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    private const string TakenAway = "an administrator took the lock away";
+    private const string TakenAway = "an administrator force-released the lock";
 
-    /// <summary>The names of all held locks, in no order.</summary>
+    /// <summary>Returns the names of all held locks, in no particular order.</summary>
     public LockName[] Names()
     {
         lock (_gate)
@@ -14,7 +14,7 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>The state of those locks that are held.</summary>
+    /// <summary>Returns the state of each specified lock that is held.</summary>
     public List<LockSnapshot> GetSnapshots(IEnumerable<LockName> names)
     {
         List<LockSnapshot> seen = [];
@@ -31,7 +31,10 @@ internal sealed partial class LockTable
         return seen;
     }
 
-    /// <summary>Takes a lock away from all of its holders and grants it to the next waiters. Returns null if the lock is free, or if the given lease does not hold it.</summary>
+    /// <summary>
+    /// Revokes the leases of all holders and passes the lock to the next waiters. Returns null if the lock is free, or if the specified
+    /// lease doesn't hold it.
+    /// </summary>
     public (LockSnapshot Taken, FencingToken Token)? ForceRelease(LockName name, string? leaseId)
     {
         var now = _leases.Now();
@@ -58,10 +61,10 @@ internal sealed partial class LockTable
                 _held.Remove(name);
         }
 
-        // Holders are notified of the loss before the next holder is notified of its grant.
+        // Notify the previous holders of the loss before the next holder is resumed.
         foreach (var holder in taken.Holders)
             holder.Revoke(TakenAway);
-        upgrader?.Refuse(new LockLostException(name, $"The reader's lease of lock '{name}' is lost: {TakenAway}."));
+        upgrader?.Refuse(new LockLostException(name, $"The read lease on lock '{name}' is lost: {TakenAway}."));
         grants.Notify();
         return (taken, token);
     }

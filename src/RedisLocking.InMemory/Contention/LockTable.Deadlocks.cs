@@ -12,10 +12,10 @@ internal sealed partial class LockTable
     private long _lastWaitNumber;
     private volatile bool _hasCycles;
 
-    /// <summary>The clock of <see cref="GetLongWaits"/>.</summary>
+    /// <summary>Gets the current time on the clock that <see cref="GetLongWaits"/> uses.</summary>
     public TimeSpan Now => Time.GetElapsedTime(0);
 
-    /// <summary>The waits that take part in the search for deadlocks.</summary>
+    /// <summary>Returns the waits that take part in the search for deadlocks.</summary>
     public IReadOnlyCollection<WaitRecord> GetLongWaits()
     {
         lock (_gate)
@@ -25,11 +25,18 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>Starts the timer for the search. Returns null if the wait cannot be part of a deadlock, or ends before the search.</summary>
-    private Alarm? StartSearchTimer(LockWaiter waiter, TimeSpan wait, OnConflict onConflict) =>
-        Rules.Searches(wait) && waiter.Request.Kind != LockKind.Election && FlowLeases.Of(Rules) is [_, ..] held
-            ? StartSearchTimer(new LongWait(waiter, held, Now, wait, onConflict, Interlocked.Increment(ref _lastWaitNumber)))
-            : null;
+    /// <summary>Starts the deadlock search timer. Returns null if the wait can't be part of a deadlock, or times out before the search.</summary>
+    private Alarm? StartSearchTimer(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
+    {
+        if (!Rules.Searches(wait) || waiter.Request.Kind == LockKind.Election)
+            return null;
+
+        var held = FlowLeases.Of(Rules);
+        if (held.Length == 0)
+            return null;
+
+        return StartSearchTimer(new LongWait(waiter, held, Now, wait, onConflict, Interlocked.Increment(ref _lastWaitNumber)));
+    }
 
     private Alarm StartSearchTimer(LongWait wait)
     {
@@ -39,7 +46,7 @@ internal sealed partial class LockTable
         return alarm;
     }
 
-    // A waiter gets no further leases, so only a new wait can complete a cycle.
+    // A waiter doesn't acquire more leases while it waits, so only a new wait can complete a cycle.
     private void AddLongWait(LongWait added)
     {
         lock (_gate)
@@ -47,7 +54,8 @@ internal sealed partial class LockTable
             if (!added.Waiter.IsQueued_NeedsGate())
                 return;
             _longWaits[added.Waiter] = added;
-            if (!added.Held.Any(lease => _held.GetValueOrDefault(lease.Name)?.Waiters.Any(_longWaits.ContainsKey) == true))
+            var blocksOtherWait = added.Held.Any(lease => _held.GetValueOrDefault(lease.Name)?.Waiters.Any(_longWaits.ContainsKey) == true);
+            if (!blocksOtherWait)
                 return;
         }
 
@@ -82,7 +90,10 @@ internal sealed partial class LockTable
         lock (_gate)
         {
             if (victim.NextSearch?.Due != cycle.Due)
-                (unused, victim.NextSearch) = (victim.NextSearch?.Alarm, (cycle.Due, alarm));
+            {
+                unused = victim.NextSearch?.Alarm;
+                victim.NextSearch = (cycle.Due, alarm);
+            }
         }
 
         unused?.Dispose();
@@ -130,7 +141,10 @@ internal sealed partial class LockTable
         /// <inheritdoc cref="RecentDeadlocks.MustGiveWay"/>
         public bool GivesWay { get; set; }
 
-        /// <summary>Set once the wait is the chosen victim of a cycle. Guarded by the gate.</summary>
+        /// <summary>
+        /// Gets or sets the next search, which is scheduled when the wait is chosen as the victim of a cycle. The gate guards this
+        /// property.
+        /// </summary>
         public (TimeSpan Due, Alarm Alarm)? NextSearch { get; set; }
     }
 }

@@ -1,3 +1,4 @@
+using RedisLocking.Core.Locks;
 using RedisLocking.Core.Locks.DetachedLeases;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Leases;
@@ -8,19 +9,19 @@ internal sealed partial class LockTable
 {
     private const string WhyEnded = "another caller released the detached lease";
 
-    /// <summary>Detached leases by their ids. Only a handle can produce such an id.</summary>
+    /// <summary>Detached leases by their IDs. Only a handle can produce such an ID.</summary>
     private readonly Dictionary<string, DetachedHold> _detached = new(StringComparer.Ordinal);
 
     public Detachment Detach(InMemoryLease lease, TimeSpan? ttl)
     {
         if (lease.Terms.Session is not null)
-            throw new NotSupportedException($"The lease of lock '{lease.Name}' belongs to a session, which ends with its process, so it cannot be detached. Take the lock without a session.");
+            throw SessionText.NotDetachable(lease.Name);
 
         var grant = lease is AttachedLease attached ? Leave(attached, ttl) : Replace(lease, ttl ?? lease.Terms.Ttl);
         return new Detachment(grant ?? throw Ended(lease), new InMemoryDetachedLease(grant, this));
     }
 
-    /// <summary>The remaining TTL of a detached lease, or null if it has ended.</summary>
+    /// <summary>Returns the remaining TTL of a detached lease, or null if it no longer exists.</summary>
     public TimeSpan? Check(string leaseId)
     {
         var now = _leases.Now();
@@ -30,7 +31,7 @@ internal sealed partial class LockTable
         return hold?.ExpiresIn;
     }
 
-    /// <summary>A detached lease. Null if it has ended.</summary>
+    /// <summary>Returns a detached lease, or null if it no longer exists.</summary>
     public DetachedHold? FindHold(string leaseId)
     {
         var now = _leases.Now();
@@ -38,7 +39,7 @@ internal sealed partial class LockTable
             return FindDetached(leaseId, now);
     }
 
-    /// <summary>Renews a detached lease. Returns false if it has ended.</summary>
+    /// <summary>Renews a detached lease. Returns false if it no longer exists.</summary>
     public bool Renew(string leaseId)
     {
         var now = _leases.Now();
@@ -50,7 +51,7 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>Attaches to a detached lease. Returns null if it has ended.</summary>
+    /// <summary>Attaches to a detached lease. Returns null if it no longer exists.</summary>
     public InMemoryLease? Hold(string leaseId)
     {
         var now = _leases.Now();
@@ -65,7 +66,7 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>Ends a detached lease. Returns false if it had already ended.</summary>
+    /// <summary>Releases a detached lease. Returns false if it no longer exists.</summary>
     public bool Release(string leaseId)
     {
         var now = _leases.Now();
@@ -89,7 +90,7 @@ internal sealed partial class LockTable
         return true;
     }
 
-    // One of the attached leases was released or lost. This ends the detached lease for all of them.
+    // Called when an attached lease is released or lost, which releases the detached lease for all attached leases.
     private bool EndHold(AttachedLease lease, bool keepsMinHold)
     {
         var now = _leases.Now();
@@ -112,7 +113,7 @@ internal sealed partial class LockTable
         return true;
     }
 
-    // Replaces a lease by a detached lease. Returns null if the lease has ended.
+    // Replaces a lease with a detached lease. Returns null if the lease is no longer held.
     private DetachedGrant? Replace(InMemoryLease lease, TimeSpan ttl)
     {
         var secret = DetachedGrant.NewSecret();
@@ -126,7 +127,9 @@ internal sealed partial class LockTable
                 return null;
 
             var held = _held[lease.Name];
-            hold = new DetachedHold(new DetachedGrant(lease.Name, held.Suffix(lease.Mode), lease.Terms.Owner, ttl, _leases.NextToken(now), secret, lease.MinHoldLeftAt(now)), lease.Mode, Time, now);
+            var token = _leases.NextToken(now);
+            var grant = new DetachedGrant(lease.Name, held.Suffix(lease.Mode), lease.Terms.Owner, ttl, token, secret, lease.MinHoldLeftAt(now));
+            hold = new DetachedHold(grant, lease.Mode, Time, now);
             holders.AddBefore(lease.Place, hold.Place);
             holders.Remove(lease.Place);
             _detached.Add(hold.LeaseId, hold);
@@ -141,7 +144,7 @@ internal sealed partial class LockTable
         return hold.Grant;
     }
 
-    // Gives the detached lease back to its handle. Returns null if it has ended.
+    // Returns an attached lease to its handle. Returns null if the detached lease no longer exists.
     private DetachedGrant? Leave(AttachedLease lease, TimeSpan? ttl)
     {
         var hold = lease.Hold;
@@ -157,7 +160,7 @@ internal sealed partial class LockTable
         }
     }
 
-    // Renewals do not move the alarm. It fires when the lease would have ended without them, and is then set again.
+    // Renewals don't reschedule the alarm. It fires when the lease would have expired without them, and is then restarted.
     private void EndIfOver(DetachedHold hold)
     {
         var now = _leases.Now();
@@ -182,7 +185,7 @@ internal sealed partial class LockTable
         grants.Notify();
     }
 
-    // The alarm may be late, so the clock decides whether the lease has ended.
+    // The alarm can be late, so check the clock to determine whether the lease has expired.
     private DetachedHold? FindDetached(string leaseId, GrantMoment now)
     {
         ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));

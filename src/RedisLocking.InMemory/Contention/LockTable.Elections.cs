@@ -8,10 +8,10 @@ internal sealed partial class LockTable
 {
     private TaskCompletionSource _leadersChanged = NewSignal();
 
-    /// <summary>Gets the current leader. Returns null if there is none or it has not proclaimed a value yet.</summary>
+    /// <summary>Gets the current leader, or null if there is none or it has not proclaimed a value yet.</summary>
     /// <param name="name">The election.</param>
-    /// <param name="changes">Completes when the leader or value of any election changes.</param>
-    /// <exception cref="LockUnavailableException">The name is held as another kind of lock.</exception>
+    /// <param name="changes">A task that completes when the leader or value of any election changes.</param>
+    /// <exception cref="LockUnavailableException">The name is held as a different lock type.</exception>
     public Proclamation? FindLeader(LockName name, out Task changes)
     {
         HeldLock? held;
@@ -24,7 +24,8 @@ internal sealed partial class LockTable
             if (!_held.TryGetValue(name, out held))
                 return null;
             ThrowIfMixed(held, name, LockRequest.Leader);
-            (holder, leader) = (held.OldestHolder, held.Leader);
+            holder = held.OldestHolder;
+            leader = held.Leader;
         }
 
         // The alarm of an expired lease may be late.
@@ -66,7 +67,7 @@ internal sealed partial class LockTable
         SignalLeaders();
     }
 
-    /// <summary>The leadership becomes a detached lease and continues with its token.</summary>
+    /// <summary>Updates the leader's fencing token when the leadership is detached.</summary>
     private void DetachLeader_NeedsGate(HeldLock held, DetachedHold hold)
     {
         if (held.Leader is not { } leader)
@@ -75,7 +76,7 @@ internal sealed partial class LockTable
         SignalLeaders();
     }
 
-    /// <summary>The leader has changed or resigned.</summary>
+    /// <summary>Clears the proclaimed value when the leader changes or resigns.</summary>
     private void ClearLeader_NeedsGate(HeldLock held)
     {
         if (held.Kind != LockKind.Election)

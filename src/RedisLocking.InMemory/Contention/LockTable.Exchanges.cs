@@ -5,8 +5,8 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    /// <summary>Replaces a reader's lease by a writer's as soon as it is the only one. Returns null if other readers remain after the wait.</summary>
-    /// <exception cref="LockLostException">The reader's lease has ended.</exception>
+    /// <summary>Upgrades a read lease as soon as it's the only holder. Returns null if other readers remain after the wait.</summary>
+    /// <exception cref="LockLostException">The read lease is no longer valid.</exception>
     public ValueTask<ILockLease?> UpgradeAsync(InMemoryReadWriteLease reader, TimeSpan wait, CancellationToken cancellationToken)
     {
         var now = _leases.Now();
@@ -17,12 +17,19 @@ internal sealed partial class LockTable
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
             ended = reader.Place.List is null;
-            if (!ended && _held[reader.Name] is var held)
+            if (!ended)
             {
+                var held = _held[reader.Name];
                 if (held.Holders.Count == 1)
-                    ended = (granted = TryExchange(held, reader, LockMode.Write, now)) is null;
+                {
+                    granted = TryExchange(held, reader, LockMode.Write, now);
+                    ended = granted is null;
+                }
                 else if (wait != TimeSpan.Zero && held.Upgrader is null)
-                    (waiter = new LockWaiter(reader)).JoinAtHead_NeedsGate(held.Waiters);
+                {
+                    waiter = new LockWaiter(reader);
+                    waiter.JoinAtHead_NeedsGate(held.Waiters);
+                }
             }
         }
 
@@ -35,8 +42,8 @@ internal sealed partial class LockTable
         return new ValueTask<ILockLease?>(granted);
     }
 
-    /// <summary>Replaces a writer's lease by a reader's.</summary>
-    /// <exception cref="LockLostException">The writer's lease has ended.</exception>
+    /// <summary>Downgrades a write lease to a read lease.</summary>
+    /// <exception cref="LockLostException">The write lease is no longer valid.</exception>
     public InMemoryLease Downgrade(InMemoryReadWriteLease writer)
     {
         var now = _leases.Now();
@@ -45,8 +52,9 @@ internal sealed partial class LockTable
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
-            if (writer.Place.List is not null && _held[writer.Name] is var held)
+            if (writer.Place.List is not null)
             {
+                var held = _held[writer.Name];
                 granted = TryExchange(held, writer, LockMode.Read, now);
                 GrantToWaiters(held, now, ref grants);
             }
@@ -60,7 +68,7 @@ internal sealed partial class LockTable
         return granted;
     }
 
-    // Returns null if the lease has just ended and is about to be released.
+    // Returns null if the lease has just become invalid and is about to be removed from the table.
     private InMemoryLease? TryExchange(HeldLock held, InMemoryReadWriteLease lease, LockMode mode, GrantMoment now)
     {
         if (!lease.TryExchange(mode))
@@ -77,5 +85,5 @@ internal sealed partial class LockTable
     }
 
     private static LockLostException Ended(InMemoryLease lease) =>
-        new(lease.Name, $"The lease of lock '{lease.Name}' was released, lost or detached in the meantime.");
+        new(lease.Name, $"The lease on lock '{lease.Name}' was released, lost or detached in the meantime.");
 }

@@ -5,10 +5,10 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    /// <summary>Runs the action with those of the leases that hold their locks, which cannot change meanwhile.</summary>
+    /// <summary>Runs the action with the leases that still hold their locks. The holders can't change while the action runs.</summary>
     public void RunWithLeases(IReadOnlyCollection<InMemoryLease> leases, Action<IReadOnlySet<InMemoryLease>> act)
     {
-        // Outside the gate, because an expired lease then passes its lock to the next waiter.
+        // Check for expiration outside the gate, because an expired lease passes its lock to the next waiter.
         var live = leases.Where(lease => lease.IsLive).ToList();
         lock (_gate)
             act(live.Where(Holds).ToHashSet());

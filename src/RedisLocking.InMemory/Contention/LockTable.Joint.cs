@@ -6,8 +6,8 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    /// <summary>Takes all of the locks, or none.</summary>
-    /// <exception cref="LockUnavailableException">One of the names is held as another kind of lock.</exception>
+    /// <summary>Acquires all of the locks, or none.</summary>
+    /// <exception cref="LockUnavailableException">One of the names is held as a different lock type.</exception>
     public JointAttempt TakeAll(InMemoryLock[] locks)
     {
         var now = _leases.Now();
@@ -17,7 +17,7 @@ internal sealed partial class LockTable
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
-            ThrowIfSessionClosed(locks[0].Terms.Session); // All of them belong to the same session, or to none.
+            ThrowIfSessionClosed(locks[0].Terms.Session); // The locks all belong to the same session, or to none.
             refused = FindRefusal(locks, now, ref grants);
             if (refused is null)
             {
@@ -35,7 +35,7 @@ internal sealed partial class LockTable
         return JointAttempt.Granted(leases);
     }
 
-    // Checks all locks before any is taken, and creates no entry for a free lock.
+    // Checks all locks before any is acquired. No entry is created for a free lock.
     private (LockName Name, IHolder Holder)? FindRefusal(InMemoryLock[] locks, GrantMoment now, ref PendingGrants grants)
     {
         foreach (var wanted in locks)

@@ -4,7 +4,9 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    /// <summary>Gives the place of a holder that is about to be removed to the rest of its MinHold. Returns null if there is no rest.</summary>
+    /// <summary>
+    /// Adds a placeholder that holds the lock for the rest of a released holder's minimum hold time. Returns null if no time remains.
+    /// </summary>
     private ReleasedHold? KeepPlace_NeedsGate(IHolder released, TimeSpan? rest, GrantMoment now)
     {
         if (rest is not { } time || _isClosed)

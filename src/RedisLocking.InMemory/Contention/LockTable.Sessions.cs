@@ -8,7 +8,7 @@ internal sealed partial class LockTable
     /// <summary>The open sessions, each with the action to call when the provider is closed.</summary>
     private readonly Dictionary<string, Action> _sessions = new(StringComparer.Ordinal);
 
-    /// <param name="session">The id of the session.</param>
+    /// <param name="session">The ID of the session.</param>
     /// <param name="onProviderClosed">Called once if the provider is closed before the session.</param>
     public void OpenSession(string session, Action onProviderClosed)
     {
@@ -19,7 +19,9 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>Closes a session: ends its waits, grants it no more locks, and returns its leases, which the caller must release.</summary>
+    /// <summary>
+    /// Closes a session, so that its waits fail and it can't acquire more locks. Returns its leases, which the caller must release.
+    /// </summary>
     public IReadOnlyList<InMemoryLease> CloseSession(string session)
     {
         List<InMemoryLease> leases;

@@ -8,12 +8,12 @@ using RedisLocking.Leases;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// All locks that are held. A free lock has no entry, so names take no memory after their release. A released lock passes
-/// to the next waiter in the same step, so a new caller cannot overtake the queue.
+/// Stores all locks that are held. A free lock has no entry, so a name uses no memory after its release. A released lock passes atomically
+/// to the next waiter, so a new caller can't bypass the queue.
 /// </summary>
 /// <remarks>
-/// One gate guards everything. No code outside this table runs under it, and nothing is awaited there. Clocks are read
-/// before the gate is entered. Timers are started and waiters are notified after it is left.
+/// One gate guards all state. No application code runs and nothing is awaited while it's held. Clocks are read before the gate is entered.
+/// Timers are started and waiters are notified after it's exited.
 /// </remarks>
 internal sealed partial class LockTable : ILeaseTable
 {
@@ -32,19 +32,19 @@ internal sealed partial class LockTable : ILeaseTable
 
     public bool IsClosed => _isClosed;
 
-    /// <summary>Takes the lock if it has room and no queue.</summary>
-    /// <exception cref="LockUnavailableException">The name is held as another kind of lock.</exception>
+    /// <summary>Acquires the lock if it's available and has no waiters.</summary>
+    /// <exception cref="LockUnavailableException">The name is held as a different lock type.</exception>
     public LockAttempt Take(LockName name, LockRequest request, LeaseTerms terms) => Ask(name, request, terms, joins: false, out _);
 
-    /// <summary>Takes the lock, or returns null and a waiter at the end of the queue.</summary>
-    /// <exception cref="LockUnavailableException">The name is held as another kind of lock.</exception>
+    /// <summary>Acquires the lock, or adds a waiter to the end of the queue and returns null.</summary>
+    /// <exception cref="LockUnavailableException">The name is held as a different lock type.</exception>
     public LockAttempt? TakeOrJoin(LockName name, LockRequest request, LeaseTerms terms, out LockWaiter? waiter)
     {
         var attempt = Ask(name, request, terms, joins: true, out waiter);
         return waiter is null ? attempt : null;
     }
 
-    /// <summary>Waits until a queued waiter gets the lock, or its wait ends.</summary>
+    /// <summary>Waits until a queued waiter acquires the lock, times out, is canceled, or fails.</summary>
     public async ValueTask<ILockLease?> WaitAsync(LockWaiter waiter, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         using var timeout = wait == Timeout.InfiniteTimeSpan ? null : new Alarm(Time, Time.GetTimestamp(), wait, () => TimeOut(waiter, wait, onConflict));
@@ -57,7 +57,7 @@ internal sealed partial class LockTable : ILeaseTable
         }
         catch (LockDeadlockException deadlock) when (deadlock.IsVictim)
         {
-            // Logged here, because the timer that found the deadlock must not run the application's code.
+            // Log here, because the timer thread that found the deadlock must not run application code.
             Rules.Logger.Deadlocked(deadlock.Name, deadlock.Message);
             if (onConflict == OnConflict.ReturnNull)
                 return null;
@@ -70,7 +70,10 @@ internal sealed partial class LockTable : ILeaseTable
         }
     }
 
-    /// <summary>Closes the table: grants no more locks, ends every wait, and signals every holder. Held locks stay held until they are released.</summary>
+    /// <summary>
+    /// Closes the table, so that no more locks can be acquired, all waits fail, and all holders are notified. Held locks remain held until
+    /// they are released.
+    /// </summary>
     public void Close()
     {
         List<LockWaiter> waiters = [];
@@ -123,9 +126,15 @@ internal sealed partial class LockTable : ILeaseTable
             var held = Find(name, request);
             Resize(held, request, now, ref grants);
             if (held.Waiters.Count == 0 && held.HasRoomFor(request))
+            {
                 granted = Hold(held, name, request, terms, now);
+            }
             else if (joins)
-                (waiter = new LockWaiter(name, request, terms)).Join_NeedsGate(held.Waiters);
+            {
+                waiter = new LockWaiter(name, request, terms);
+                waiter.Join_NeedsGate(held.Waiters);
+            }
+
             holder = held.OldestHolder;
         }
 
@@ -153,7 +162,7 @@ internal sealed partial class LockTable : ILeaseTable
             throw MixedKinds.Exception(name, held.Kind.Describe(), request.Kind.Describe());
     }
 
-    // The latest number of permits applies. If it has grown, there may be room for waiters.
+    // The most recently requested number of permits applies. If it has increased, waiters might be able to acquire the lock.
     private void Resize(HeldLock held, LockRequest request, GrantMoment now, ref PendingGrants grants)
     {
         if (held.Permits == request.Permits)
@@ -176,7 +185,7 @@ internal sealed partial class LockTable : ILeaseTable
         return lease;
     }
 
-    // Grants the lock to waiters in the order of the queue, as long as there is room.
+    // Passes the lock to waiters in queue order until one of them can't acquire it.
     private void GrantToWaiters(HeldLock held, GrantMoment now, ref PendingGrants grants)
     {
         while (held.Waiters.First?.Value is { } next && TryGrant(held, next, now) is { } lease)
@@ -219,7 +228,7 @@ internal sealed partial class LockTable : ILeaseTable
         return true;
     }
 
-    // If this holder is a reader that waits to become the writer, the returned waiter must be notified outside the gate.
+    // If the holder is a reader with a pending upgrade, returns that waiter, which the caller must notify outside the gate.
     private LockWaiter? Remove(IHolder holder, GrantMoment now, ref PendingGrants grants)
     {
         var held = _held[holder.Name];
@@ -234,7 +243,7 @@ internal sealed partial class LockTable : ILeaseTable
 
     private void TimeOut(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
     {
-        // No search runs while a cycle waits for its victim, so the last result may be old.
+        // No search runs until the victim of a cycle is due, so the last result might be outdated.
         if (_hasCycles && onConflict == OnConflict.Throw)
             Search();
         if (Leave(waiter) is not { } holder)
@@ -253,8 +262,8 @@ internal sealed partial class LockTable : ILeaseTable
             waiter.Cancel(cancellationToken);
     }
 
-    // Returns null if the wait has just ended in another way. If a waiting writer leaves the queue, the readers behind it
-    // may have room.
+    // Removes a waiter from the queue, or returns null if its wait has already completed. If a writer is removed, the readers behind it
+    // might be able to acquire the lock.
     private IHolder? Leave(LockWaiter waiter)
     {
         var now = _leases.Now();

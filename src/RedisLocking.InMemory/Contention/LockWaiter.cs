@@ -3,8 +3,8 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// A caller in a lock's queue. The code that removes it from the queue, under the table's gate, also ends its wait. A
-/// grant, a timeout and a cancellation at the same moment therefore cannot all take effect.
+/// Represents a caller in the queue of a lock. Only the code that removes it from the queue, under the table's gate, completes its wait. If
+/// an acquisition, a timeout and a cancellation race, exactly one of them takes effect.
 /// </summary>
 internal sealed class LockWaiter
 {
@@ -30,7 +30,7 @@ internal sealed class LockWaiter
 
     public LeaseTerms Terms { get; }
 
-    /// <summary>The reader's lease that the writer's lease will replace. Null for an ordinary waiter.</summary>
+    /// <summary>Gets the read lease to upgrade, or null if this waiter isn't an upgrade.</summary>
     public InMemoryReadWriteLease? Upgrades { get; }
 
     public Task<LockAttempt> Outcome => _outcome.Task;

@@ -4,8 +4,8 @@ using RedisLocking.Leases;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Waiters that were granted a lock under the table's gate and must be notified after it. There is usually none or one,
-/// so the first needs no list.
+/// Collects the waiters that acquired a lock under the table's gate, so that they can be notified after it's exited. There is usually at
+/// most one, so the first is stored without allocating a list.
 /// </summary>
 internal struct PendingGrants
 {
@@ -20,7 +20,7 @@ internal struct PendingGrants
             (_others ??= []).Add((waiter, lease));
     }
 
-    /// <summary>Notifies the waiters in the order of their grants.</summary>
+    /// <summary>Notifies the waiters in acquisition order.</summary>
     public readonly void Notify()
     {
         if (_first is not { } first)

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.DependencyInjection;
 
-/// <summary>Makes the host refuse to start if the options are invalid.</summary>
+/// <summary>Validates <see cref="InMemoryLockOptions"/>, so that the host fails to start if they are invalid.</summary>
 internal sealed class InMemoryLockOptionsValidator : IValidateOptions<InMemoryLockOptions>
 {
     public ValidateOptionsResult Validate(string? name, InMemoryLockOptions options) =>

@@ -9,7 +9,7 @@ using RedisLocking.DependencyInjection;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers in-memory locks.</summary>
+/// <summary>Provides extension methods that register in-memory locks.</summary>
 public static class InMemoryLockingServiceCollectionExtensions
 {
     /// <summary>
@@ -17,8 +17,8 @@ public static class InMemoryLockingServiceCollectionExtensions
     /// <see cref="ILockAdministration"/>. It uses the registered <see cref="TimeProvider"/>, if there is one. The last
     /// registration of a provider wins, so a call in a test replaces the application's.
     /// </summary>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="configure">Sets options. They are validated when the host starts.</param>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">A delegate that configures the options. They are validated when the host starts.</param>
     public static IServiceCollection AddInMemoryLocking(this IServiceCollection services, Action<InMemoryLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -31,10 +31,16 @@ public static class InMemoryLockingServiceCollectionExtensions
             .AddSingleton(provider => provider.GetRequiredService<InMemoryLockProvider>().Administration);
     }
 
-    /// <summary>Same as <see cref="AddInMemoryLocking"/>, but for a service key. Each key has its own provider with its own locks.</summary>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="key">The service key. A string key is also the name of the options. For other keys, the name is the type and the text of the key.</param>
-    /// <param name="configure">Sets options. They are validated when the host starts.</param>
+    /// <summary>
+    /// Registers an <see cref="InMemoryLockProvider"/> as a keyed service. Each key has a separate provider with separate locks. See
+    /// <see cref="AddInMemoryLocking"/>.
+    /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="key">
+    /// The service key. A string key is also the options name. For other keys, the options name consists of the type and string
+    /// representation of the key.
+    /// </param>
+    /// <param name="configure">A delegate that configures the options. They are validated when the host starts.</param>
     public static IServiceCollection AddKeyedInMemoryLocking(this IServiceCollection services, object key, Action<InMemoryLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -4,7 +4,7 @@ using RedisLocking.Optimistic;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers an in-memory versioned store.</summary>
+/// <summary>Provides extension methods that register an in-memory versioned store.</summary>
 public static class InMemoryOptimisticServiceCollectionExtensions
 {
     /// <summary>
@@ -12,8 +12,8 @@ public static class InMemoryOptimisticServiceCollectionExtensions
     /// <see cref="TimeProvider"/>, if there is one. The last registration of a store wins, so a call in a test replaces
     /// the application's.
     /// </summary>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="configure">Sets options.</param>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">A delegate that configures the options.</param>
     public static IServiceCollection AddInMemoryOptimisticStore(this IServiceCollection services, Action<InMemoryStoreOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -21,11 +21,18 @@ public static class InMemoryOptimisticServiceCollectionExtensions
         return services.AddSingleton<IVersionedStore>(provider => Create(provider, Options.Options.DefaultName));
     }
 
-    /// <summary>Same as <see cref="AddInMemoryOptimisticStore"/>, but for a service key. Each key has its own store with its own entries.</summary>
-    /// <param name="services">The services to add to.</param>
-    /// <param name="key">The service key. A string key is also the name of the options. For other keys, the name is the type and the text of the key.</param>
-    /// <param name="configure">Sets options.</param>
-    public static IServiceCollection AddKeyedInMemoryOptimisticStore(this IServiceCollection services, object key, Action<InMemoryStoreOptions>? configure = null)
+    /// <summary>
+    /// Registers an <see cref="InMemoryVersionedStore"/> as a keyed service. Each key has a separate store with separate entries. See
+    /// <see cref="AddInMemoryOptimisticStore"/>.
+    /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="key">
+    /// The service key. A string key is also the options name. For other keys, the options name consists of the type and string
+    /// representation of the key.
+    /// </param>
+    /// <param name="configure">A delegate that configures the options.</param>
+    public static IServiceCollection AddKeyedInMemoryOptimisticStore(
+        this IServiceCollection services, object key, Action<InMemoryStoreOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(key);

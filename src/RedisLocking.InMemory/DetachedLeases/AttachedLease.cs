@@ -4,8 +4,8 @@ using RedisLocking.Leases;
 namespace RedisLocking.DetachedLeases;
 
 /// <summary>
-/// A detached lease that code in this process holds, with the same id and token. Several callers may hold one detached
-/// lease. The first that releases it ends it for all.
+/// Represents a detached lease that code in this process holds, with the same ID and fencing token. Multiple callers can hold the same
+/// detached lease, and the first release applies to all of them.
 /// </summary>
 internal sealed class AttachedLease(DetachedHold hold, GrantMoment now, TimeProvider time, ILeaseTable table)
     : InMemoryLease(new LeaseGrant(hold.Name, hold.LeaseId, hold.Grant.Token, hold.Grant.Terms, now.Timestamp, time), table)

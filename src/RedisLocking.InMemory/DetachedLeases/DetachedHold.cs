@@ -3,7 +3,7 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.DetachedLeases;
 
-/// <summary>A detached lease among the holders of its lock. Unlike an ordinary lease in this process, it expires.</summary>
+/// <summary>Represents a detached lease among the holders of its lock. Unlike an ordinary lease in this process, it expires.</summary>
 internal sealed class DetachedHold : IHolder, IEnding
 {
     private readonly TimeProvider _time;
@@ -37,23 +37,27 @@ internal sealed class DetachedHold : IHolder, IEnding
 
     public LinkedListNode<IHolder> Place { get; }
 
-    /// <summary>The leases through which this process holds the detached lease. It does not expire while there are any. Guarded by the table's gate.</summary>
+    /// <summary>
+    /// Gets the leases through which this process holds the detached lease. It does not expire while there are any. Guarded by the table's
+    /// gate.
+    /// </summary>
     public List<AttachedLease> Attached { get; } = [];
 
-    public TimeSpan ExpiresIn => Attached.Count > 0 ? Grant.Ttl : TimeSpan.FromTicks(Math.Max(0, (Grant.Ttl - _time.GetElapsedTime(Volatile.Read(ref _renewedAt))).Ticks));
+    public TimeSpan ExpiresIn =>
+        Attached.Count > 0 ? Grant.Ttl : TimeSpan.FromTicks(Math.Max(0, (Grant.Ttl - _time.GetElapsedTime(Volatile.Read(ref _renewedAt))).Ticks));
 
-    /// <summary>The rest of its MinHold. Null if there is none.</summary>
+    /// <summary>Returns the remaining minimum hold time, or null if none remains.</summary>
     public TimeSpan? MinHoldLeftAt(GrantMoment now) => Grant.Terms.MinHoldLeftAfter(_time.GetElapsedTime(_grantedAt, now.Timestamp));
 
     public void Renew_NeedsGate(GrantMoment now) => Volatile.Write(ref _renewedAt, Math.Max(_renewedAt, now.Timestamp));
 
-    /// <summary>Whether the TTL has ended.</summary>
+    /// <summary>Determines whether the TTL has expired.</summary>
     public bool IsOver_NeedsGate(GrantMoment now) => Attached.Count == 0 && _time.GetElapsedTime(_renewedAt, now.Timestamp) >= Grant.Ttl;
 
-    /// <summary>Calls back when the current TTL ends. Later renewals do not move the alarm.</summary>
+    /// <summary>Invokes the callback when the current TTL expires. Later renewals don't reschedule the alarm.</summary>
     public void StartAlarm(Action callback) => _alarm.Start(Volatile.Read(ref _renewedAt), Grant.Ttl, callback);
 
-    /// <summary>Called when the lease or its provider has ended.</summary>
+    /// <summary>Stops the alarm and runs the registered actions when the lease is removed or its provider is disposed.</summary>
     public void StopAlarm()
     {
         _alarm.Stop();
@@ -63,7 +67,7 @@ internal sealed class DetachedHold : IHolder, IEnding
     public void Revoke(string why)
     {
         StopAlarm();
-        foreach (var lease in Attached) // No lease is added after the end.
+        foreach (var lease in Attached) // No lease can attach after the detached lease is removed.
             lease.Revoke(why);
     }
 }

@@ -2,11 +2,16 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Diagnostics;
 
-/// <summary>The log messages of in-memory locks, with the category <c>RedisLocking.InMemory</c>. The ids are stable.</summary>
+/// <summary>Defines the log messages for in-memory locks, in the category <c>RedisLocking.InMemory</c>. The event IDs must not change.</summary>
 internal static partial class LockLog
 {
     public const string Category = "RedisLocking.InMemory";
 
-    [LoggerMessage(1, LogLevel.Warning, "Deadlock hint: locks '{Held}' and '{Asked}' are taken in opposite orders; '{Asked}' under '{Held}' at {Site}, the other way round at {OtherSite}. Take them together with AllOf, or always in one order")]
+    [LoggerMessage(
+        1,
+        LogLevel.Warning,
+        "Deadlock hint: locks '{Held}' and '{Asked}' are acquired in opposite orders. "
+        + "'{Asked}' is requested while '{Held}' is held at {Site}, and the reverse occurs at {OtherSite}. "
+        + "Acquire them together with AllOf, or always in the same order")]
     public static partial void OppositeOrders(this ILogger logger, LockName held, LockName asked, string site, string otherSite);
 }

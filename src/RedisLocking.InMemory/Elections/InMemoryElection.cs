@@ -5,7 +5,7 @@ using RedisLocking.Core.Locks.Elections;
 
 namespace RedisLocking.Elections;
 
-/// <summary>A candidate of an in-memory election.</summary>
+/// <summary>Represents a candidate of an in-memory election.</summary>
 internal sealed class InMemoryElection(InMemoryLock candidate, LockTable table) : Election(candidate.Name)
 {
     public override ValueTask<LeaderInfo?> GetLeaderAsync(CancellationToken cancellationToken = default)
@@ -31,7 +31,9 @@ internal sealed class InMemoryElection(InMemoryLock candidate, LockTable table) 
             cancellationToken.ThrowIfCancellationRequested();
             if (table.IsClosed)
                 throw new LockUnavailableException(Name, $"The provider was disposed while election '{Name}' was observed.");
-            if (sequence.Look(table.FindLeader(Name, out var changes)) is { } change)
+            var leader = table.FindLeader(Name, out var changes);
+            var change = sequence.Look(leader);
+            if (change is not null)
                 yield return change;
             await changes.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -47,7 +49,7 @@ internal sealed class InMemoryElection(InMemoryLock candidate, LockTable table) 
             if (leadership.TryProclaim(value))
                 return leadership;
 
-            // The leadership ended before the value was proclaimed.
+            // The leadership was lost before the value was proclaimed.
             await leadership.DisposeAsync().ConfigureAwait(false);
             ObjectDisposedException.ThrowIf(table.IsClosed, typeof(InMemoryLockProvider));
         }

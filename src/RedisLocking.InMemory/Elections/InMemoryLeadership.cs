@@ -3,7 +3,7 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Elections;
 
-/// <summary>The lease of a leader in an in-memory election.</summary>
+/// <summary>Represents the lease of a leader in an in-memory election.</summary>
 internal sealed class InMemoryLeadership(LeaseGrant grant, ILeaseTable table) : InMemoryLease(grant, table), ILeadership
 {
     private string _value = "";

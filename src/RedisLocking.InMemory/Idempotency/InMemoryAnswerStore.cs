@@ -1,6 +1,6 @@
 namespace RedisLocking.Idempotency;
 
-/// <summary>Stores answers in this process.</summary>
+/// <summary>Stores the responses of idempotent requests in memory.</summary>
 internal sealed class InMemoryAnswerStore(TimeProvider time) : IAnswerStore
 {
     private const int FewRecords = 1_000;
@@ -9,7 +9,8 @@ internal sealed class InMemoryAnswerStore(TimeProvider time) : IAnswerStore
     private readonly Dictionary<LockName, (AnswerRecord Record, DateTimeOffset Ends)> _records = [];
     private int _removeEndedAt = FewRecords;
 
-    public ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
+    public ValueTask<AnswerRecord> BeginAsync(
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
         lock (_gate)

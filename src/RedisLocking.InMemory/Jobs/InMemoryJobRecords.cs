@@ -4,7 +4,7 @@ using RedisLocking.Core.Locks.Jobs;
 
 namespace RedisLocking.Jobs;
 
-/// <summary>The records of jobs in this process. Once they exist, they change only under the gate of the table, and last as long as the provider.</summary>
+/// <summary>Stores job records in memory for the lifetime of the provider. An existing record is changed only under the table's gate.</summary>
 internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : IJobRecords
 {
     private readonly ConcurrentDictionary<LockName, Record> _records = new();
@@ -72,14 +72,17 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         });
     }
 
-    public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken) => await Change(lease, (record, _) =>
+    public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken)
     {
-        var status = record.Status;
-        var isRunning = record.Token == lease.FencingToken && status.LastStarted != status.LastCompleted && attempt > 0 && status.Attempts == attempt;
-        if (isRunning)
-            _records[lease.Name] = record with { Status = status with { Attempts = attempt - 1 } };
-        return isRunning;
-    }).ConfigureAwait(false);
+        await Change(lease, (record, _) =>
+        {
+            var status = record.Status;
+            var isRunning = record.Token == lease.FencingToken && status.LastStarted != status.LastCompleted && attempt > 0 && status.Attempts == attempt;
+            if (isRunning)
+                _records[lease.Name] = record with { Status = status with { Attempts = attempt - 1 } };
+            return isRunning;
+        }).ConfigureAwait(false);
+    }
 
     private static Record Started(Record record, JobLease lease, DateTimeOffset occurrence, int attempt, JobScheduler? scheduler) =>
         occurrence - record.Status.Now > Occurrences.MostAhead

@@ -2,7 +2,7 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Leases;
 
-/// <summary>The alarm of a hold that expires. It is started outside the gate, so the hold may end at any moment.</summary>
+/// <summary>Manages the expiration alarm of a holder. The alarm is started outside the gate, so the holder can be removed concurrently.</summary>
 internal sealed class HoldAlarm(TimeProvider time)
 {
     private Alarm? _alarm;
@@ -10,14 +10,14 @@ internal sealed class HoldAlarm(TimeProvider time)
 
     public bool IsStopped => _isStopped;
 
-    /// <summary>Calls back when the span has passed, in place of an earlier alarm.</summary>
+    /// <summary>Invokes the callback after the time span has elapsed, replacing any previous alarm.</summary>
     public void Start(long since, TimeSpan span, Action callback)
     {
         var alarm = new Alarm(time, since, span, callback);
         Interlocked.Exchange(ref _alarm, alarm)?.Dispose();
         alarm.Start();
         if (_isStopped)
-            alarm.Dispose(); // The hold ended before Stop could see this alarm.
+            alarm.Dispose(); // Stop might have run before this alarm was visible to it.
     }
 
     public void Stop()

@@ -1,15 +1,18 @@
 namespace RedisLocking.Leases;
 
-/// <summary>A lease or a session, with which entries of a versioned store can end.</summary>
+/// <summary>Represents a lease or session that can be used as the lifetime of entries in a versioned store.</summary>
 internal interface IEnding
 {
     bool HasEnded { get; }
 
-    /// <summary>Adds an action that runs when it ends, and not under a gate. To miss no end, look at <see cref="HasEnded"/> afterwards.</summary>
+    /// <summary>
+    /// Registers an action that runs outside any gate when the lease or session becomes invalid. To avoid a race, check
+    /// <see cref="HasEnded"/> afterward.
+    /// </summary>
     void WhenEnded(Action act);
 }
 
-/// <summary>The actions of an <see cref="IEnding"/>, which has a field for them. Most have none.</summary>
+/// <summary>Adds actions to the delegate field of an <see cref="IEnding"/>. The field is null for most instances.</summary>
 internal static class EndActions
 {
     public static void Add(ref Action? field, Action act)

@@ -1,6 +1,8 @@
 namespace RedisLocking.Leases;
 
-/// <summary>A holder of a lock: a lease of this process, a detached lease, or the rest of a released one.</summary>
+/// <summary>
+/// Represents a holder of a lock: a lease in this process, a detached lease, or the remaining minimum hold time of a released lease.
+/// </summary>
 internal interface IHolder
 {
     LockName Name { get; }
@@ -9,13 +11,15 @@ internal interface IHolder
 
     LockMode Mode { get; }
 
-    /// <summary>The remaining TTL, as a store would return it.</summary>
+    /// <summary>Gets the remaining TTL, as a store would return it.</summary>
     TimeSpan ExpiresIn { get; }
 
-    /// <summary>The node in the lock's list of holders. It has no list after the hold has ended. Guarded by the table's gate.</summary>
+    /// <summary>
+    /// Gets the node in the lock's list of holders. The node belongs to no list after the holder is removed. The table's gate guards it.
+    /// </summary>
     LinkedListNode<IHolder> Place { get; }
 
-    /// <summary>Signals the holder that the table has taken its lock away. Call outside the gate.</summary>
-    /// <param name="why">The reason, as the end of a sentence.</param>
+    /// <summary>Notifies the holder that the table has revoked its lease. Call this method outside the gate.</summary>
+    /// <param name="why">The reason, as a clause that completes an error message.</param>
     void Revoke(string why);
 }

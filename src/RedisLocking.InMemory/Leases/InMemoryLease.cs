@@ -6,9 +6,9 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// A lease that needs no renewal, because it ends with its process. It is lost if it reaches MaxHold or if the lock is
-/// taken away, and the next waiter then gets the lock. It is also lost if the provider is disposed. In that case the lock
-/// stays held, because the holder's code may still be running.
+/// Represents an in-memory lease, which needs no renewal because it can't outlive its process. The lease is lost if it reaches MaxHold or
+/// is force-released, and the next waiter then acquires the lock. It's also lost if the provider is disposed, but the lock then remains
+/// held, because the holder's code might still be running.
 /// </summary>
 internal class InMemoryLease : LockLease, IHolder, IEnding
 {
@@ -34,7 +34,10 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
         _table = table;
     }
 
-    /// <summary>Whether the lease has ended. As in Redis, the entries of a reader that was upgraded end with the writer.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the entries that are bound to this lease must be deleted. As in Redis, the entries of an upgraded
+    /// read lease remain until the write lease is no longer valid.
+    /// </summary>
     public bool HasEnded => !IsLive && (!WasUpgraded || Volatile.Read(ref _writer) is { HasEnded: true });
 
     public void WhenEnded(Action act) => EndActions.Add(ref _whenEnded, act);
@@ -47,7 +50,7 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
 
     public override TimeSpan? Ttl => Terms.Ttl;
 
-    /// <summary>The number of permits that its caller asked for. 1 for other locks than a semaphore.</summary>
+    /// <summary>Gets the number of permits that the caller requested, or 1 if the lock isn't a semaphore.</summary>
     public int Permits { get; init; } = 1;
 
     public override LockAccess Access => new(Mode, Permits, Terms.MinHold);
@@ -56,24 +59,24 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
 
     public LinkedListNode<IHolder> Place { get; }
 
-    /// <summary>The remaining TTL, as a store would return it. It is always the full TTL, unless MaxHold ends sooner.</summary>
+    /// <summary>Gets the remaining TTL, as a store would return it. It is always the full TTL, unless MaxHold elapses sooner.</summary>
     public TimeSpan ExpiresIn => HoldLeft is { } left && left < Terms.Ttl ? TimeSpan.FromTicks(Math.Max(0, left.Ticks)) : Terms.Ttl;
 
     protected override string WhyLost => _whyLost ?? $"it was held for its MaxHold of {Terms.MaxHold}";
 
     private TimeSpan? HoldLeft => Terms.MaxHold - _time.GetElapsedTime(_grantedAt);
 
-    /// <summary>The table that has the lease.</summary>
+    /// <summary>Gets the table that has the lease.</summary>
     public ILeaseTable Table => _table;
 
     public override FlowRules Rules => _table.Rules;
 
-    /// <summary>The rest of its MinHold. Null if there is none.</summary>
+    /// <summary>Returns the remaining minimum hold time, or null if none remains.</summary>
     public TimeSpan? MinHoldLeftAt(GrantMoment now) => Terms.MinHoldLeftAfter(_time.GetElapsedTime(_minHoldFrom, now.Timestamp));
 
     public override void RestartMinHold() => _minHoldFrom = _time.GetTimestamp();
 
-    /// <summary>Ends the lease after an upgrade or a downgrade.</summary>
+    /// <summary>Completes the replacement of this lease after an upgrade or downgrade.</summary>
     public void EndReplaced(InMemoryLease next)
     {
         ContinueAs(next);
@@ -116,9 +119,10 @@ internal class InMemoryLease : LockLease, IHolder, IEnding
 
     protected override void BeginRelease(TaskCompletionSource<bool> answer)
     {
-        // The alarm may be late. By the clock, the lease had already expired.
+        // The alarm can be late, so check the clock to determine whether the lease has already expired.
         var expired = !_providerDisposed && IsExpired();
-        answer.SetResult(_table.EndHold(this, keepsMinHold: !expired && !IsGivenBack) && !expired);
+        var wasHeld = _table.EndHold(this, keepsMinHold: !expired && !IsGivenBack);
+        answer.SetResult(wasHeld && !expired);
     }
 
     protected override void OnEnded(bool lost)

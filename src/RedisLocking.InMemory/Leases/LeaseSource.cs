@@ -5,7 +5,9 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Leases;
 
-/// <summary>Creates the ids and tokens of one provider. No id is used twice. All tokens come from one counter, so they rise for every lock.</summary>
+/// <summary>
+/// Creates the unique lease IDs and the fencing tokens of one provider. All tokens come from one counter, so they increase for every lock.
+/// </summary>
 internal sealed class LeaseSource(TimeProvider time)
 {
     private static readonly ConcurrentDictionary<DateTimeOffset, StrongBox<long>> ByStartOfClock = new();
@@ -15,7 +17,10 @@ internal sealed class LeaseSource(TimeProvider time)
 
     public TimeProvider Time => time;
 
-    /// <summary>Continues the tokens of other sources whose fake clock has started at the same time. Call it before the first grant.</summary>
+    /// <summary>
+    /// Shares the token counter with other sources whose fake clocks started at the same time. Call this method before the first
+    /// acquisition.
+    /// </summary>
     public void ContinueTokens()
     {
         if (time != TimeProvider.System)
@@ -28,12 +33,16 @@ internal sealed class LeaseSource(TimeProvider time)
     /// </summary>
     public GrantMoment Now() => new(time.GetTimestamp(), (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
 
-    public LeaseGrant Grant(LockName name, LeaseTerms terms, GrantMoment moment) =>
-        new(name, _ids.NextAt(moment.UnixMicroseconds, terms.Session is { } session ? SessionText.Suffix(session) : "", terms.Owner), NextToken(moment), terms, moment.Timestamp, time);
+    public LeaseGrant Grant(LockName name, LeaseTerms terms, GrantMoment moment)
+    {
+        var suffix = terms.Session is { } session ? SessionText.Suffix(session) : "";
+        var leaseId = _ids.NextAt(moment.UnixMicroseconds, suffix, terms.Owner);
+        return new LeaseGrant(name, leaseId, NextToken(moment), terms, moment.Timestamp, time);
+    }
 
     /// <summary>
-    /// The clock makes tokens rise across restarts, and the counter makes them rise while the clock stands still. Tokens
-    /// in Redis work the same way.
+    /// Returns the next fencing token. As in Redis, the clock makes tokens increase across restarts, and the counter makes them increase
+    /// while the clock doesn't advance.
     /// </summary>
     public FencingToken NextToken(GrantMoment moment)
     {
@@ -47,10 +56,10 @@ internal sealed class LeaseSource(TimeProvider time)
     }
 }
 
-/// <summary>The time of a grant: a monotonic timestamp for its deadline, and the wall clock for its token.</summary>
+/// <summary>Represents the time of an acquisition: a monotonic timestamp for its deadline, and the wall clock for its token.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct GrantMoment(long Timestamp, long UnixMicroseconds);
 
-/// <summary>The values of a new lease.</summary>
+/// <summary>Represents the values of a new lease.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct LeaseGrant(LockName Name, string LeaseId, FencingToken Token, LeaseTerms Terms, long GrantedAt, TimeProvider Time);

@@ -2,7 +2,7 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Leases;
 
-/// <summary>Keeps the place of a released lease among the holders of its lock, for the rest of its <see cref="LeaseOptions.MinHold"/>.</summary>
+/// <summary>Holds a lock in place of a released lease for the rest of its <see cref="LeaseOptions.MinHold"/>.</summary>
 internal sealed class ReleasedHold : IHolder
 {
     private readonly TimeProvider _time;
@@ -32,7 +32,7 @@ internal sealed class ReleasedHold : IHolder
 
     public TimeSpan ExpiresIn => TimeSpan.FromTicks(Math.Max(0, (_rest - _time.GetElapsedTime(_releasedAt)).Ticks));
 
-    /// <summary>Calls back when the time has passed. Call it once, outside the gate.</summary>
+    /// <summary>Invokes the callback when the remaining time has elapsed. Call this method once, outside the gate.</summary>
     public void StartAlarm(Action callback) => _alarm.Start(_releasedAt, _rest, callback);
 
     public void StopAlarm() => _alarm.Stop();

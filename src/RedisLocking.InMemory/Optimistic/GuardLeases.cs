@@ -2,7 +2,7 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The leases that a transaction depends on, or with which its entries end.</summary>
+/// <summary>Collects the leases that a transaction compares or uses as lifetimes.</summary>
 internal static class GuardLeases
 {
     /// <exception cref="ArgumentException">A lease does not belong to an <see cref="InMemoryLockProvider"/>.</exception>
@@ -13,13 +13,14 @@ internal static class GuardLeases
         return leases;
     }
 
-    /// <summary>The table that has all of the leases.</summary>
-    /// <exception cref="ArgumentException">The leases belong to several providers.</exception>
+    /// <summary>Returns the table that all of the leases belong to.</summary>
+    /// <exception cref="ArgumentException">The leases belong to multiple providers.</exception>
     public static ILeaseTable TableOf(IReadOnlyCollection<InMemoryLease> leases)
     {
         var first = leases.First();
         return leases.FirstOrDefault(lease => lease.Table != first.Table) is { } other
-            ? throw new ArgumentException($"The leases of '{first.Name}' and '{other.Name}' belong to two providers. A transaction can depend only on leases of one provider.", "request")
+            ? throw new ArgumentException(
+                $"The leases of '{first.Name}' and '{other.Name}' belong to two providers. A transaction can depend only on leases of one provider.", "request")
             : first.Table;
     }
 
@@ -29,7 +30,10 @@ internal static class GuardLeases
         foreach (var lease in request.Comparisons.Select(one => one.Lease).Concat(lifetimes).OfType<ILockLease>())
         {
             leases.Add(lease as InMemoryLease
-                ?? throw new ArgumentException($"The lease of lock '{lease.Name}' is a {lease.GetType().Name}. A transaction in memory can depend only on leases of an {nameof(InMemoryLockProvider)}.", nameof(request)));
+                ?? throw new ArgumentException(
+                    $"The lease on lock '{lease.Name}' is a {lease.GetType().Name}. "
+                    + $"A transaction in memory can depend only on leases of an {nameof(InMemoryLockProvider)}.",
+                    nameof(request)));
         }
 
         foreach (var nested in request.Then.Concat(request.Else).Select(one => one.Transaction).OfType<TransactionRequest>())

@@ -4,7 +4,10 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>A versioned store inside one process. It behaves like the store in Redis. For development and tests. Different stores are independent.</summary>
+/// <summary>
+/// Provides a versioned store within one process, for development and tests. It behaves like the store in Redis. Different instances are
+/// independent.
+/// </summary>
 public sealed class InMemoryVersionedStore : IVersionedStore
 {
     private readonly Lock _gate = new();
@@ -12,9 +15,9 @@ public sealed class InMemoryVersionedStore : IVersionedStore
     private readonly MemoryLifetimes _lifetimes;
     private readonly MemoryHistory _history;
 
-    /// <summary>Creates an empty store.</summary>
-    /// <param name="options">The options. They are read only once, in this call. Null uses the defaults.</param>
-    /// <param name="timeProvider">The clock for revisions and for the pauses between attempts. Null uses the system clock.</param>
+    /// <summary>Initializes a new instance of the <see cref="InMemoryVersionedStore"/> class.</summary>
+    /// <param name="options">The options. They are read only once, in this call. If null, the defaults are used.</param>
+    /// <param name="timeProvider">The clock for revisions and for the pauses between attempts. If null, the system clock is used.</param>
     public InMemoryVersionedStore(InMemoryStoreOptions? options = null, TimeProvider? timeProvider = null)
     {
         SerializerOptions = JsonSettings.Frozen((options ?? new InMemoryStoreOptions()).SerializerOptions);

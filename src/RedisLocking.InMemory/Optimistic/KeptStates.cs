@@ -3,12 +3,12 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// The state of each entry before each change, as Redis keeps and removes them (see <c>History/keep.lua</c> and <c>trim.lua</c>). The
-/// store's gate guards it.
+/// Stores the state of each entry before each change, with the same retention rules as in Redis (see <c>History/keep.lua</c> and
+/// <c>trim.lua</c>). The store's gate guards this object.
 /// </summary>
 internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifetimes, long first)
 {
-    // Until then, a limit by number keeps what watches may not have read yet.
+    // MaxVersions doesn't remove states that are younger than this, because watches might not have read them yet.
     private const long MicrosecondsForWatches = 60_000_000;
 
     private const int MostNamed = 1000;
@@ -17,10 +17,10 @@ internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifeti
     private readonly StateLog _states = new();
     private readonly Dictionary<string, StateLog> _statesByKey = new(StringComparer.Ordinal);
 
-    // The last change that was removed of each of these entries.
+    // The last removed change of each entry that was trimmed individually.
     private readonly Dictionary<string, ChangePosition> _trimmed = new(StringComparer.Ordinal);
 
-    // The last change that was removed of any other entry.
+    // The last removed change of any entry that isn't in _trimmed.
     private ChangePosition _dropped = ChangePosition.EndOf(first);
     private long _floor = first;
     private long _forgotten;
@@ -28,7 +28,7 @@ internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifeti
 
     public HistoryLimits Limits { get; set; } = new();
 
-    /// <summary>Keeps the states that a transaction is about to change. Returns false if there are none.</summary>
+    /// <summary>Records the states that a transaction is about to change. Returns false if there are none.</summary>
     public bool Keep(IEnumerable<string> changed, long revision)
     {
         var number = 0;
@@ -50,29 +50,38 @@ internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifeti
         return true;
     }
 
-    /// <exception cref="HistoryCompactedException">A state is no longer kept.</exception>
+    /// <exception cref="HistoryCompactedException">A state is no longer retained.</exception>
     public IReadOnlyList<StoredEntry?> Read(IReadOnlyList<string> keys, long revision, bool isTime)
     {
         var states = keys.Select(key => StateAfter(key, ChangePosition.EndOf(revision))).ToList();
 
-        // An entry without a trace may have been forgotten.
+        // An entry without any recorded change might have been deleted and then removed from the history.
         var oldest = states.Select(state => state.Since > 0 ? state.Since : _forgotten).Append(_floor).Max();
-        return revision < oldest ? throw new HistoryCompactedException(oldest) : [.. states.Select(state => isTime && state.End <= revision ? null : state.Entry)];
+        if (revision < oldest)
+            throw new HistoryCompactedException(oldest);
+        return [.. states.Select(state => isTime && state.End <= revision ? null : state.Entry)];
     }
 
-    /// <summary>Looks at the next changes, and returns those of the range.</summary>
-    /// <exception cref="HistoryCompactedException">A change of the range may no longer be kept.</exception>
+    /// <summary>Examines the next changes and returns those that are in the range.</summary>
+    /// <exception cref="HistoryCompactedException">A change in the range might no longer be retained.</exception>
     public (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(KeyRange range, ChangePosition after, long last, int limit)
     {
         if (_dropped.IsAfter(after) || _trimmed.Any(trimmed => trimmed.Value.IsAfter(after) && range.Contains(trimmed.Key)))
             throw new HistoryCompactedException(_trimmed.Values.Append(_dropped).Select(position => position.Revision).Append(_floor).Max());
         var next = _states.GetAfter(after).TakeWhile(state => state.Position.Revision <= last).Take(limit + 1).ToList();
-        var (page, following) = (next.Take(limit).ToList(), next.ElementAtOrDefault(limit));
-        var reached = page is not [.., { Position: var end }] ? after : following?.Position.Revision == end.Revision ? end : ChangePositions.AfterTransaction(end.Revision);
-        return (
-            [.. page.Where(state => range.Contains(state.Key)).Select(state => new StoredChange(state.Key, state.Position, StateAfter(state.Key, state.Position).Entry))],
-            reached,
-            following is not null);
+        var page = next.Take(limit).ToList();
+        var following = next.ElementAtOrDefault(limit);
+        var reached = after;
+        if (page is [.., { Position: var end }])
+        {
+            var splitsTransaction = following?.Position.Revision == end.Revision;
+            reached = splitsTransaction ? end : ChangePositions.AfterTransaction(end.Revision);
+        }
+
+        var changes = page
+            .Where(state => range.Contains(state.Key))
+            .Select(state => new StoredChange(state.Key, state.Position, StateAfter(state.Key, state.Position).Entry));
+        return ([.. changes], reached, following is not null);
     }
 
     /// <summary>Removes the changes of all entries up to a revision.</summary>
@@ -139,8 +148,12 @@ internal sealed class KeptStates(MemoryEntries committed, MemoryLifetimes lifeti
         if (lastRemoved is not { } last)
             return;
         _trimmed[key] = last;
-        if (_trimmed.Count > MostNamed && _trimmed.Remove(_trimmed.MinBy(trimmed => trimmed.Value, ChangePositions.Order).Key, out var oldest))
-            CountForAll(oldest);
+        if (_trimmed.Count <= MostNamed)
+            return;
+
+        var oldest = _trimmed.MinBy(trimmed => trimmed.Value, ChangePositions.Order);
+        _trimmed.Remove(oldest.Key);
+        CountForAll(oldest.Value);
     }
 
     private void CountForAll(ChangePosition removed) => _dropped = removed.IsAfter(_dropped) ? removed : _dropped;

@@ -4,10 +4,10 @@ using RedisLocking.Sessions;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Finds the leases and sessions with which the entries of a transaction are to end. Call it without a gate.</summary>
+/// <summary>Finds the leases and sessions that the entries of a transaction are bound to. Don't call it while holding a gate.</summary>
 internal static class LifetimeOwners
 {
-    /// <summary>The owners of the lifetimes. Those of detached leases that have ended are missing.</summary>
+    /// <summary>Returns the owner of each lifetime. Detached leases that no longer exist are omitted.</summary>
     /// <exception cref="ArgumentException">A lease or a session does not belong to an <see cref="InMemoryLockProvider"/>.</exception>
     public static IReadOnlyDictionary<Lifetime, IEnding> Of(TransactionRequest request)
     {
@@ -39,7 +39,10 @@ internal static class LifetimeOwners
                 return lease.FindHold();
             default:
                 var other = (object?)lifetime.Lease ?? (object?)lifetime.DetachedLease ?? lifetime.Session!;
-                throw new ArgumentException($"The lifetime of an entry depends on a {other.GetType().Name}. An entry in memory can end only with a lease or a session of an {nameof(InMemoryLockProvider)}.", nameof(lifetime));
+                throw new ArgumentException(
+                    $"The lifetime of an entry depends on a {other.GetType().Name}. "
+                    + $"An entry in memory can be bound only to a lease or a session of an {nameof(InMemoryLockProvider)}.",
+                    nameof(lifetime));
         }
     }
 }

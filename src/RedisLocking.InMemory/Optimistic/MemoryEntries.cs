@@ -1,6 +1,6 @@
 namespace RedisLocking.Optimistic;
 
-/// <summary>The committed entries, groups and sequences. Guarded by the store's gate.</summary>
+/// <summary>Represents the committed entries, groups and sequences. Guarded by the store's gate.</summary>
 internal sealed class MemoryEntries
 {
     public long Revision { get; set; }
@@ -11,9 +11,9 @@ internal sealed class MemoryEntries
 
     public MemoryNumbers Numbers { get; } = new();
 
-    /// <summary>The groups that have members.</summary>
+    /// <summary>Gets the groups that have members.</summary>
     public Dictionary<string, MemoryGroup> Groups { get; } = new(StringComparer.Ordinal);
 }
 
-/// <summary>The version of a group, the number of its members, and the member that was changed last.</summary>
+/// <summary>Represents the version of a group, the number of its members, and the member that was changed last.</summary>
 internal sealed record MemoryGroup(long Version, int Members, string Changed);

@@ -3,7 +3,7 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The history of an <see cref="InMemoryVersionedStore"/>. The store's gate guards it.</summary>
+/// <summary>Represents the history of an <see cref="InMemoryVersionedStore"/>. The store's gate guards it.</summary>
 internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lifetimes, Lock gate, TimeProvider clock, Func<long> now) : IRangeHistory
 {
     private const int PageSize = 100;
@@ -57,13 +57,15 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
     public ValueTask<IReadOnlyList<StoredEntry?>> ReadAsync(IReadOnlyList<string> keys, long revision, CancellationToken cancellationToken = default) =>
         ReadStatesAsync(keys, revision, isTime: false, cancellationToken);
 
-    public ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
+    public ValueTask<IReadOnlyList<StoredEntry?>> ReadAtTimeAsync(
+        IReadOnlyList<string> keys, long unixMicroseconds, CancellationToken cancellationToken = default) =>
         ReadStatesAsync(keys, unixMicroseconds, isTime: true, cancellationToken);
 
     public ValueTask<ChangePage> ReadChangesAsync(ChangePosition after, long last, int limit, CancellationToken cancellationToken = default) =>
         ReadRangeChangesAsync(KeyRange.All, after, last, limit, cancellationToken);
 
-    public ValueTask<ChangePage> ReadRangeChangesAsync(KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
+    public ValueTask<ChangePage> ReadRangeChangesAsync(
+        KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
     {
         var (changes, reached, hasMore) = Scan(range, after, last, limit, cancellationToken);
         return new(ChangePages.OfRead(changes, reached, hasMore));
@@ -72,7 +74,8 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
     public IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default) =>
         WatchRangeAsync(KeyRange.All, after, cancellationToken).Where(page => page.Changes.Count > 0);
 
-    public async IAsyncEnumerable<ChangePage> WatchRangeAsync(KeyRange range, ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<ChangePage> WatchRangeAsync(
+        KeyRange range, ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ChangePosition position;
         var time = now();
@@ -96,14 +99,15 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         }
     }
 
-    /// <summary>Keeps the states that a transaction is about to change. Call with the gate held.</summary>
+    /// <summary>Records the states that a transaction is about to change. The caller must hold the gate.</summary>
     public void Keep(IEnumerable<string> changed, long revision)
     {
         if (_states?.Keep(changed, revision) == true)
             TellWatchers();
     }
 
-    private (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken)
+    private (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(
+        KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken)
     {
         HistoryRules.ThrowIfNoPage(range, after, last, limit);
         cancellationToken.ThrowIfCancellationRequested();
@@ -121,7 +125,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
             return new(States_NeedsGate(time).Read(keys, revision, isTime));
     }
 
-    // Waits for the next change, or until an entry ends at a time.
+    // Waits until the next change, or until the next entry expires.
     private async Task WaitAsync(Task changed, CancellationToken cancellationToken)
     {
         var time = now();
@@ -146,7 +150,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         _changed = NewSignal();
     }
 
-    // Also removes the entries that have ended until then, as each call does.
+    // Returns the retained states. Like every call to the store, it first removes the entries that have expired.
     private KeptStates States_NeedsGate(long time)
     {
         var states = _states ?? throw HistoryRules.NoHistory();

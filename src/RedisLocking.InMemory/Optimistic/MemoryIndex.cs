@@ -4,8 +4,9 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// The keys of a store in the order of their UTF-8 bytes, and those of each group. It has the members of the index in Redis
-/// (see <c>Transactions/index.lua</c>): <c>k</c> and the key, or <c>g</c>, the group, a closing brace and the key.
+/// Indexes the keys of a store, and the keys of each group, in the order of their UTF-8 bytes. It uses the same members as the index in
+/// Redis (see <c>Transactions/index.lua</c>): <c>k</c> followed by the key, and <c>g</c> followed by the group, a closing brace and the
+/// key.
 /// </summary>
 internal sealed class MemoryIndex
 {
@@ -27,7 +28,7 @@ internal sealed class MemoryIndex
             _members.Remove(member);
     }
 
-    /// <summary>The keys of a range after a key, or all of them.</summary>
+    /// <summary>Returns the keys in a range, optionally starting after the specified key.</summary>
     public IEnumerable<string> Find(KeyRange range, string? after)
     {
         var kind = GetKind(range);
@@ -65,7 +66,7 @@ internal sealed class MemoryIndex
     private static IEnumerable<string> MembersOf(string key) =>
         EntryNames.GroupOf(key) is { } group ? ["k" + key, $"g{group}}}{key}"] : ["k" + key];
 
-    // UTF-8 has the order of the code points. In UTF-16, surrogates stand before some characters of one unit.
+    // UTF-8 byte order is code point order. In UTF-16, surrogates sort before some single-unit characters, so they are moved to the end.
     private static int CompareBytes(string one, string other)
     {
         var same = one.AsSpan().CommonPrefixLength(other);

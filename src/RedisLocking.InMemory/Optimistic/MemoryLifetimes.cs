@@ -3,8 +3,8 @@ using RedisLocking.Leases;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// The ends of entries with a lifetime. As in Redis (see <c>Lifetimes/remove.lua</c>), each call first removes the entries whose
-/// time is over, like a transaction that deletes them. Entries of a lease are removed when it ends.
+/// Tracks the expiration of entries that have a lifetime. As in Redis (see <c>Lifetimes/remove.lua</c>), each call first removes the
+/// expired entries as if a transaction deleted them. Entries that are bound to a lease are removed when the lease becomes invalid.
 /// </summary>
 internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<long> now)
 {
@@ -13,14 +13,14 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     private readonly Dictionary<IEnding, HashSet<string>> _byOwner = [];
     private readonly HashSet<IEnding> _followed = [];
 
-    /// <summary>How long it takes until the next entry ends at a time. Null if there is none. Call with the gate held.</summary>
+    /// <summary>Returns the time until the next entry with a TTL expires, or null if there is none. The caller must hold the gate.</summary>
     public TimeSpan? NextEnd_NeedsGate(long time) =>
         _byTime.Count > 0 ? TimeSpan.FromMicroseconds(Math.Max(_byTime.Min.Time - time, 1)) : null;
 
-    /// <summary>When an entry ends. Null if it does not end at a time. Call with the gate held.</summary>
+    /// <summary>Returns the expiration time of an entry, or null if it has no TTL. The caller must hold the gate.</summary>
     public long? EndTime_NeedsGate(string key) => _ends.GetValueOrDefault(key)?.Time;
 
-    /// <summary>Sets when an entry ends. Null if it does not. Call with the gate held.</summary>
+    /// <summary>Sets the expiration of an entry, or clears it if <paramref name="end"/> is null. The caller must hold the gate.</summary>
     public void Set_NeedsGate(string key, MemoryEnd? end)
     {
         if (_ends.Remove(key, out var previous))
@@ -38,14 +38,17 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
         keys.Add(key);
     }
 
-    /// <summary>Removes the entries whose time is over. Call with the gate held, before anything is read.</summary>
+    /// <summary>Removes the expired entries. Call this method before reading anything, while holding the gate.</summary>
     public void RemoveEnded_NeedsGate(MemoryHistory history, long time)
     {
         if (_byTime.Count > 0 && _byTime.Min.Time <= time)
             Remove_NeedsGate(history, [.. _byTime.TakeWhile(expiration => expiration.Time <= time).Select(expiration => expiration.Key)], time);
     }
 
-    /// <summary>Removes the entries of leases and sessions when these end. Call without a gate, after the entries were written.</summary>
+    /// <summary>
+    /// Arranges for the entries of leases and sessions to be removed when those become invalid. Call this method after the entries are
+    /// written, without holding a gate.
+    /// </summary>
     public void Follow(MemoryHistory history, IEnumerable<IEnding> owners)
     {
         foreach (var owner in owners)
@@ -99,5 +102,5 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     }
 }
 
-/// <summary>When an entry ends: at a time in microseconds since 1970, or with a lease or a session.</summary>
+/// <summary>Specifies when an entry expires: at a Unix time in microseconds, or together with a lease or session.</summary>
 internal sealed record MemoryEnd(long? Time, IEnding? Owner);

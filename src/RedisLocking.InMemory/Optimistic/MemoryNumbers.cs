@@ -2,7 +2,7 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>The next numbers and the stored ranges of all sequences. Guarded by the store's gate.</summary>
+/// <summary>Represents the next numbers and the stored ranges of all sequences. Guarded by the store's gate.</summary>
 internal sealed class MemoryNumbers
 {
     private readonly Dictionary<string, long> _next = new(StringComparer.Ordinal);
@@ -10,8 +10,8 @@ internal sealed class MemoryNumbers
 
     /// <summary>Gets the next number, and the range that applies.</summary>
     /// <param name="name">The name of the sequence.</param>
-    /// <param name="named">The range that the application has named, or null.</param>
-    /// <exception cref="SequenceRangeException">The sequence has another range.</exception>
+    /// <param name="named">The range that the application specified, or null.</param>
+    /// <exception cref="SequenceRangeException">The sequence has a different stored range.</exception>
     public (long Next, SequenceOptions Range) Find(string name, SequenceOptions? named)
     {
         var own = _ranges.GetValueOrDefault(name);

@@ -2,9 +2,9 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>A sequence of an <see cref="InMemoryVersionedStore"/>.</summary>
-/// <param name="name">Its name.</param>
-/// <param name="named">The range that the application has named, or null.</param>
+/// <summary>Represents a sequence of an <see cref="InMemoryVersionedStore"/>.</summary>
+/// <param name="name">The name of the sequence.</param>
+/// <param name="named">The range that the application specified, or null.</param>
 /// <param name="numbers">The next numbers of all sequences.</param>
 /// <param name="gate">The store's gate.</param>
 internal sealed class MemorySequence(string name, SequenceOptions? named, MemoryNumbers numbers, Lock gate) : ISequence

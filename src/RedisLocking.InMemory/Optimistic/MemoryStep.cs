@@ -5,10 +5,16 @@ using RedisLocking.Leases;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Executes one transaction. Its changes are kept apart until all of it has been executed, so a failed transaction
-/// changes nothing. It takes the same steps in the same order as <c>transact.lua</c>. Call with the store's gate held.
+/// Executes one transaction, with the same steps in the same order as <c>transact.lua</c>. Changes are buffered until the commit, so a
+/// failed transaction changes nothing. The caller must hold the store's gate.
 /// </summary>
-internal sealed class MemoryStep(MemoryEntries committed, MemoryHistory history, MemoryLifetimes lifetimes, IReadOnlySet<InMemoryLease> held, IReadOnlyDictionary<Lifetime, IEnding> owners, long now)
+internal sealed class MemoryStep(
+    MemoryEntries committed,
+    MemoryHistory history,
+    MemoryLifetimes lifetimes,
+    IReadOnlySet<InMemoryLease> held,
+    IReadOnlyDictionary<Lifetime, IEnding> owners,
+    long now)
 {
     private readonly Dictionary<string, StoredEntry?> _entries = new(StringComparer.Ordinal);
     private readonly Dictionary<string, MemoryGroup?> _groups = new(StringComparer.Ordinal);
@@ -112,7 +118,8 @@ internal sealed class MemoryStep(MemoryEntries committed, MemoryHistory history,
     private StoredEntry Put(Operation operation)
     {
         // Copy the bytes, because the caller may change them later.
-        var (key, copy) = (operation.Key, operation.Value.ToArray());
+        var key = operation.Key;
+        var copy = operation.Value.ToArray();
         var before = Find(key);
         if (operation.ExpectedVersion is { } expected)
             Expect(key, expected, before);
@@ -139,7 +146,7 @@ internal sealed class MemoryStep(MemoryEntries committed, MemoryHistory history,
         return isHeld ? new MemoryEnd(Time: null, owner) : throw LifetimeRules.Ended(lifetime.Lease?.Name ?? lifetime.DetachedLease?.Name ?? "session");
     }
 
-    // The version before the transaction is accepted too, because only this transaction can have changed the entry since.
+    // The version before the transaction is also accepted, because only this transaction can have changed the entry since then.
     private void Expect(string key, long version, StoredEntry? now)
     {
         var entry = committed.Entries.GetValueOrDefault(key);

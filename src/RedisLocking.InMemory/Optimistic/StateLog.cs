@@ -3,7 +3,7 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>A list of states in the order of their positions. Adding, removing and finding a state take logarithmic time.</summary>
+/// <summary>Represents a list of states in the order of their positions. Adding, removing and finding a state take logarithmic time.</summary>
 internal sealed class StateLog
 {
     private static readonly Comparer<KeptState> ByPosition =
@@ -13,10 +13,10 @@ internal sealed class StateLog
 
     public int Count => _states.Count;
 
-    /// <summary>The oldest state, or null if the log is empty.</summary>
+    /// <summary>Gets the oldest state, or null if the log is empty.</summary>
     public KeptState? First => _states.Min;
 
-    /// <summary>The newest state, or null if the log is empty.</summary>
+    /// <summary>Gets the newest state, or null if the log is empty.</summary>
     public KeptState? Last => _states.Max;
 
     public void Add(KeptState state) => _states.Add(state);
@@ -32,10 +32,10 @@ internal sealed class StateLog
     }
 }
 
-/// <summary>The state of an entry before a change.</summary>
+/// <summary>Represents the state of an entry before a change.</summary>
 /// <param name="Key">The key of the entry.</param>
 /// <param name="Position">The position of the change.</param>
-/// <param name="Since">The revision of the change before.</param>
+/// <param name="Since">The revision of the previous change.</param>
 /// <param name="Before">The entry before the change, or null.</param>
-/// <param name="End">The time at which that entry was to end, or null.</param>
+/// <param name="End">The expiration time of that entry, or null.</param>
 internal sealed record KeptState(string Key, ChangePosition Position, long Since, StoredEntry? Before, long? End);

@@ -16,7 +16,7 @@ internal static class ValueOrder
         _ => order < 0,
     };
 
-    /// <exception cref="InvalidOperationException">A value was compared by order with a value of another type.</exception>
+    /// <exception cref="InvalidOperationException">A greater-than or less-than comparison was applied to a value of a different type.</exception>
     public static bool Holds(Comparison comparison, StoredEntry? entry)
     {
         if (entry is null)
@@ -29,7 +29,13 @@ internal static class ValueOrder
         reader.Read();
         var isComparable = reader.TokenType == (comparison.Target == ComparisonTarget.Text ? JsonTokenType.String : JsonTokenType.Number);
         if (isComparable)
-            return Holds(comparison.Operator, comparison.Target == ComparisonTarget.Text ? Order(reader.GetString()!, comparison.Operand) : Order(reader.GetDouble(), comparison.Operand));
+        {
+            var order = comparison.Target == ComparisonTarget.Text
+                ? Order(reader.GetString()!, comparison.Operand)
+                : Order(reader.GetDouble(), comparison.Operand);
+            return Holds(comparison.Operator, order);
+        }
+
         if (comparison.Operator is ComparisonOperator.Equal or ComparisonOperator.NotEqual)
             return comparison.Operator == ComparisonOperator.NotEqual;
         throw new InvalidOperationException(EntryNames.NotComparable(comparison.Key, Kind(reader.TokenType), comparison.Target));

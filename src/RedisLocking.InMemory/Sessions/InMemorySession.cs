@@ -7,7 +7,7 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Sessions;
 
-/// <summary>A session inside one process. It needs no renewal, and only marks leases that end together.</summary>
+/// <summary>Represents an in-memory session. It needs no renewal, and only groups leases that are closed together.</summary>
 internal sealed class InMemorySession : ILockSession, IEnding
 {
     private readonly string _id = SessionText.NewId();
@@ -38,7 +38,8 @@ internal sealed class InMemorySession : ILockSession, IEnding
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Of<InMemoryLock, InMemorySession>(locks, this, static (part, session) => part.IsOf(session._table) && part.Terms.Session == session._id);
+        var parts = JointParts.Of<InMemoryLock, InMemorySession>(
+            locks, this, static (part, session) => part.IsOf(session._table) && part.Terms.Session == session._id);
         ThrowIfClosed();
         return parts is [var only] ? only : new InMemoryJointLock(parts, _table);
     }
