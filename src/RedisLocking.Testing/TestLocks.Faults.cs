@@ -5,45 +5,46 @@ namespace RedisLocking.Testing;
 public sealed partial class TestLocks
 {
     /// <summary>
-    /// Simulates another holder of the lock, whatever its kind. The code under test is refused. If it waits, it waits
-    /// until the result is disposed or its wait ends. If it already holds the lock, the other holder takes over from its
-    /// next request on.
+    /// Simulates another holder of a lock of any type, so that the code under test can't acquire it. A waiting caller waits until the
+    /// result is disposed or the wait times out. If the code under test already holds the lock, the simulated holder takes effect with its
+    /// next request.
     /// </summary>
-    /// <param name="name">The lock.</param>
-    /// <returns>Dispose it to release the lock. The next waiter then gets it.</returns>
+    /// <param name="name">The name of the lock.</param>
+    /// <returns>An object that releases the lock to the next waiter when it's disposed.</returns>
     public IDisposable Hold(LockName name) => _store.Faults.Add(new HoldFault(Checked(name), _store.Faults));
 
-    /// <summary>Same as <see cref="Hold(LockName)"/>, for all locks.</summary>
+    /// <summary>Simulates another holder of every lock. See <see cref="Hold(LockName)"/>.</summary>
     public IDisposable Hold() => _store.Faults.Add(new HoldFault(null, _store.Faults));
 
     /// <summary>
-    /// Simulates an outage of the store: acquiring, releasing, upgrading, downgrading, detaching, attaching to and
-    /// administering the lock throw <see cref="LockUnavailableException"/>. A lock that is released in the meantime is
-    /// freed when the store answers again. Held leases stay held. To simulate an outage that is longer than their TTL,
-    /// also call <see cref="Lose(LockName)"/>.
+    /// Simulates a store outage, during which acquiring, releasing, upgrading, downgrading, detaching, attaching to and administering the
+    /// lock throw <see cref="LockUnavailableException"/>. A lock that is released during the outage becomes available when the outage is
+    /// over. Held leases remain valid. To simulate an outage that is longer than their TTL, also call <see cref="Lose(LockName)"/>.
     /// </summary>
-    /// <param name="name">The lock.</param>
-    /// <returns>Dispose it to end the outage.</returns>
+    /// <param name="name">The name of the lock.</param>
+    /// <returns>An object that stops the outage when it's disposed.</returns>
     public IDisposable Fail(LockName name) => _store.Faults.Add(new OutageFault(Checked(name), _store.Faults));
 
-    /// <summary>Same as <see cref="Fail(LockName)"/>, for all locks.</summary>
+    /// <summary>Simulates a store outage for all locks. See <see cref="Fail(LockName)"/>.</summary>
     public IDisposable Fail() => _store.Faults.Add(new OutageFault(null, _store.Faults));
 
     /// <summary>
-    /// Ends all leases of the lock now, before their holders release them. <see cref="ILockLease.Lost"/> is cancelled,
-    /// <see cref="ILockLease.ThrowIfLost"/> throws, a release returns false, and the next waiter gets the lock. A
-    /// detached lease is found to have ended when it is used next.
+    /// Simulates the loss of all leases on a lock. <see cref="ILockLease.Lost"/> is canceled, <see cref="ILockLease.ThrowIfLost"/> throws,
+    /// a release returns false, and the next waiter acquires the lock. The loss of a detached lease is detected the next time it's used.
     /// </summary>
-    /// <param name="name">The lock.</param>
+    /// <param name="name">The name of the lock.</param>
     /// <exception cref="InvalidOperationException">The lock is not held, so the call would test nothing. The message lists the held locks.</exception>
     public void Lose(LockName name)
     {
         Checked(name);
-        if (!LoseWhere(held => held == name))
-            throw new InvalidOperationException($"Lock '{name}' is not held, so it cannot be lost. Held now: {(Held is { Count: > 0 } held ? string.Join(", ", held) : "nothing")}.");
+        if (LoseWhere(held => held == name))
+            return;
+
+        var heldNames = Held is { Count: > 0 } names ? string.Join(", ", names) : "nothing";
+        throw new InvalidOperationException($"Lock '{name}' is not held, so it cannot be lost. Held now: {heldNames}.");
     }
 
-    /// <summary>Same as <see cref="Lose(LockName)"/>, for all leases of all locks.</summary>
+    /// <summary>Simulates the loss of all leases on all locks. See <see cref="Lose(LockName)"/>.</summary>
     /// <exception cref="InvalidOperationException">No lock is held, so the call would test nothing.</exception>
     public void Lose()
     {
@@ -52,36 +53,36 @@ public sealed partial class TestLocks
     }
 
     /// <summary>
-    /// Makes every lease of the lock lost as soon as it is granted. For code that a test cannot stop while it holds the
-    /// lock, to call <see cref="Lose(LockName)"/>.
+    /// Causes every lease on the lock to be lost as soon as it's acquired. Use this method if the test can't pause the code under test
+    /// while it holds the lock in order to call <see cref="Lose(LockName)"/>.
     /// </summary>
-    /// <param name="name">The lock.</param>
-    /// <returns>Dispose it, and new leases last again.</returns>
+    /// <param name="name">The name of the lock.</param>
+    /// <returns>An object that removes the fault when it's disposed.</returns>
     public IDisposable LoseWhenGranted(LockName name) => _store.Faults.Add(new LossFault(Checked(name), _store.Faults));
 
-    /// <summary>Same as <see cref="LoseWhenGranted(LockName)"/>, for all locks.</summary>
+    /// <summary>Causes every lease on any lock to be lost as soon as it's acquired. See <see cref="LoseWhenGranted(LockName)"/>.</summary>
     public IDisposable LoseWhenGranted() => _store.Faults.Add(new LossFault(null, _store.Faults));
 
     /// <summary>
-    /// Simulates a deadlock: another caller holds the lock, as with <see cref="Hold(LockName)"/>, and each request that
-    /// would wait for it is the victim at once. It throws <see cref="LockDeadlockException"/> or returns null.
+    /// Simulates a deadlock. Another caller holds the lock, as with <see cref="Hold(LockName)"/>, and each request that would wait for it
+    /// immediately becomes the victim, so it throws <see cref="LockDeadlockException"/> or returns null.
     /// </summary>
-    /// <param name="name">The lock. Campaigns of an election are never victims, so they only wait.</param>
-    /// <returns>Dispose it to release the lock.</returns>
+    /// <param name="name">The name of the lock. Election campaigns are never victims, so they continue to wait.</param>
+    /// <returns>An object that releases the lock when it's disposed.</returns>
     public IDisposable Deadlock(LockName name) => _store.Faults.Add(new HoldFault(Checked(name), _store.Faults) { IsDeadlock = true });
 
-    /// <summary>Simulates a slow store: acquiring and releasing the lock take this long, by the clock of this object.</summary>
-    /// <param name="name">The lock.</param>
-    /// <param name="delay">0 or more. It counts towards the wait for the lock.</param>
-    /// <returns>Dispose it to remove the delay.</returns>
+    /// <summary>Simulates a slow store by delaying each acquisition and release of the lock, according to the clock of this object.</summary>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="delay">The delay, which must not be negative. It counts toward the wait for the lock.</param>
+    /// <returns>An object that removes the delay when it's disposed.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="delay"/> is negative.</exception>
     public IDisposable Delay(LockName name, TimeSpan delay) => _store.Faults.Add(new DelayFault(Checked(name), Checked(delay), _store.Faults));
 
-    /// <summary>Same as <see cref="Delay(LockName, TimeSpan)"/>, for all locks.</summary>
+    /// <summary>Simulates a slow store for all locks. See <see cref="Delay(LockName, TimeSpan)"/>.</summary>
     /// <inheritdoc cref="Delay(LockName, TimeSpan)"/>
     public IDisposable Delay(TimeSpan delay) => _store.Faults.Add(new DelayFault(null, Checked(delay), _store.Faults));
 
-    private bool LoseWhere(Func<LockName, bool> matches) => _store.Lose(hold => matches(hold.Name), "the test took it away");
+    private bool LoseWhere(Func<LockName, bool> matches) => _store.Lose(hold => matches(hold.Name), "the test revoked it");
 
     private static LockName Checked(LockName name)
     {

@@ -18,31 +18,34 @@ using RedisLocking.Testing.Sessions;
 namespace RedisLocking.Testing;
 
 /// <summary>
-/// Locks for tests of code that takes locks. They behave like those of <see cref="InMemoryLockProvider"/>, with its
-/// queues, timeouts and rising tokens, and can use a clock that the test controls. A test can simulate faults
-/// (<see cref="Hold(LockName)"/>, <see cref="Fail(LockName)"/>, <see cref="Lose(LockName)"/>,
-/// <see cref="Delay(LockName, TimeSpan)"/>) and check what happened (<see cref="History"/>, <see cref="Held"/>).
+/// Provides locks for testing code that acquires locks. They have the same queues, timeouts and increasing fencing tokens as
+/// <see cref="InMemoryLockProvider"/>, and can use a clock that the test controls. A test can simulate faults
+/// (<see cref="Hold(LockName)"/>, <see cref="Fail(LockName)"/>, <see cref="Lose(LockName)"/>, <see cref="Delay(LockName, TimeSpan)"/>) and
+/// verify what happened (<see cref="History"/>, <see cref="Held"/>).
 /// </summary>
-/// <remarks>Create one object for each test. Different objects are independent. Thread-safe.</remarks>
+/// <remarks>Create a separate instance for each test. Instances are independent and thread-safe.</remarks>
 public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDisposable, IAsyncDisposable
 {
     private readonly TestStore _store;
 
-    /// <summary>Creates a provider without held locks and without faults.</summary>
+    /// <summary>Initializes a new instance of the <see cref="TestLocks"/> class with no held locks and no faults.</summary>
     /// <param name="timeProvider">
-    /// The clock for waits, delays, <see cref="LeaseOptions.MaxHold"/> and tokens, for example a <c>FakeTimeProvider</c>.
-    /// Null uses the system clock.
+    /// The clock for waits, delays, <see cref="LeaseOptions.MaxHold"/> and tokens, for example a <c>FakeTimeProvider</c>. If null, the
+    /// system clock is used.
     /// </param>
     public TestLocks(TimeProvider? timeProvider = null)
         : this(timeProvider, new DeadlockOptions())
     {
     }
 
-    /// <summary>Creates a provider with the application's rules about deadlocks, so that tests find code that breaks them.</summary>
-    /// <param name="timeProvider">The clock. Null uses the system clock.</param>
-    /// <param name="deadlocks">How deadlocks are found and prevented.</param>
-    /// <param name="loggerFactory">Creates the logger for the warnings about deadlocks. Null logs nothing.</param>
-    /// <exception cref="ArgumentException">An option is out of range. The message names it.</exception>
+    /// <summary>
+    /// Initializes a new instance of the <see cref="TestLocks"/> class with the application's deadlock options, so that tests can detect
+    /// code that violates them.
+    /// </summary>
+    /// <param name="timeProvider">The clock. If null, the system clock is used.</param>
+    /// <param name="deadlocks">The options for deadlock detection and prevention.</param>
+    /// <param name="loggerFactory">The factory for the logger that writes deadlock warnings. If null, nothing is logged.</param>
+    /// <exception cref="ArgumentException">An option is out of range. The message identifies it.</exception>
     public TestLocks(TimeProvider? timeProvider, DeadlockOptions deadlocks, ILoggerFactory? loggerFactory = null)
     {
         if (DeadlockOptionsRules.FindMistake(deadlocks) is { } mistake)
@@ -53,27 +56,32 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
         Answers = new TestAnswerStore(_store);
     }
 
-    /// <summary>All events so far, in their order. The holder that <see cref="Hold(LockName)"/> simulates causes no events.</summary>
+    /// <summary>Gets all events so far, in order. The holder that <see cref="Hold(LockName)"/> simulates doesn't produce events.</summary>
     public IReadOnlyList<LockEvent> History => _store.History.Snapshot();
 
     /// <summary>
-    /// The locks that the code under test holds now, in the order of their grants. A name occurs once for each holder. A
-    /// detached lease counts as a holder until it is released or its TTL ends. An empty list at the end of a test shows
-    /// that no lock was left behind.
+    /// Gets the locks that the code under test currently holds, in acquisition order. A name appears once for each holder, and a detached
+    /// lease is included until it's released or expires. To verify that no lock was leaked, assert that the list is empty at the end of a
+    /// test.
     /// </summary>
     public IReadOnlyList<LockName> Held =>
-        [.. _store.Held.Where(hold => hold is not TestDetachedHold { IsLive: false }).DistinctBy(hold => hold.LeaseId, StringComparer.Ordinal).Select(hold => hold.Name)];
+        [
+            .. _store.Held
+                .Where(hold => hold is not TestDetachedHold { IsLive: false })
+                .DistinctBy(hold => hold.LeaseId, StringComparer.Ordinal)
+                .Select(hold => hold.Name),
+        ];
 
     /// <summary>
-    /// Shows which locks are held, and takes locks away. A lock that <see cref="Hold(LockName)"/> holds appears after the
-    /// code under test has first requested it. The administration has the same delays and outages as the locks. A listing
-    /// is affected by those of all locks.
+    /// Gets the service that inspects and force-releases locks. A lock that <see cref="Hold(LockName)"/> simulates appears after the code
+    /// under test first requests it. Calls have the same delays and outages as the locks, and a listing is affected by the faults that
+    /// apply to all locks.
     /// </summary>
     public ILockAdministration Administration { get; }
 
     /// <summary>
-    /// Stores the answers of idempotent requests. The name of a record is that of the request's lock, and has the same
-    /// delays and outages.
+    /// Gets the store for the responses of idempotent requests. A record has the same name as the request's lock, and is subject to the
+    /// same delays and outages.
     /// </summary>
     public IAnswerStore Answers { get; }
 
@@ -112,7 +120,8 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     /// </remarks>
     public IElection Election(LockName name, LeaseOptions? options = null)
     {
-        var (inside, provider) = (ForInside(ElectionOptions.Checked(name, options)), Inside);
+        var inside = ForInside(ElectionOptions.Checked(name, options));
+        var provider = Inside;
         return new TestElection(provider.Election(name, inside).Name, () => provider.Election(name, inside), options?.MaxHold, _store);
     }
 
@@ -138,18 +147,19 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
 
     /// <inheritdoc/>
     /// <remarks>
-    /// A session ends only when it or its provider is closed. Its locks can have the same faults as any other.
-    /// <see cref="Lose()"/> takes away its leases, but leaves the session open.
+    /// A session remains valid until it or its provider is closed. Faults apply to its locks as they do to any other lock.
+    /// <see cref="Lose()"/> revokes its leases but leaves the session open.
     /// </remarks>
     public async ValueTask<ILockSession> OpenSessionAsync(TimeSpan ttl, CancellationToken cancellationToken = default) =>
         new TestSession(await Inside.OpenSessionAsync(ttl, cancellationToken).ConfigureAwait(false), Inside, _store);
 
     /// <inheritdoc/>
-    public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) => OpenSessionAsync(LeaseOptions.DefaultTtl, cancellationToken);
+    public ValueTask<ILockSession> OpenSessionAsync(CancellationToken cancellationToken = default) =>
+        OpenSessionAsync(LeaseOptions.DefaultTtl, cancellationToken);
 
     /// <summary>
-    /// Closes the provider. Waiting callers get a <see cref="LockUnavailableException"/>, and
-    /// <see cref="ILockLease.Lost"/> signals the end to holders. Further calls have no effect.
+    /// Closes the provider. Waiting callers get a <see cref="LockUnavailableException"/>, and holders are notified through
+    /// <see cref="ILockLease.Lost"/>. Subsequent calls have no effect.
     /// </summary>
     public void Dispose() => _store.Dispose();
 
@@ -160,12 +170,13 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
         return ValueTask.CompletedTask;
     }
 
-    private TestDetachedLease Attach(DetachedGrant grant) => grant.IsLeadership ? new TestDetachedLeadership(grant, _store) : new TestDetachedLease(grant, _store);
+    private TestDetachedLease Attach(DetachedGrant grant) =>
+        grant.IsLeadership ? new TestDetachedLeadership(grant, _store) : new TestDetachedLease(grant, _store);
 
     private TestLock Lock(IDistributedLock inside, IDistributedLock? excluding, LeaseOptions? options, bool isSemaphore = false) =>
         new(inside, excluding ?? inside, options?.MaxHold, isSemaphore, _store) { SharesHeld = options is { ShareHeld: true } };
 
-    // The leases and locks of this provider apply MaxHold and ShareHeld. The TTL is still reduced to MaxHold.
+    // This provider enforces MaxHold and ShareHeld itself, so they are removed from the inner options. The TTL is still reduced to MaxHold.
     private static LeaseOptions? ForInside(LeaseOptions? options)
     {
         if (options?.MaxHold is not { } maxHold)

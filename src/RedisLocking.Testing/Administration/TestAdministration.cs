@@ -2,7 +2,7 @@ using RedisLocking.Testing.Leases;
 
 namespace RedisLocking.Testing.Administration;
 
-/// <summary>The administration of the in-memory provider, with the faults that the test sets.</summary>
+/// <summary>Wraps the administration of the in-memory provider and applies the faults that the test configures.</summary>
 internal sealed class TestAdministration(TestStore store) : ILockAdministration
 {
     private const string AllLocks = "*";
@@ -40,8 +40,8 @@ internal sealed class TestAdministration(TestStore store) : ILockAdministration
         ArgumentNullException.ThrowIfNull(name);
         await ReachAsync(name, cancellationToken).ConfigureAwait(false);
         var forced = await force().ConfigureAwait(false);
-        if (forced is not null) // Holders with a greater token came after the forced release.
-            store.Lose(hold => hold.Name == name && hold.FencingToken < forced.FencingToken, "an administrator took the lock away");
+        if (forced is not null) // Holders with a greater token acquired the lock after the forced release.
+            store.Lose(hold => hold.Name == name && hold.FencingToken < forced.FencingToken, "an administrator force-released the lock");
         return forced;
     }
 

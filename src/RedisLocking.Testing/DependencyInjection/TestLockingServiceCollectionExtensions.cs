@@ -5,28 +5,29 @@ using RedisLocking.Testing;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Replaces the application's locks by those of a test.</summary>
+/// <summary>Provides extension methods that replace an application's lock provider with <see cref="TestLocks"/>.</summary>
 public static class TestLockingServiceCollectionExtensions
 {
     /// <summary>
-    /// Registers a <see cref="TestLocks"/> as <see cref="ILockProvider"/>, and its administration as
-    /// <see cref="ILockAdministration"/>. They replace all registrations without a service key. The application under
-    /// test can call <c>AddRedisLocks</c> as usual, and needs neither Redis nor its connection string. An <see cref="IAnswerStore"/> that
-    /// the application registers itself stays. A <c>DbContext</c> that cannot be fenced, such as one in memory, runs without its fence.
+    /// Registers a <see cref="TestLocks"/> as <see cref="ILockProvider"/> and its administration as <see cref="ILockAdministration"/>,
+    /// replacing all registrations that have no service key. The application under test can call <c>AddRedisLocks</c> as usual, and needs
+    /// neither Redis nor a connection string. An <see cref="IAnswerStore"/> that the application registers isn't replaced. A
+    /// <c>DbContext</c> that can't be fenced, such as an in-memory context, runs without fencing.
     /// </summary>
     /// <param name="services">
-    /// The services, after the application has added its own: use <c>ConfigureTestServices</c> of a
-    /// <c>WebApplicationFactory</c>.
+    /// The service collection, after the application has added its services. With a <c>WebApplicationFactory</c>, use
+    /// <c>ConfigureTestServices</c>.
     /// </param>
     /// <param name="locks">
-    /// The locks. The test must dispose them. Null creates them, with the registered <see cref="TimeProvider"/> if there
-    /// is one. Get them as the service <see cref="TestLocks"/>.
+    /// The provider to register, which the test must dispose. If null, a provider is created with the registered
+    /// <see cref="TimeProvider"/>, if any. You can resolve it as <see cref="TestLocks"/>.
     /// </param>
     public static IServiceCollection AddTestLocking(this IServiceCollection services, TestLocks? locks = null)
     {
         ArgumentNullException.ThrowIfNull(services);
 
-        // Adds what comes with every provider, for a test that registers no other. Its locks and its answers are replaced.
+        // Add the services that every provider registers, in case the test registers no other provider. The locks and the response store
+        // are replaced below.
         services.AddInMemoryLocking();
         services.TryAddSingleton(new TestHost());
         services.RemoveAll<ILockProvider>();
@@ -42,10 +43,12 @@ public static class TestLockingServiceCollectionExtensions
                 .AddSingleton(provider => provider.GetRequiredService<TestLocks>().Administration);
     }
 
-    /// <summary>Same as <see cref="AddTestLocking"/>, but for a service key. Each key has its own locks.</summary>
-    /// <param name="services">The services, after the application has added its own.</param>
+    /// <summary>Registers a <see cref="TestLocks"/> as a keyed service. Each key has separate locks. See <see cref="AddTestLocking"/>.</summary>
+    /// <param name="services">The service collection, after the application has added its services.</param>
     /// <param name="key">The service key.</param>
-    /// <param name="locks">The locks. Null creates them. Get them as the keyed service <see cref="TestLocks"/>.</param>
+    /// <param name="locks">
+    /// The provider to register. If null, a provider is created, which you can resolve as the keyed service <see cref="TestLocks"/>.
+    /// </param>
     public static IServiceCollection AddKeyedTestLocking(this IServiceCollection services, object key, TestLocks? locks = null)
     {
         ArgumentNullException.ThrowIfNull(services);

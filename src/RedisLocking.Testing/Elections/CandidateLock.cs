@@ -1,6 +1,8 @@
 namespace RedisLocking.Testing.Elections;
 
-/// <summary>Makes campaigns look like attempts to acquire a lock. Each attempt uses a new candidate of the in-memory provider.</summary>
+/// <summary>
+/// Adapts an election to <see cref="IDistributedLock"/>. Each acquire attempt campaigns with a new candidate of the in-memory provider.
+/// </summary>
 internal sealed class CandidateLock(LockName name, Func<IElection> newCandidate, string value) : IDistributedLock
 {
     public LockName Name => name;

@@ -7,13 +7,14 @@ using RedisLocking.Testing.Locks;
 
 namespace RedisLocking.Testing.Elections;
 
-/// <summary>A candidate of the in-memory provider, with the faults that the test sets.</summary>
+/// <summary>Wraps a candidate of the in-memory provider and applies the faults that the test configures.</summary>
 /// <param name="name">The name of the election.</param>
-/// <param name="newInside">Creates the candidate of the in-memory provider.</param>
-/// <param name="maxHold">The longest leadership.</param>
+/// <param name="newInside">A delegate that creates a candidate of the in-memory provider.</param>
+/// <param name="maxHold">The maximum duration of a leadership.</param>
 /// <param name="store">The shared state of this <see cref="TestLocks"/>.</param>
-/// <param name="session">If the election belongs to a session: called for each leadership.</param>
-internal sealed class TestElection(LockName name, Func<IElection> newInside, TimeSpan? maxHold, TestStore store, Action<TestLease>? session = null) : Election(name)
+/// <param name="session">A delegate that is called for each leadership if the election belongs to a session.</param>
+internal sealed class TestElection(LockName name, Func<IElection> newInside, TimeSpan? maxHold, TestStore store, Action<TestLease>? session = null)
+    : Election(name)
 {
     /// <summary>The value that the leader proclaims if the test holds the lock.</summary>
     private const string OtherLeader = "somebody else";
@@ -36,16 +37,17 @@ internal sealed class TestElection(LockName name, Func<IElection> newInside, Tim
             await CandidateFor("").TakeForOtherHolderAsync().ConfigureAwait(false);
             await foreach (var change in newInside().ObserveAsync(cancellationToken).ConfigureAwait(false))
             {
-                // The leader is unknown during an outage. The observer reads it again when the store answers.
+                // The leader is unknown during an outage. The observer reads it again after the outage.
                 if (store.Faults.Find<OutageFault>(Name) is not null)
                     break;
                 if (hasReported && Equals(change.Leader, reported))
                     continue;
                 var next = new LeadershipChange(change.Leader, reported);
-                (hasReported, reported) = (true, change.Leader);
+                hasReported = true;
+                reported = change.Leader;
                 yield return next;
 
-                // A read that begins during an outage could otherwise be reported just after it.
+                // Otherwise, a read that starts during an outage could be reported just after it.
                 if (store.Faults.Find<OutageFault>(Name) is not null)
                     break;
             }
@@ -56,7 +58,12 @@ internal sealed class TestElection(LockName name, Func<IElection> newInside, Tim
         (LockLease?)await CandidateFor(value).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
 
     private TestLock CandidateFor(string value) => new(
-        new CandidateLock(Name, newInside, value), new CandidateLock(Name, () => store.Inside.Election(Name), OtherLeader), maxHold, isSemaphore: false, store, session)
+        new CandidateLock(Name, newInside, value),
+        new CandidateLock(Name, () => store.Inside.Election(Name), OtherLeader),
+        maxHold,
+        isSemaphore: false,
+        store,
+        session)
     {
         IsCampaign = true,
     };

@@ -1,6 +1,6 @@
 namespace RedisLocking.Testing.Faults;
 
-/// <summary>A fault of one lock or of all locks. It lasts until it is disposed.</summary>
+/// <summary>Represents a simulated fault that affects one lock or all locks until it's disposed.</summary>
 internal class Fault(LockName? name, FaultTable faults) : IDisposable
 {
     public bool Concerns(LockName other) => name is null || name == other;
@@ -11,18 +11,18 @@ internal class Fault(LockName? name, FaultTable faults) : IDisposable
             OnEnded();
     }
 
-    /// <summary>Called once, when the fault has ended.</summary>
+    /// <summary>Called once, when the fault is removed.</summary>
     protected virtual void OnEnded()
     {
-        // Most faults need no clean-up.
+        // Most faults need no cleanup.
     }
 }
 
-/// <summary>Each call takes this long.</summary>
+/// <summary>Represents a fault that delays each call.</summary>
 internal sealed class DelayFault(LockName? name, TimeSpan delay, FaultTable faults) : Fault(name, faults)
 {
     public TimeSpan Delay => delay;
 }
 
-/// <summary>Each lease is lost as soon as it is granted.</summary>
+/// <summary>Represents a fault that causes each lease to be lost as soon as it's acquired.</summary>
 internal sealed class LossFault(LockName? name, FaultTable faults) : Fault(name, faults);

@@ -1,6 +1,6 @@
 namespace RedisLocking.Testing.Faults;
 
-/// <summary>The active faults. If two faults of the same type concern a lock, the later one applies.</summary>
+/// <summary>Stores the active faults. If two faults of the same type apply to a lock, the later one takes precedence.</summary>
 internal sealed class FaultTable
 {
     private readonly Lock _gate = new();

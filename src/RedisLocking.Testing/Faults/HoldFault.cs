@@ -3,16 +3,16 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.Testing.Faults;
 
 /// <summary>
-/// A simulated other holder of a lock. The kind of the lock is only known when the code under test requests it, so the
-/// lock is taken right before that, in the in-memory provider. The code under test then meets an ordinary holder: it is
-/// refused, or waits in the queue.
+/// Simulates another holder of a lock. The lock type isn't known until the code under test requests the lock, so the simulated holder
+/// acquires it in the in-memory provider just before that request. The code under test then encounters a regular holder, and either fails
+/// to acquire the lock or waits in the queue.
 /// </summary>
 internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name, faults)
 {
     private readonly Lock _gate = new();
     private List<ILockLease>? _leases = [];
 
-    /// <summary>Whether the simulated holder waits for the code under test, which is the victim.</summary>
+    /// <summary>Gets a value indicating whether the simulated holder waits for the code under test, which is the victim.</summary>
     public bool IsDeadlock { get; init; }
 
     public static LockDeadlockException DeadlockOf(LockName name)
@@ -22,7 +22,7 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
         static LockWait Wait(LockName wanted, LockName held) => new(wanted, [held], Owner: null, Environment.MachineName, Environment.ProcessId, TimeSpan.Zero);
     }
 
-    /// <summary>Takes a lock if it is free. For a semaphore, takes all free permits.</summary>
+    /// <summary>Acquires a lock if it's available. For a semaphore, acquires all available permits.</summary>
     /// <param name="excluding">A lock that excludes the one that the code under test will request.</param>
     public async ValueTask TakeAsync(IDistributedLock excluding)
     {
@@ -36,12 +36,13 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
         }
     }
 
-    /// <summary>Becomes another reader, so that a reader of the code under test must wait for an upgrade.</summary>
+    /// <summary>Acquires a read lease, so that an upgrade by the code under test has to wait.</summary>
     public async ValueTask ReadAsync(IDistributedLock reader)
     {
         if (HasLeaseOf(reader.Name))
             return;
-        if (await reader.TryAcquireAsync(TimeSpan.Zero).ConfigureAwait(false) is { } lease && !TryKeep(lease))
+        var lease = await reader.TryAcquireAsync(TimeSpan.Zero).ConfigureAwait(false);
+        if (lease is not null && !TryKeep(lease))
             await lease.DisposeAsync().ConfigureAwait(false);
     }
 
@@ -54,8 +55,9 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
             _leases = null;
         }
 
+        // Ignore the MinHold of the code under test. In memory, the release completes synchronously.
         foreach (var lease in leases)
-            _ = LockLease.GiveBackAsync(lease).AsTask(); // Without the MinHold of the code under test. In memory, this completes synchronously.
+            _ = LockLease.GiveBackAsync(lease).AsTask();
     }
 
     private bool TryKeep(ILockLease lease)

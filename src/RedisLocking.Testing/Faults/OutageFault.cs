@@ -1,12 +1,12 @@
 namespace RedisLocking.Testing.Faults;
 
-/// <summary>The store does not answer. A lock that is released in the meantime is freed when the store answers again.</summary>
+/// <summary>Simulates a store that doesn't respond. A lock that is released during the outage becomes available when the outage is over.</summary>
 internal sealed class OutageFault(LockName? name, FaultTable faults) : Fault(name, faults)
 {
     private readonly Lock _gate = new();
     private List<Action>? _whenOver = [];
 
-    /// <summary>Runs the action when the store answers again, or at once if it already does.</summary>
+    /// <summary>Runs the action when the outage is over, or immediately if it's already over.</summary>
     public void RunWhenOver(Action action)
     {
         lock (_gate)

@@ -1,6 +1,6 @@
 namespace RedisLocking.Testing.History;
 
-/// <summary>Records events in their order.</summary>
+/// <summary>Records events in the order in which they occur.</summary>
 internal sealed class LockHistory(TimeProvider time)
 {
     private readonly Lock _gate = new();

@@ -2,12 +2,16 @@ using RedisLocking.Testing.Leases;
 
 namespace RedisLocking.Testing.Idempotency;
 
-/// <summary>The answers of the in-memory provider, with the outages and delays that the test sets for the lock of a request.</summary>
+/// <summary>
+/// Wraps the response store of the in-memory provider, and applies the outages and delays that the test configures for the lock of a
+/// request.
+/// </summary>
 internal sealed class TestAnswerStore(TestStore store) : IAnswerStore
 {
     private IAnswerStore Inside => store.Inside.Answers;
 
-    public async ValueTask<AnswerRecord> BeginAsync(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
+    public async ValueTask<AnswerRecord> BeginAsync(
+        LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
         await store.ReachOrRecordAsync([name], token, cancellationToken).ConfigureAwait(false);

@@ -4,7 +4,9 @@ using RedisLocking.Testing.Leases;
 
 namespace RedisLocking.Testing.Jobs;
 
-/// <summary>The records of the in-memory provider, with the outages and delays that the test sets for the lock of a job.</summary>
+/// <summary>
+/// Wraps the job records of the in-memory provider, and applies the outages and delays that the test configures for the lock of a job.
+/// </summary>
 internal sealed class TestJobRecords(TestStore store) : IJobRecords
 {
     private IJobRecords Inside => JobRecords.Of(store.Inside);

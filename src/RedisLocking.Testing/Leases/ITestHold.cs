@@ -1,6 +1,6 @@
 namespace RedisLocking.Testing.Leases;
 
-/// <summary>A lock that the code under test holds, through a lease or a handle.</summary>
+/// <summary>Represents a lock that the code under test holds, through a lease or a handle.</summary>
 internal interface ITestHold
 {
     LockName Name { get; }
@@ -9,7 +9,7 @@ internal interface ITestHold
 
     FencingToken FencingToken { get; }
 
-    /// <summary>Ends the hold and frees the lock. Returns false if it had already ended.</summary>
-    /// <param name="why">The reason, as the end of a sentence.</param>
+    /// <summary>Marks the lease as lost and releases the lock. Returns false if the lease was no longer held.</summary>
+    /// <param name="why">The reason, as a clause that completes an error message.</param>
     bool LoseBecause(string why);
 }

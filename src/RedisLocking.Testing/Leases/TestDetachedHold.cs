@@ -3,7 +3,7 @@ using RedisLocking.Core.Locks.DetachedLeases;
 
 namespace RedisLocking.Testing.Leases;
 
-/// <summary>A detached lease that was not released. Its TTL may have ended.</summary>
+/// <summary>Represents a detached lease that hasn't been released, but might have expired.</summary>
 internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : ITestHold
 {
     private readonly IDetachedLease _inside = store.Inside.Attach(HandleText.Write([grant]));
@@ -14,12 +14,12 @@ internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : I
 
     public FencingToken FencingToken => grant.Token;
 
-    /// <summary>Whether the lease has not expired, by the clock now. In memory, the answer is there when the call returns.</summary>
+    /// <summary>Gets a value indicating whether the lease hasn't expired. In memory, the check completes synchronously.</summary>
     public bool IsLive => !store.IsDisposed && _inside.CheckAsync().AsTask() is { IsCompletedSuccessfully: true, Result: not null };
 
     public bool LoseBecause(string why)
     {
-        // A release by the handle would keep the lock for its MinHold.
+        // Attach first, because a release through the handle would honor MinHold.
         if (_inside.HoldAsync().AsTask() is { IsCompletedSuccessfully: true } attached)
             _ = LockLease.GiveBackAsync(attached.Result).AsTask();
         return store.EndDetached(LeaseId, LockEventKind.Lost);

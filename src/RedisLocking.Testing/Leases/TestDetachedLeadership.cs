@@ -3,7 +3,7 @@ using RedisLocking.Core.Locks.Elections;
 
 namespace RedisLocking.Testing.Leases;
 
-/// <summary>A detached leadership of the in-memory provider, with the faults that the test sets.</summary>
+/// <summary>Wraps a detached leadership of the in-memory provider and applies the faults that the test configures.</summary>
 internal sealed class TestDetachedLeadership(DetachedGrant grant, TestStore store) : TestDetachedLease(grant, store), IDetachedLeadership
 {
     private readonly TestStore _store = store;

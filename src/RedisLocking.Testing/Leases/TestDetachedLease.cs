@@ -2,7 +2,7 @@ using RedisLocking.Core.Locks.DetachedLeases;
 
 namespace RedisLocking.Testing.Leases;
 
-/// <summary>A detached lease of the in-memory provider, with the faults that the test sets.</summary>
+/// <summary>Wraps a detached lease of the in-memory provider and applies the faults that the test configures.</summary>
 internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetachedLease
 {
     public LockName Name => grant.Name;

@@ -2,7 +2,7 @@ using RedisLocking.Core.Locks.Elections;
 
 namespace RedisLocking.Testing.Leases;
 
-/// <summary>A leadership of the in-memory provider, which a test can take away.</summary>
+/// <summary>Wraps a leadership of the in-memory provider, so that a test can revoke it.</summary>
 internal sealed class TestLeadership(ILeadership granted, TimeSpan? maxHold, TestStore store) : TestLease(granted, maxHold, store), ILeadership
 {
     private readonly TestStore _store = store;

@@ -5,8 +5,8 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Testing.Leases;
 
-/// <summary>A lease of the in-memory provider. A test can take it away, and can make its release slow or unanswered.</summary>
-/// <remarks>The in-memory provider grants without a MaxHold. This class applies it, so that there is only one place where a lease can be lost.</remarks>
+/// <summary>Wraps a lease of the in-memory provider, so that a test can revoke it, or delay or fail its release.</summary>
+/// <remarks>The inner lease has no MaxHold. This class enforces it instead, so that a lease can be lost in only one place.</remarks>
 internal class TestLease : LockLease, ITestHold
 {
     private readonly ILockLease _granted;
@@ -40,12 +40,12 @@ internal class TestLease : LockLease, ITestHold
 
     public override FlowRules Rules => _store.Rules;
 
-    /// <summary>The lease of the in-memory provider.</summary>
+    /// <summary>Gets the lease of the in-memory provider.</summary>
     public ILockLease Inside => _granted;
 
     public override void RestartMinHold() => (_granted as LockLease)?.RestartMinHold();
 
-    /// <summary>Called once, before the code under test gets the lease.</summary>
+    /// <summary>Starts the MaxHold timer. Called once, before the code under test receives the lease.</summary>
     public void StartMaxHold()
     {
         if (MaxHold is not { } maxHold)
@@ -54,18 +54,20 @@ internal class TestLease : LockLease, ITestHold
         _alarm = new Alarm(_store.Time, _grantedAt, maxHold, LoseToMaxHold);
         _alarm.Start();
         if (!IsHeld)
-            _alarm.Dispose(); // The lease ended before this alarm was set.
+            _alarm.Dispose(); // The lease became invalid before this alarm was set.
     }
 
-    /// <summary>Ends the lease before its holder releases it, and frees the lock. Returns false if it had already ended.</summary>
-    /// <param name="why">The reason, as the end of a sentence.</param>
+    /// <summary>Marks the lease as lost and releases the lock. Returns false if the lease was no longer held.</summary>
+    /// <param name="why">The reason, as a clause that completes an error message.</param>
     public bool LoseBecause(string why)
     {
         Interlocked.CompareExchange(ref _whyLost, why, null);
         return Lose();
     }
 
-    /// <summary>Ends the lease, but the lock stays held until the holder releases it, because the holder's code may still be running.</summary>
+    /// <summary>
+    /// Marks the lease as lost. The lock remains held until the holder releases it, because the holder's code might still be running.
+    /// </summary>
     public void LoseWithProvider()
     {
         _providerDisposed = IsHeld;
@@ -126,7 +128,7 @@ internal class TestLease : LockLease, ITestHold
         if (!_isReleased && !_providerDisposed)
             return false; // The lease was lost before, and the lock is already free.
 
-        // The alarm may be late. By the clock, the lease may already have expired.
+        // The alarm can be late, so check the clock to determine whether the lease has already expired.
         var expired = IsExpired();
         var keepsMinHold = !expired && !IsGivenBack;
         if (await _store.ReachAsync([Name], CancellationToken.None).ConfigureAwait(false) is { } failure)
@@ -141,7 +143,7 @@ internal class TestLease : LockLease, ITestHold
         return !expired;
     }
 
-    // The in-memory provider never refuses a release, and completes it synchronously.
+    // A release in the in-memory provider never fails, and completes synchronously.
     private void ReleaseInside(bool keepsMinHold)
     {
         _ = keepsMinHold ? _granted.DisposeAsync().AsTask() : GiveBackAsync(_granted).AsTask();

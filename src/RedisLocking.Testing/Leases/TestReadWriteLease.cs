@@ -4,7 +4,7 @@ using RedisLocking.Testing.Faults;
 
 namespace RedisLocking.Testing.Leases;
 
-/// <summary>The lease of a reader or a writer.</summary>
+/// <summary>Represents the lease of a reader or a writer.</summary>
 internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxHold, TestStore store) : TestLease(granted, maxHold, store), IReadWriteLease
 {
     private readonly TestStore _store = store;
@@ -14,13 +14,17 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
     public ValueTask<ILockLease?> TryUpgradeAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckUpgrade(this, wait);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease?>(cancellationToken) : FlowEntry.Add().CompleteAsync(UpgradeAsync(wait, cancellationToken));
+        return cancellationToken.IsCancellationRequested
+            ? ValueTask.FromCanceled<ILockLease?>(cancellationToken)
+            : FlowEntry.Add().CompleteAsync(UpgradeAsync(wait, cancellationToken));
     }
 
     public ValueTask<ILockLease> DowngradeAsync(CancellationToken cancellationToken = default)
     {
         UpgradeGuard.CheckDowngrade(this);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<ILockLease>(cancellationToken) : FlowEntry.Add().CompleteAsync(DowngradeCoreAsync(cancellationToken));
+        return cancellationToken.IsCancellationRequested
+            ? ValueTask.FromCanceled<ILockLease>(cancellationToken)
+            : FlowEntry.Add().CompleteAsync(DowngradeCoreAsync(cancellationToken));
     }
 
     private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
@@ -52,9 +56,9 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
     {
         if (!TryExchange(mode))
         {
-            // This lease was lost or released while the next one was granted.
+            // This lease was lost or released while its replacement was being acquired.
             await next.DisposeAsync().ConfigureAwait(false);
-            throw new LockLostException(Name, $"The lease of lock '{Name}' was released, lost or detached meanwhile.");
+            throw new LockLostException(Name, $"The lease on lock '{Name}' was released, lost or detached meanwhile.");
         }
 
         EndExchanged();

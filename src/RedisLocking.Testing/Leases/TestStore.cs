@@ -6,18 +6,18 @@ using RedisLocking.Testing.History;
 
 namespace RedisLocking.Testing.Leases;
 
-/// <summary>The shared state of one <see cref="TestLocks"/>: the in-memory provider, the faults, the held locks and the history.</summary>
+/// <summary>Represents the shared state of one <see cref="TestLocks"/>: the in-memory provider, the faults, the held locks and the history.</summary>
 internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, ILoggerFactory loggers) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly List<ITestHold> _held = [];
     private volatile bool _isDisposed;
 
-    /// <summary>The provider that grants the locks and finds deadlocks. It knows nothing about the test.</summary>
+    /// <summary>Gets the provider that manages the locks and detects deadlocks. It's unaware of the simulated faults.</summary>
     public InMemoryLockProvider Inside { get; } =
         new(new() { Deadlocks = { Detect = deadlocks.Detect, SearchAfter = deadlocks.SearchAfter, QuickVictim = deadlocks.QuickVictim } }, time, loggers);
 
-    /// <summary>The rules for the code under test. They do not apply to the holders that the test simulates.</summary>
+    /// <summary>Gets the rules for the code under test. They do not apply to the holders that the test simulates.</summary>
     public FlowRules Rules { get; } = new(deadlocks, loggers.CreateLogger("RedisLocking.InMemory"));
 
     public TimeProvider Time => time;
@@ -28,7 +28,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
 
     public LockHistory History { get; } = new(time);
 
-    /// <summary>In the order of their grants.</summary>
+    /// <summary>Gets the held leases in acquisition order.</summary>
     public IReadOnlyList<ITestHold> Held
     {
         get
@@ -38,13 +38,13 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         }
     }
 
-    /// <summary>Shows the in-memory provider what the flow holds, until the calling <c>async</c> method returns.</summary>
+    /// <summary>Makes the leases of the current async flow visible to the in-memory provider until the calling <c>async</c> method returns.</summary>
     public void LendInnerLeases() => FlowLeases.LendInner<TestLease>(Rules, static lease => lease.Inside);
 
     /// <summary>Simulates a call to the store, with the delay that the test has set.</summary>
-    /// <param name="names">The locks that the call concerns.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>Null, or the lock for which the store does not answer, and the fault that causes it.</returns>
+    /// <param name="names">The locks that the call accesses.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the call.</param>
+    /// <returns>The first lock that has an outage, together with its fault, or null if there is no outage.</returns>
     public async ValueTask<(LockName Name, OutageFault Outage)?> ReachAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
     {
         var delay = names.Max(name => Faults.Find<DelayFault>(name)?.Delay ?? TimeSpan.Zero);
@@ -60,16 +60,19 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         return null;
     }
 
-    /// <summary>Same as <see cref="ReachAsync"/>, but throws during an outage.</summary>
-    /// <exception cref="LockUnavailableException">The store does not answer.</exception>
+    /// <summary>Simulates a call like <see cref="ReachAsync"/>, but throws during an outage.</summary>
+    /// <exception cref="LockUnavailableException">The store does not respond.</exception>
     public async ValueTask ReachOrThrowAsync(IReadOnlyList<LockName> names, CancellationToken cancellationToken)
     {
         if (await ReachAsync(names, cancellationToken).ConfigureAwait(false) is { } failure)
             throw Unavailable(failure.Name);
     }
 
-    /// <summary>Same as <see cref="ReachOrThrowAsync"/>, but also records the outage in the history. For calls that use a lease.</summary>
-    /// <exception cref="LockUnavailableException">The store does not answer.</exception>
+    /// <summary>
+    /// Simulates a call like <see cref="ReachOrThrowAsync"/>, and also records an outage in the history. Use it for calls that involve a
+    /// lease.
+    /// </summary>
+    /// <exception cref="LockUnavailableException">The store does not respond.</exception>
     public async ValueTask ReachOrRecordAsync(IReadOnlyList<LockName> names, FencingToken? token, CancellationToken cancellationToken)
     {
         if (await ReachAsync(names, cancellationToken).ConfigureAwait(false) is not { } failure)
@@ -80,9 +83,9 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     }
 
     public static LockUnavailableException Unavailable(LockName name) =>
-        new(name, $"The store did not answer for lock '{name}', because the test has set an outage.");
+        new(name, $"The store is unavailable for lock '{name}', because the test is simulating an outage.");
 
-    /// <summary>Wraps a lease that the in-memory provider has granted.</summary>
+    /// <summary>Wraps a lease that was acquired from the in-memory provider.</summary>
     public TestLease Grant(ILockLease granted, TimeSpan? maxHold)
     {
         var lease = granted switch
@@ -103,7 +106,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         return lease;
     }
 
-    /// <summary>Records that a lease was detached, or was given back to its handle.</summary>
+    /// <summary>Records that a lease was detached, or was returned to its handle.</summary>
     public void AddDetached(DetachedGrant grant)
     {
         History.Add(LockEventKind.Detached, grant.Name, grant.Token);
@@ -115,8 +118,8 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         }
     }
 
-    /// <summary>Records the end of a detached lease, but only once.</summary>
-    /// <returns>False if the end was already recorded.</returns>
+    /// <summary>Records that a detached lease was released or lost, unless that was already recorded.</summary>
+    /// <returns><see langword="false"/> if it was already recorded; otherwise, <see langword="true"/>.</returns>
     public bool EndDetached(string leaseId, LockEventKind how)
     {
         if (RemoveDetached(leaseId) is not { } ended)
@@ -126,18 +129,20 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         return true;
     }
 
-    /// <summary>A detached lease was released, so all other leases that are attached to it are lost.</summary>
+    /// <summary>Marks all other leases that are attached to a released detached lease as lost.</summary>
     public void LoseOthersAttached(string leaseId, TestLease? except)
     {
         RemoveDetached(leaseId);
         Lose(hold => hold != except && hold.LeaseId == leaseId, "another caller released the detached lease");
     }
 
-    /// <summary>Ends all matching holds as lost. Returns false if there were none.</summary>
+    /// <summary>Marks all matching leases as lost. Returns false if there were none.</summary>
     public bool Lose(Func<ITestHold, bool> matches, string why)
     {
         var lost = false;
-        foreach (var hold in Held.Where(matches).OrderBy(hold => hold is TestDetachedHold)) // An attached lease comes before its handle, so that its loss is the one recorded.
+
+        // Process an attached lease before its handle, so that the loss is recorded for the attached lease.
+        foreach (var hold in Held.Where(matches).OrderBy(hold => hold is TestDetachedHold))
             lost |= hold.LoseBecause(why);
         return lost;
     }
@@ -163,7 +168,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         if (_isDisposed)
             lease.LoseWithProvider();
         else if (Faults.Find<LossFault>(lease.Name) is not null)
-            lease.LoseBecause("the test has set that every lease of it is lost");
+            lease.LoseBecause("the test called LoseWhenGranted for this lock");
     }
 
     public void Remove(TestLease lease)

@@ -4,15 +4,15 @@ using RedisLocking.Testing.Leases;
 
 namespace RedisLocking.Testing.Locks;
 
-/// <summary>Takes several locks together. Each of them can have its own faults.</summary>
+/// <summary>Acquires multiple locks together. Each of them can have separate faults.</summary>
 /// <param name="locks">The locks.</param>
-/// <param name="inside">The same locks as one in the in-memory provider.</param>
+/// <param name="inside">The equivalent combined lock of the in-memory provider.</param>
 /// <param name="store">The shared state of this <see cref="TestLocks"/>.</param>
 internal sealed class TestJointLock(TestLock[] locks, IDistributedLock inside, TestStore store) : JointLock(locks, store.Time)
 {
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        // With a wait, the locks are requested one after the other, and the refused one records the event.
+        // With a nonzero wait, the locks are requested one at a time, and the lock that can't be acquired records the event.
         if (wait != TimeSpan.Zero)
             return await base.AcquireCoreAsync(wait, onConflict, cancellationToken).ConfigureAwait(false);
 

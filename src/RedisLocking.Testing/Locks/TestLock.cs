@@ -5,28 +5,30 @@ using RedisLocking.Testing.Leases;
 
 namespace RedisLocking.Testing.Locks;
 
-/// <summary>A lock of the in-memory provider, with the faults that the test sets.</summary>
+/// <summary>Wraps a lock of the in-memory provider and applies the faults that the test configures.</summary>
 /// <param name="inside">The same lock in the in-memory provider.</param>
 /// <param name="excluding">A lock in the in-memory provider that excludes this one.</param>
-/// <param name="maxHold">The longest hold of its leases.</param>
-/// <param name="isSemaphore">Whether one caller may hold the lock several times.</param>
+/// <param name="maxHold">The maximum hold time of its leases.</param>
+/// <param name="isSemaphore">Whether one caller may hold the lock multiple times.</param>
 /// <param name="store">The shared state of this <see cref="TestLocks"/>.</param>
-/// <param name="session">If the lock belongs to a session: called for each lease.</param>
-internal sealed class TestLock(IDistributedLock inside, IDistributedLock excluding, TimeSpan? maxHold, bool isSemaphore, TestStore store, Action<TestLease>? session = null) : DistributedLock(inside.Name)
+/// <param name="session">A delegate that is called for each lease if the lock belongs to a session.</param>
+internal sealed class TestLock(
+    IDistributedLock inside, IDistributedLock excluding, TimeSpan? maxHold, bool isSemaphore, TestStore store, Action<TestLease>? session = null)
+    : DistributedLock(inside.Name)
 {
     public IDistributedLock Inside => inside;
 
     public TimeSpan? MaxHold => maxHold;
 
-    /// <summary>Whether the lock stands for a candidate of an election.</summary>
+    /// <summary>Gets a value indicating whether the lock represents a candidate of an election.</summary>
     public bool IsCampaign { get; init; }
 
     public bool IsOf(TestStore other) => store == other;
 
-    /// <summary>Called for each lease, if the lock belongs to a session. Otherwise null.</summary>
+    /// <summary>Gets the delegate that is called for each lease if the lock belongs to a session; otherwise, null.</summary>
     public Action<TestLease>? Session => session;
 
-    /// <summary>Creates the lease for one of the in-memory provider.</summary>
+    /// <summary>Wraps a lease of the in-memory provider.</summary>
     public TestLease Grant(ILockLease granted)
     {
         var lease = store.Grant(granted, maxHold);
@@ -34,8 +36,9 @@ internal sealed class TestLock(IDistributedLock inside, IDistributedLock excludi
         return lease;
     }
 
-    /// <summary>If the test holds the lock, takes it before the code under test requests it.</summary>
-    public ValueTask TakeForOtherHolderAsync() => store.Faults.Find<HoldFault>(Name) is { } otherHolder ? otherHolder.TakeAsync(excluding) : ValueTask.CompletedTask;
+    /// <summary>Acquires the lock for the simulated holder, if there is one, before the code under test requests it.</summary>
+    public ValueTask TakeForOtherHolderAsync() =>
+        store.Faults.Find<HoldFault>(Name) is { } otherHolder ? otherHolder.TakeAsync(excluding) : ValueTask.CompletedTask;
 
     public override FlowRules Rules => store.Rules;
 
@@ -81,7 +84,7 @@ internal sealed class TestLock(IDistributedLock inside, IDistributedLock excludi
             : await inside.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
     }
 
-    // The delay of a slow store counts towards the wait, as in a real store.
+    // As with a real store, the simulated delay counts toward the wait.
     private TimeSpan WaitLeft(TimeSpan wait, long asked)
     {
         if (wait == Timeout.InfiniteTimeSpan)

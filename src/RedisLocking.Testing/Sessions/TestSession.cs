@@ -5,7 +5,7 @@ using RedisLocking.Testing.Locks;
 
 namespace RedisLocking.Testing.Sessions;
 
-/// <summary>A session of the in-memory provider. Its locks can have the same faults as any other.</summary>
+/// <summary>Wraps a session of the in-memory provider. Faults apply to its locks as they do to any other lock.</summary>
 /// <param name="inside">The session in the in-memory provider.</param>
 /// <param name="provider">The in-memory provider.</param>
 /// <param name="store">The shared state of this <see cref="TestLocks"/>.</param>
@@ -49,7 +49,7 @@ internal sealed class TestSession(ILockSession inside, InMemoryLockProvider prov
             lease.Close();
         try
         {
-            // If one lock is out of reach, the whole call fails after the others were released.
+            // If one lock has an outage, the call fails after the other locks are released.
             await Task.WhenAll(leases.Select(lease => lease.RevokeAsync())).ConfigureAwait(false);
         }
         finally
