@@ -30,7 +30,7 @@ export async function ask(path, { method = "GET", signal = null, key = session.k
     throw await problemOf(response);
   } catch (error) {
     if (error instanceof Problem || signal?.aborted) throw error;
-    throw new Problem(0, "The lock service does not answer.");
+    throw new Problem(0, "The lock service did not respond.");
   }
 }
 
@@ -49,7 +49,7 @@ export const eventsPath = prefix => `v1/events?${new URLSearchParams({ prefix })
 
 // Browsers resolve "." and ".." in an address, also if they are encoded.
 function pathOf(collection, name) {
-  if (name === "." || name === "..") throw new Problem(400, `No web address can carry the name "${name}". Use the redislock tool for this lock.`);
+  if (name === "." || name === "..") throw new Problem(400, `The name "${name}" cannot be part of a URL. Use the redislock tool for this lock.`);
   return `v1/${collection}/${encodeURIComponent(name)}`;
 }
 
@@ -60,5 +60,5 @@ async function problemOf(response) {
   } catch {
     // The answer is from a proxy and is not JSON, so only its status is known.
   }
-  return new Problem(response.status, said?.detail ?? said?.title ?? `The lock service answered ${response.status}.`);
+  return new Problem(response.status, said?.detail ?? said?.title ?? `The lock service returned status ${response.status}.`);
 }

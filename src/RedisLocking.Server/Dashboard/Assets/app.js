@@ -15,7 +15,7 @@ async function begin() {
   try {
     open(await readService());
   } catch (problem) {
-    if (problem.status === 401) return askForKey(session.key === null ? "" : "The service does not know this key.");
+    if (problem.status === 401) return askForKey(session.key === null ? "" : "The API key is not valid.");
     trouble.is(problem);
     setTimeout(begin, tryAgain);
   }
@@ -24,7 +24,7 @@ async function begin() {
 function open(service) {
   trouble.over();
   showService(service, () => askForKey(""));
-  closeFrame = openFrame(service, () => askForKey("The service no longer knows this key."));
+  closeFrame = openFrame(service, () => askForKey("The API key is no longer valid."));
 }
 
 function askForKey(sentence) {

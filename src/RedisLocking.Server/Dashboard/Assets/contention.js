@@ -9,15 +9,15 @@ import { arrange, makeRow, makeTable } from "./table.js";
 
 const columns = [
   ["Lock", "name", "name"], ["Waiting", "number waiting", "waiters"], ["Wait p50", "number", "p50"], ["Wait p99", "number", "p99"],
-  ["Grants", "number", "grants"], ["Refusals", "number", "refusals"],
+  ["Acquired", "number", "grants"], ["Rejected", "number", "refusals"],
 ];
 const names = new Intl.Collator("en", { numeric: true }); // order:9 comes before order:10.
 const pause = 2_000; // A busy service sends events all the time.
 
 export function openContention(route, { refresh }) {
-  const table = makeTable("The locks that are waited for most", columns, sortBy);
+  const table = makeTable("Most contended locks", columns, sortBy);
   const summary = make("p", { className: "summary quiet" });
-  const note = make("p", { className: "empty", hidden: true, textContent: "No lock has kept anybody waiting or sent anybody away." });
+  const note = make("p", { className: "empty", hidden: true, textContent: "No request has waited for a lock or failed to acquire one." });
   const rows = new Map();
   const changed = gatherChanges(refresh, pause);
   let locks = [];
@@ -29,7 +29,7 @@ export function openContention(route, { refresh }) {
     show();
     table.element.hidden = locks.length === 0;
     note.hidden = locks.length > 0;
-    say(summary, `${many(locks.length, "lock")}, as this server saw them since ${time(new Date(answer.since))}. Read at ${time(new Date())}.`);
+    say(summary, `${many(locks.length, "lock")}, as observed by this service instance since ${time(new Date(answer.since))}. Read at ${time(new Date())}.`);
   }
 
   function sortBy(next) {

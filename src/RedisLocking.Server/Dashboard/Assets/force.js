@@ -38,10 +38,10 @@ function openDialog(place, name, lock, finished) {
   const element = make("dialog", { "aria-labelledby": "force-heading", "aria-describedby": "force-text" },
     make("h2", { id: "force-heading" }, "Force-release ", make("bdi", { className: "mono" }, ...nameNodes(name)), "?"),
     make("div", { id: "force-text" },
-      make("p", { textContent: "It is taken away from:" }), list,
-      make("p", {}, make("strong", { textContent: "Their code goes on running." }),
-        " They learn that the lock is lost, and the next waiter gets it. What a holder still writes is refused only by a resource that compares ",
-        "fencing tokens: the token of this release is greater than theirs.")),
+      make("p", { textContent: "These holders lose the lock:" }), list,
+      make("p", {}, make("strong", { textContent: "Their code continues to run." }),
+        " They detect that the lock is lost, and the next waiter acquires it. Their later writes are rejected only by a resource that compares ",
+        "fencing tokens, because the token of this release is greater than theirs.")),
     note, make("div", { className: "buttons" }, cancel, confirm));
 
   let leases = null;
@@ -52,7 +52,7 @@ function openDialog(place, name, lock, finished) {
     if (now === leases) return;
     // The user is about to confirm, and has read other names.
     if (leases !== null) {
-      say(note, next.holderCount === 0 ? "Meanwhile nobody holds it any more." : "The holders have changed since you asked. Read again whom it is taken from.");
+      say(note, next.holderCount === 0 ? "The lock is no longer held." : "The holders have changed. Review the list before you confirm.");
       cancel.focus();
     }
     leases = now;
@@ -71,14 +71,14 @@ function openDialog(place, name, lock, finished) {
     try {
       const forced = await forceRelease(name, seen.holders[0].leaseId); // A new holder keeps the lock.
       element.close();
-      finished(`Taken from ${forced.holders.map(holderText).join("; ")}. Token ${forced.token}: a resource that has seen it refuses what they still write.`);
+      finished(`Force-released from ${forced.holders.map(holderText).join("; ")}. A resource that has seen token ${forced.token} rejects their later writes.`);
     } catch (problem) {
       if (problem.status === 404) {
         element.close();
-        finished("Nobody held it any more; nothing was changed.");
+        finished("The lock was no longer held. Nothing was changed.");
       } else {
         confirm.disabled = false;
-        say(note, `${problem.isOutage ? "It is unknown whether it was done. " : "It was not done. "}${problem.message}`);
+        say(note, `${problem.isOutage ? "It is unknown whether the lock was released. " : "The lock was not released. "}${problem.message}`);
       }
     }
   });

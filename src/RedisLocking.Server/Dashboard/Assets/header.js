@@ -13,7 +13,7 @@ export function showService(service, signOut) {
   const { version, store, instance, caller, development } = service;
   const isOpen = session.key === null;
   const who = isOpen
-    ? make("span", { textContent: "open to everybody" })
+    ? make("span", { textContent: "anonymous access" })
     : make("span", {}, make("bdi", {}, ...nameNodes(caller.name)), ` (${caller.scopes.join(", ")})`);
   const out = make("button", { type: "button", className: "small", textContent: "Sign out" });
   out.addEventListener("click", signOut);
@@ -21,7 +21,7 @@ export function showService(service, signOut) {
     ...(development ? [make("span", { className: "badge", textContent: "development" })] : []), who, ...(isOpen ? [] : [out]));
   memory.hidden = store !== "memory";
   keys.hidden = !service.apiKeysMistake;
-  say(keys, service.apiKeysMistake ? `The file of API keys was changed and is wrong, so the keys from before stay in use. ${service.apiKeysMistake}` : "");
+  say(keys, service.apiKeysMistake ? `The changed API key file is invalid, so the previous keys remain in use. ${service.apiKeysMistake}` : "");
   pages.hidden = false;
 }
 

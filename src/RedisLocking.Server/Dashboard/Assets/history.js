@@ -4,14 +4,14 @@ import { none, time, wait } from "./format.js";
 import { nameNodes } from "./names.js";
 import { makeRow, makeTable } from "./table.js";
 
-const columns = [["When", "when"], ["What", "event-cell"], ["Owner", "who-cell"], ["Waited", "number"], ["Token", "number token"], ["Lease", "lease"]];
+const columns = [["Time", "when"], ["Event", "event-cell"], ["Owner", "who-cell"], ["Waited", "number"], ["Token", "number token"], ["Lease", "lease"]];
 
 const words = {
-  granted: "granted", released: "released", expired: "expired", "handed-off": "handed off", forced: "force-released", refused: "refused",
+  granted: "acquired", released: "released", expired: "expired", "handed-off": "handed off", forced: "force-released", refused: "rejected",
 };
 
 export function historyTable() {
-  const table = makeTable("What happened, newest first", columns);
+  const table = makeTable("Events, newest first", columns);
   const note = make("p", { className: "quiet" });
   let shown = null;
 
@@ -22,7 +22,7 @@ export function historyTable() {
     table.body.replaceChildren(...events.map(event => makeRow(table, contents(event))));
     table.element.hidden = events.length === 0;
     note.hidden = events.length > 0;
-    say(note, "Nothing that this server remembers.");
+    say(note, "This service instance has no events for this lock.");
   }
 
   table.element.hidden = true;

@@ -45,7 +45,7 @@ export function ageNodes(holder) {
 
 /** The remaining time, as text and as a bar. When it has ended, due gets the name of the lock. */
 export function lifetime(holder, name) {
-  if (holder.expiresIn === null) return { nodes: ["no end"], update() {} };
+  if (holder.expiresIn === null) return { nodes: ["never"], update() {} };
   const left = make("span", { "data-lock": name });
   const bar = make("span", { className: "bar", "aria-hidden": "true" });
   countDown(left, bar, holder.expiresIn, holder.since);

@@ -5,10 +5,10 @@ import { ageNodes, lifetime, ownerNodes, placeNodes } from "./holder.js";
 import { nameNodes } from "./names.js";
 import { makeRow, makeTable } from "./table.js";
 
-const columns = [["Owner", "who-cell"], ["Where", "place"], ["Held for", "number"], ["Ends in", "number lifetime"], ["Lease", "lease"]];
+const columns = [["Owner", "who-cell"], ["Process", "place"], ["Held for", "number"], ["Expires in", "number lifetime"], ["Lease", "lease"]];
 
 export function holdersTable(name) {
-  const table = makeTable("Who holds it", columns);
+  const table = makeTable("Current holders", columns);
   const note = make("p", { className: "quiet" });
   let lives = [];
   let shown = null;
@@ -26,7 +26,7 @@ export function holdersTable(name) {
     }
     table.element.hidden = holders.length === 0;
     const unnamed = holderCount - holders.length;
-    say(note, holderCount === 0 ? "None." : unnamed > 0 ? `And ${many(unnamed, "other")}, which end later.` : "");
+    say(note, holderCount === 0 ? "None." : unnamed > 0 ? `And ${many(unnamed, "other")}, with later expiration.` : "");
     note.hidden = note.textContent === "";
   }
 

@@ -7,10 +7,10 @@ import { lockAddress } from "./route.js";
 import { makeRow } from "./table.js";
 
 export const lockColumns = [
-  ["Lock", "name", "name"], ["Holder", "holder", "holder"], ["Held for", "number", "age"], ["Ends in", "number lifetime"], ["Waiting", "number waiting", "waiters"],
+  ["Lock", "name", "name"], ["Holder", "holder", "holder"], ["Held for", "number", "age"], ["Expires in", "number lifetime"], ["Waiting", "number waiting", "waiters"],
 ];
 
-const kinds = { readWrite: "readers and writers", semaphore: "semaphore", election: "election" };
+const kinds = { readWrite: "reader-writer", semaphore: "semaphore", election: "election" };
 
 export function makeLockRow(table, lock) {
   const link = make("a", { href: lockAddress(lock.name) }, make("bdi", {}, ...nameNodes(lock.name)));
@@ -43,7 +43,7 @@ export function makeLockRow(table, lock) {
 }
 
 function holders(lock, first) {
-  if (first === null) return [make("span", { className: "quiet", textContent: "free: a waiter gets it any moment" })];
+  if (first === null) return [make("span", { className: "quiet", textContent: "free: a waiter is about to acquire it" })];
   const others = lock.holderCount - 1;
   return [
     make("span", { className: "line who" }, ...ownerNodes(first), ...(first.detached ? [] : placeNodes(first))),

@@ -10,7 +10,7 @@ import { holdersTable } from "./holders.js";
 import { nameNodes, plainName } from "./names.js";
 import { waitersTable } from "./waiters.js";
 
-const kinds = { mutex: "Mutex", readWrite: "Readers and writers", semaphore: "Semaphore", election: "Election" };
+const kinds = { mutex: "Mutex", readWrite: "Reader-writer lock", semaphore: "Semaphore", election: "Election" };
 const longest = 150; // Two lines of a heading.
 
 export function openLock({ name }, { isAdministrator, refresh }) {
@@ -66,8 +66,8 @@ async function look(name, signal) {
 }
 
 function describe({ holderCount, waiters, permits }) {
-  const waiting = waiters === 0 ? "nobody waits" : many(waiters, "waiter");
-  if (holderCount === 0) return waiters === 0 ? "Nobody holds it, and nobody waits." : `Free: a waiter gets it any moment; ${waiting}.`;
+  const waiting = waiters === 0 ? "no waiters" : many(waiters, "waiter");
+  if (holderCount === 0) return waiters === 0 ? "Not held; no waiters." : `Free: a waiter is about to acquire it; ${waiting}.`;
   if (permits !== null) return `${number(holderCount)} of ${many(permits, "permit")} held; ${waiting}.`;
   return holderCount === 1 ? `Held; ${waiting}.` : `Held by ${number(holderCount)}; ${waiting}.`;
 }

@@ -22,7 +22,7 @@ export function openLocks(route, { follow, refresh }) {
   const rows = new Map();
   const table = makeTable("Held locks", lockColumns, sort => change({ sort }));
   const groups = groupsTable(prefix => listAddress({ ...view, prefix, isGrouped: false }));
-  const summary = make("p", { className: "summary quiet", textContent: "Nothing was read yet." });
+  const summary = make("p", { className: "summary quiet", textContent: "No data has been loaded yet." });
   const empty = make("div", { className: "empty" });
   const more = make("button", { type: "button", hidden: true, textContent: "Show more" });
   const search = searchForm(route, change);
@@ -70,7 +70,7 @@ export function openLocks(route, { follow, refresh }) {
   function summaryOf({ locks, count, waiters, readAt, isComplete }) {
     const shown = locks.length < count && !view.isGrouped ? ` The first ${number(locks.length)} are shown.` : "";
     const age = readAt === null ? Infinity : ageOf(Date.parse(readAt));
-    const rest = readAt === null ? ", while the list of all locks is still being read" : !isComplete ? ". There are more locks than this server lists" : age > oldAfter ? `; the list of all locks is from ${time(new Date(readAt))}` : "";
+    const rest = readAt === null ? ", while the list of all locks is still being read" : !isComplete ? ". There are more locks than this service instance can list" : age > oldAfter ? `; the list of all locks is from ${time(new Date(readAt))}` : "";
     const scope = waiters > 0 ? " Waiter counts are per service instance." : "";
     return `${many(count, "lock")}, ${many(waiters, "waiter")}.${shown} Read at ${time(new Date())}${rest}.${scope}`;
   }

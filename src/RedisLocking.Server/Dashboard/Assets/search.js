@@ -6,13 +6,13 @@ const pause = 250; // So that not every letter sends a request.
 
 /** Calls changed({ search } | { prefix } | { isGrouped }) after an input. */
 export function searchForm(route, changed) {
-  const input = make("input", { type: "search", id: "search", autocomplete: "off", spellcheck: false, placeholder: "a part of a name or holder" });
+  const input = make("input", { type: "search", id: "search", autocomplete: "off", spellcheck: false, placeholder: "part of a name or holder" });
   input.setAttribute("autocapitalize", "off");
   const box = make("input", { type: "checkbox", id: "grouped" });
   const group = make("button", { type: "button", className: "small group", hidden: true });
   const element = make("form", { className: "search", role: "search" },
     group, make("label", { htmlFor: "search", textContent: "Search" }), input,
-    make("label", { className: "check" }, box, " Group by first part"));
+    make("label", { className: "check" }, box, " Group by prefix"));
 
   let timer = 0;
   let asked = "";
@@ -42,7 +42,7 @@ export function searchForm(route, changed) {
     box.checked = isGrouped;
     group.hidden = prefix === "";
     group.replaceChildren("Only ", make("bdi", { className: "mono" }, ...nameNodes(prefix)), make("span", { "aria-hidden": "true", textContent: " ×" }));
-    group.setAttribute("aria-label", `Show all locks, not only those that begin with ${prefix}`);
+    group.setAttribute("aria-label", `Show all locks, not only those that start with ${prefix}`);
   }
 
   show(route);

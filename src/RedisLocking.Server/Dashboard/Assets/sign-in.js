@@ -10,7 +10,7 @@ export function openSignIn(sentence, signedIn) {
   const note = make("p", { className: "note", role: "alert", textContent: sentence });
   const form = make("form", { className: "sign-in" },
     make("label", { htmlFor: "key", textContent: "API key" }), input, button, note,
-    make("p", { className: "quiet", textContent: "It stays in this tab until you sign out or close it. The scope read shows locks; admin also takes them away. You get a key from the operator of the service." }));
+    make("p", { className: "quiet", textContent: "The key is stored in this tab until you sign out or close it. The read scope shows locks, and the admin scope can also force-release them. Get a key from the operator of the service." }));
 
   form.addEventListener("submit", async event => {
     event.preventDefault();
@@ -23,7 +23,7 @@ export function openSignIn(sentence, signedIn) {
       session.key = key;
       signedIn(service);
     } catch (problem) {
-      say(note, problem.status === 401 ? "The service does not know this key." : problem.message);
+      say(note, problem.status === 401 ? "The API key is not valid." : problem.message);
       button.disabled = false;
       input.select();
     }

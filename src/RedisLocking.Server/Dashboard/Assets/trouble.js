@@ -19,7 +19,7 @@ export const trouble = {
   },
 
   is(problem) {
-    const since = problem.isOutage && readAt !== null ? ` What you see is old: it is from ${time(readAt)}.` : "";
+    const since = problem.isOutage && readAt !== null ? ` The data is out of date. It was read at ${time(readAt)}.` : "";
     document.body.classList.toggle("old", problem.isOutage);
     banner.hidden = false;
     say(banner, `${sentence(problem)}${since}`);
@@ -32,7 +32,7 @@ export const trouble = {
 };
 
 function sentence(problem) {
-  if (problem.status === 503) return "The service cannot say which locks are held. Their store does not answer, and this page asks again every second.";
-  if (problem.status === 403) return `Your API key may not see this: it takes the scope read, and a prefix that fits. ${problem.message}`;
+  if (problem.status === 503) return "The service cannot read the locks, because the store is not responding. This page retries every second.";
+  if (problem.status === 403) return `Your API key needs the read scope and a matching prefix to view this page. ${problem.message}`;
   return problem.message;
 }

@@ -4,11 +4,11 @@ import { many } from "./format.js";
 import { ageNodes, ownerNodes, placeNodes } from "./holder.js";
 import { makeRow, makeTable } from "./table.js";
 
-const columns = [["Owner", "who-cell"], ["Where", "place"], ["Waiting for", "number"]];
+const columns = [["Owner", "who-cell"], ["Process", "place"], ["Waiting for", "number"]];
 const countingNote = "The count is per service instance. Each row is a queue entry of an instance or process, and can represent multiple requests.";
 
 export function waitersTable() {
-  const table = makeTable("Who waits, the next first", columns);
+  const table = makeTable("Waiters in queue order", columns);
   const note = make("p", { className: "quiet" });
   let shown = null;
 
@@ -21,7 +21,7 @@ export function waitersTable() {
     table.element.hidden = queue.length === 0;
     const unlisted = waiters - queue.length;
     const more = unlisted > 0 ? `${many(unlisted, "more waiter")} not listed. ` : "";
-    say(note, waiters === 0 ? "Nobody." : more + countingNote);
+    say(note, waiters === 0 ? "None." : more + countingNote);
   }
 
   table.element.hidden = true;

@@ -7,12 +7,12 @@ import { nameNodes } from "./names.js";
 import { lockAddress } from "./route.js";
 import { arrange, makeRow, makeTable } from "./table.js";
 
-const title = "Who waits for whom";
+const title = "Lock waits";
 const columns = [["Waiter", "who-cell"], ["Holds", "name labelled"], ["Waits for", "name labelled"], ["Held by", "who-cell"], ["Waited", "number"]];
 const mostLines = 5; // A caller may hold a thousand locks.
 
 export function openWaits() {
-  const table = makeTable("Waits, the longest first", columns);
+  const table = makeTable("Waits, longest first", columns);
   const summary = make("p", { className: "summary quiet", textContent: "Callers of the .NET library that hold locks and have waited for another one for more than a moment." });
   const note = make("p", { className: "empty", hidden: true, textContent: "No caller waits for a lock while it holds another." });
   let rows = [];
@@ -41,7 +41,7 @@ export function openWaits() {
 
 const cellsOf = wait => [
   [callerLine({ ...wait, mode: null })],
-  lines(wait.holds, lockLine, "locks that this key may not see"),
+  lines(wait.holds, lockLine, "locks that this API key cannot access"),
   [lockLine(wait.name)],
   lines(wait.holders, callerLine, "no holder"),
   [],
