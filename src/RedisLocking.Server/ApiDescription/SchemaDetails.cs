@@ -12,10 +12,10 @@ using RedisLocking.Server.Transactions;
 
 namespace RedisLocking.Server.ApiDescription;
 
-/// <summary>Describes the types of requests and responses, where the framework misses information.</summary>
+/// <summary>Adds the information that ASP.NET Core can't infer to the schemas of requests and responses.</summary>
 internal static class SchemaDetails
 {
-    /// <summary>Whether a type has its own converter and is described inline, because it is short.</summary>
+    /// <summary>Returns whether a type has a custom JSON converter. Its schema is short, so it's inlined.</summary>
     public static bool IsSimple(Type type) => Of(type) is not null;
 
     public static Task Add(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
@@ -27,8 +27,9 @@ internal static class SchemaDetails
             DescribeProperty(schema, property);
         foreach (var one in context.JsonPropertyInfo is null ? context.JsonTypeInfo.Properties : [])
         {
-            // The property is left out if it has no value, so it is never null.
-            if (one.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: true) is [JsonIgnoreAttribute { Condition: JsonIgnoreCondition.WhenWritingNull }])
+            // A property that is omitted when it's null can't be required.
+            var attributes = one.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: true);
+            if (attributes is [JsonIgnoreAttribute { Condition: JsonIgnoreCondition.WhenWritingNull }])
                 schema.Required?.Remove(one.Name);
         }
 
@@ -36,7 +37,7 @@ internal static class SchemaDetails
             DescribeProblem(schema);
         if (type.BaseType == typeof(OperationAnswer) && schema.Properties?["op"] is OpenApiSchema op)
         {
-            op.Description = "Which operation it was.";
+            op.Description = "The type of the operation.";
             schema.Required?.Add("op"); // The serializer always writes it.
         }
 
@@ -48,16 +49,29 @@ internal static class SchemaDetails
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
         if (type == typeof(LeaseHandle))
-            return new OpenApiSchema { Type = JsonSchemaType.String, Description = "The handle of the lease. It is a secret, because it gives access to the lease." };
+        {
+            return new OpenApiSchema
+            {
+                Type = JsonSchemaType.String,
+                Description = "The lease handle. Treat it as a secret, because it gives access to the lease.",
+            };
+        }
+
         if (type == typeof(FencingToken))
-            return new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int64", Minimum = "1", Description = "A fencing token: greater than those of all earlier grants of the lock." };
+        {
+            const string description = "A fencing token, which is greater than the tokens of all previous holders of the lock.";
+            return new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int64", Minimum = "1", Description = description };
+        }
+
         return type == typeof(StoredJson) || type == typeof(JsonElement) ? new OpenApiSchema { Description = "Any JSON." } : null;
     }
 
     private static void Become(OpenApiSchema schema, OpenApiSchema simple, bool isNullable)
     {
         schema.Type = simple.Type is { } type && isNullable ? type | JsonSchemaType.Null : simple.Type;
-        (schema.Format, schema.Minimum, schema.Pattern) = (simple.Format, simple.Minimum, null);
+        schema.Format = simple.Format;
+        schema.Minimum = simple.Minimum;
+        schema.Pattern = null;
         schema.Description ??= simple.Description;
     }
 
@@ -65,34 +79,41 @@ internal static class SchemaDetails
     {
         if (property.GetCustomAttributes(typeof(AllowedValuesAttribute), inherit: true) is [AllowedValuesAttribute allowed])
             (schema.Items as OpenApiSchema ?? schema).Enum = [.. allowed.Values.Select(value => (JsonNode)JsonValue.Create((string)value!))];
-        if (property.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: true) is [JsonIgnoreAttribute { Condition: JsonIgnoreCondition.WhenWritingNull }])
+        var ignoreAttributes = property.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: true);
+        if (ignoreAttributes is [JsonIgnoreAttribute { Condition: JsonIgnoreCondition.WhenWritingNull }])
             schema.Type &= ~JsonSchemaType.Null;
     }
 
-    /// <summary>Describes problems. Programs use the type, and some problems have more properties.</summary>
+    /// <summary>Describes the problem details schema: the values of <c>type</c>, and the extension properties of some problem types.</summary>
     private static void DescribeProblem(OpenApiSchema schema)
     {
-        schema.Description = "What went wrong (RFC 9457).";
+        schema.Description = "The details of an error (RFC 9457).";
         schema.Properties ??= new Dictionary<string, IOpenApiSchema>(StringComparer.Ordinal);
         schema.Properties["type"] = new OpenApiSchema
         {
             Type = JsonSchemaType.String,
-            Description = "What happened, for programs. Later versions may add types. For an unknown type, use the status.",
+            Description = "The machine-readable error type. Later versions might add types. For an unknown type, use the status code.",
             Enum = [.. ProblemCodes.All().Select(code => (JsonNode)JsonValue.Create(ProblemCodes.TypeOf(code)))],
         };
-        schema.Properties["title"] = Text("What happened, for people.");
-        schema.Properties["status"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32", Description = "The status of the answer." };
-        schema.Properties["detail"] = Text("What to do about it.");
-        schema.Properties["traceId"] = Text("The trace of the request.");
-        schema.Properties.Remove("instance"); // No response has it.
-        schema.Properties["version"] = Number("The version that the value has, where the type is stale. 0: there is no value.");
-        schema.Properties["oldestRevision"] = Number("Where the history begins, where the type is compacted.");
-        schema.Properties["left"] = Number("How many numbers the sequence has left, where the type is exhausted.");
-        schema.Properties["maxWait"] = new OpenApiSchema { Type = JsonSchemaType.Number, Format = "double", Description = "The longest wait that the service allows, in seconds, where the wait was longer." };
+        schema.Properties["title"] = Text("A human-readable summary of the error.");
+        schema.Properties["status"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32", Description = "The HTTP status code." };
+        schema.Properties["detail"] = Text("An explanation of the error and how to fix it.");
+        schema.Properties["traceId"] = Text("The trace ID of the request.");
+        schema.Properties.Remove("instance"); // The service never returns it.
+        schema.Properties["version"] = Number("For the type stale: the current version of the value, or 0 if the value doesn't exist.");
+        schema.Properties["oldestRevision"] = Number("For the type compacted: the oldest revision in the history.");
+        schema.Properties["left"] = Number("For the type exhausted: the count of remaining numbers in the sequence.");
+        schema.Properties["maxWait"] = new OpenApiSchema
+        {
+            Type = JsonSchemaType.Number,
+            Format = "double",
+            Description = "If the requested wait was too long: the maximum wait that the service allows, in seconds.",
+        };
         schema.Required = new HashSet<string>(StringComparer.Ordinal) { "type", "title", "status" };
     }
 
     private static OpenApiSchema Text(string description) => new() { Type = JsonSchemaType.String, Description = description };
 
-    private static OpenApiSchema Number(string description) => new() { Type = JsonSchemaType.Integer, Format = "int64", Description = description };
+    private static OpenApiSchema Number(string description) =>
+        new() { Type = JsonSchemaType.Integer, Format = "int64", Description = description };
 }

@@ -3,7 +3,7 @@ using Microsoft.OpenApi;
 
 namespace RedisLocking.Server.ApiDescription;
 
-/// <summary>Adds to the OpenAPI document what the framework cannot see, so that generated clients are complete.</summary>
+/// <summary>Adds the information that ASP.NET Core can't infer to the OpenAPI document, so that generated clients are complete.</summary>
 internal static class ServiceDocument
 {
     private const string Bearer = "ApiKey";
@@ -11,12 +11,12 @@ internal static class ServiceDocument
 
     private const string Description =
         """
-        Locks and elections on Redis with fencing tokens, values with versions, and sequences, for every language.
+        Locks and elections on Redis with fencing tokens, values with versions, and sequences, for any programming language.
 
-        - Durations in requests are text with a unit (`250ms`, `30s`, `5m`, `24h`). In answers they are seconds.
-        - A lease ends after its TTL. Renew it every third of the TTL: the service does not do it for you.
-        - Errors are `application/problem+json`. Their `type` says what happened. `503` means that it is unknown whether the request was carried out.
-        - A request with a `wait` is answered when the lock is granted, so the client's timeout must be longer than the `wait`.
+        - Durations in requests are strings with a unit (`250ms`, `30s`, `5m`, `24h`). Durations in responses are in seconds.
+        - A lease expires after its TTL. Renew it every third of the TTL, because the service doesn't renew it automatically.
+        - Errors are `application/problem+json`. The `type` identifies the error. After a `503`, it's unknown whether the request was applied.
+        - A request with a `wait` completes when the lock is acquired, so the client's timeout must be longer than the `wait`.
         """;
 
     public static void Describe(OpenApiOptions options)
@@ -27,7 +27,14 @@ internal static class ServiceDocument
         options.AddDocumentTransformer((document, _, _) =>
         {
             document.Info = new OpenApiInfo { Title = "RedisLocking lock service", Version = "v1", Description = Description };
-            document.Servers = [new OpenApiServer { Url = "..", Description = "Relative to the address of this document, so that it is also right behind a proxy with a path." }];
+            document.Servers =
+            [
+                new OpenApiServer
+                {
+                    Url = "..",
+                    Description = "Relative to the URL of this document, so that it also works behind a proxy with a path prefix.",
+                },
+            ];
             AddProbes(document);
             AddSecurity(document);
             return Task.CompletedTask;
@@ -38,10 +45,21 @@ internal static class ServiceDocument
     {
         document.Components ??= new OpenApiComponents();
         document.Components.SecuritySchemes ??= new Dictionary<string, IOpenApiSecurityScheme>(StringComparer.Ordinal);
-        document.Components.SecuritySchemes[Bearer] = new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer", Description = "An API key in the header Authorization." };
-        document.Components.SecuritySchemes[Header] = new OpenApiSecurityScheme { Type = SecuritySchemeType.ApiKey, In = ParameterLocation.Header, Name = "X-Api-Key", Description = "An API key in a header of its own." };
+        document.Components.SecuritySchemes[Bearer] = new OpenApiSecurityScheme
+        {
+            Type = SecuritySchemeType.Http,
+            Scheme = "bearer",
+            Description = "An API key in the Authorization header.",
+        };
+        document.Components.SecuritySchemes[Header] = new OpenApiSecurityScheme
+        {
+            Type = SecuritySchemeType.ApiKey,
+            In = ParameterLocation.Header,
+            Name = "X-Api-Key",
+            Description = "An API key in the X-Api-Key header.",
+        };
 
-        // Either of them is enough.
+        // Either scheme is sufficient.
         document.Security =
         [
             new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(Bearer, document)] = [] },
@@ -49,15 +67,21 @@ internal static class ServiceDocument
         ];
     }
 
-    // The framework's health checks have no description.
+    // ASP.NET Core doesn't describe health check endpoints.
     private static void AddProbes(OpenApiDocument document)
     {
-        Add("/healthz", "isAlive", "Says whether the process is alive.", "It is alive.", failure: null);
-        Add("/readyz", "isReady", "Says whether requests should be sent to this replica.", "Redis would renew a lease in time.", "Redis would not, or the service is stopping.");
+        Add("/healthz", "isAlive", "Reports whether the process is alive.", "The process is alive.", failure: null);
+        Add(
+            "/readyz",
+            "isReady",
+            "Reports whether this service instance is ready to receive requests.",
+            "Redis can renew a lease in time.",
+            "Redis can't renew a lease in time, or the service is shutting down.");
 
         void Add(string path, string id, string summary, string success, string? failure)
         {
-            var text = new Dictionary<string, OpenApiMediaType>(StringComparer.Ordinal) { ["text/plain"] = new OpenApiMediaType { Schema = new OpenApiSchema { Type = JsonSchemaType.String } } };
+            var mediaType = new OpenApiMediaType { Schema = new OpenApiSchema { Type = JsonSchemaType.String } };
+            var text = new Dictionary<string, OpenApiMediaType>(StringComparer.Ordinal) { ["text/plain"] = mediaType };
             var responses = new OpenApiResponses { ["200"] = new OpenApiResponse { Description = success, Content = text } };
             if (failure is not null)
                 responses["503"] = new OpenApiResponse { Description = failure };
@@ -65,7 +89,14 @@ internal static class ServiceDocument
             {
                 Operations = new()
                 {
-                    [HttpMethod.Get] = new OpenApiOperation { OperationId = id, Summary = summary, Responses = responses, Security = [], Tags = new HashSet<OpenApiTagReference> { new("Probes", document) } },
+                    [HttpMethod.Get] = new OpenApiOperation
+                    {
+                        OperationId = id,
+                        Summary = summary,
+                        Responses = responses,
+                        Security = [],
+                        Tags = new HashSet<OpenApiTagReference> { new("Probes", document) },
+                    },
                 },
             };
         }

@@ -2,26 +2,29 @@ using RedisLocking.Server.Settings;
 
 namespace RedisLocking.Server.ApiKeys;
 
-/// <summary>The access settings in the section <c>Service</c>. They are checked at startup.</summary>
+/// <summary>Represents the access settings in the <c>Service</c> section, which are validated at startup.</summary>
 internal sealed class AccessOptions
 {
     public static readonly KnownSetting KeysSetting = new(nameof(ApiKeys), typeof(IList<ApiKeyOptions>), ApiKeyOptions.Settings);
 
     public static readonly KnownSetting[] Settings = [.. KnownSetting.Of(typeof(AccessOptions)).Where(setting => setting.Name != nameof(ApiKeys)), KeysSetting];
 
-    /// <summary>The API keys that the service accepts.</summary>
-    /// <value>Default: none. Outside of Development, the service needs at least one key or <see cref="AllowAnonymous"/> to start.</value>
+    /// <summary>Gets or sets the API keys that the service accepts.</summary>
+    /// <value>Default: none. Outside of Development, the service fails to start without a key or <see cref="AllowAnonymous"/>.</value>
     public IReadOnlyList<ApiKeyOptions> ApiKeys { get; set; } = [];
 
-    /// <summary>A JSON file with more keys, <c>{"ApiKeys": [...]}</c>, such as a mounted secret. The service reads it every 5 s and applies changes.</summary>
+    /// <summary>
+    /// Gets or sets the path of a JSON file with additional keys, <c>{"ApiKeys": [...]}</c>, such as a mounted secret. The service reloads the file every 5
+    /// seconds.
+    /// </summary>
     /// <value>Default: none.</value>
     public string? ApiKeysFile { get; set; }
 
-    /// <summary>Whether requests without a key may do everything.</summary>
+    /// <summary>Gets or sets a value indicating whether requests without an API key have full access.</summary>
     /// <value>Default: false. In Development without keys: true.</value>
     public bool AllowAnonymous { get; set; }
 
-    /// <summary>Reads the settings from a section that <see cref="SettingsReader"/> has checked.</summary>
+    /// <summary>Reads the settings from a section that <see cref="SettingsReader"/> has validated.</summary>
     public void Read(IConfigurationSection service)
     {
         ApiKeys = ApiKeyOptions.ReadAll(service.GetSection(nameof(ApiKeys)));

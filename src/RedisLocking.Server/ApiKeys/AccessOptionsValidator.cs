@@ -2,7 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.Server.ApiKeys;
 
-/// <summary>Stops the start if no caller could use the service, or if all callers could by mistake.</summary>
+/// <summary>Fails startup if the API keys are invalid, if no caller could use the service, or if anonymous access makes the keys ineffective.</summary>
 internal sealed class AccessOptionsValidator(IHostEnvironment environment) : IValidateOptions<AccessOptions>
 {
     public ValidateOptionsResult Validate(string? name, AccessOptions options)
@@ -22,6 +22,10 @@ internal sealed class AccessOptionsValidator(IHostEnvironment environment) : IVa
         if (keys.Count > 0 && options.AllowAnonymous)
             yield return "Service:AllowAnonymous is true, so the API keys have no effect. Remove the keys or AllowAnonymous.";
         if (keys.Count == 0 && file.Mistake is null && !options.AllowAnonymous && !environment.IsDevelopment())
-            yield return "There are no API keys (Service:ApiKeys, Service:ApiKeysFile), so no client could use the service. Create a key with the argument 'create-key' and set its hash, or set Service:AllowAnonymous=true to open the service to all clients that reach it.";
+        {
+            yield return "There are no API keys (Service:ApiKeys, Service:ApiKeysFile), so no client could use the service. "
+                + "Create a key with the argument 'create-key' and configure its hash, "
+                + "or set Service:AllowAnonymous=true to allow all clients that can reach the service.";
+        }
     }
 }

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 
 namespace RedisLocking.Server.ApiKeys;
 
-/// <summary>An API key that the service accepts.</summary>
+/// <summary>Represents an API key that the service accepts.</summary>
 internal sealed class ApiKey
 {
     private const string HashPrefix = "sha256:";
@@ -19,25 +19,30 @@ internal sealed class ApiKey
         Principal = CallerClaims.Make(options.Name!, options.Scopes, options.Prefixes);
     }
 
-    /// <summary>The name of the key.</summary>
+    /// <summary>Gets the name of the key.</summary>
     public string Name { get; }
 
-    /// <summary>Whether the key is limited to names with one of its prefixes.</summary>
+    /// <summary>Gets a value indicating whether the key is restricted to names with one of its prefixes.</summary>
     public bool IsLimited { get; }
 
-    /// <summary>The caller that uses this key.</summary>
+    /// <summary>Gets the principal of a caller that uses this key.</summary>
     public ClaimsPrincipal Principal { get; }
 
-    /// <summary>Whether the digest is that of this key. The time does not depend on how many bytes are equal.</summary>
+    /// <summary>Returns whether <paramref name="digest"/> is the hash of this key. The comparison takes constant time.</summary>
     public bool Matches(ReadOnlySpan<byte> digest) => CryptographicOperations.FixedTimeEquals(_hash, digest);
 
-    /// <summary>Finds mistakes in the keys. If there is one, none of the keys is accepted.</summary>
+    /// <summary>Returns the configuration errors of the keys. If there are any, none of the keys is accepted.</summary>
     public static IEnumerable<string> FindMistakes(IReadOnlyList<ApiKeyOptions> keys) => keys
         .SelectMany((key, index) => FindMistakes(key).Select(mistake => $"API key {index + 1} ({key.Name ?? "without a name"}): {mistake}"))
-        .Concat(keys.GroupBy(key => key.Name, StringComparer.Ordinal).Where(same => same.Count() > 1).Select(same => $"There are two API keys with the name '{same.Key}'."));
+        .Concat(FindDuplicateNames(keys));
 
-    /// <summary>Finds settings that are allowed but are probably mistakes.</summary>
+    /// <summary>Returns warnings for settings that are valid but probably unintended.</summary>
     public static IEnumerable<string> FindDoubts(IEnumerable<ApiKeyOptions> keys) => keys.SelectMany(FindDoubts);
+
+    private static IEnumerable<string> FindDuplicateNames(IEnumerable<ApiKeyOptions> keys) => keys
+        .GroupBy(key => key.Name, StringComparer.Ordinal)
+        .Where(group => group.Count() > 1)
+        .Select(group => $"There are two API keys with the name '{group.Key}'.");
 
     private static IEnumerable<string> FindDoubts(ApiKeyOptions key)
     {
@@ -46,11 +51,19 @@ internal sealed class ApiKey
         foreach (var prefix in key.Prefixes)
         {
             if (prefix.EndsWith('*'))
-                yield return $"API key '{key.Name}' has the prefix '{prefix}', which matches only names with an asterisk, because no character has a special meaning. Write '{prefix.TrimEnd('*')}' for all names that begin with it.";
+            {
+                yield return $"API key '{key.Name}' has the prefix '{prefix}', which matches only names with an asterisk, because wildcards aren't supported. "
+                    + $"Use '{prefix.TrimEnd('*')}' to match all names that start with it.";
+            }
             else if (prefix.Contains(',', StringComparison.Ordinal))
-                yield return $"API key '{key.Name}' has the prefix '{prefix}', which matches only names with a comma. Write several prefixes as several elements of the list.";
+            {
+                yield return $"API key '{key.Name}' has the prefix '{prefix}', which matches only names with a comma. "
+                    + "Specify each prefix as a separate element of the list.";
+            }
             else if (prefix != prefix.Trim() || prefix.StartsWith('"'))
-                yield return $"API key '{key.Name}' has the prefix '{prefix}', which matches only names with the same blanks and quotes.";
+            {
+                yield return $"API key '{key.Name}' has the prefix '{prefix}', which matches only names with the same white space and quotes.";
+            }
         }
     }
 
@@ -59,11 +72,11 @@ internal sealed class ApiKey
         if (string.IsNullOrWhiteSpace(key.Name))
             yield return "Name is missing.";
         if (!TryReadHash(key.Hash, out _))
-            yield return $"Hash must be '{HashPrefix}' and the 64 hexadecimal digits of the key's SHA-256, as the argument 'create-key' prints it.";
+            yield return $"Hash must be '{HashPrefix}' followed by the 64 hexadecimal digits of the key's SHA-256 hash, as printed by 'create-key'.";
         if (key.Scopes.Count == 0)
-            yield return $"Scopes is empty. Allowed are {string.Join(", ", Scopes.All)}.";
+            yield return $"Scopes is empty. The valid scopes are {string.Join(", ", Scopes.All)}.";
         foreach (var unknown in key.Scopes.Except(Scopes.All, StringComparer.Ordinal))
-            yield return $"Scopes has '{unknown}'. Allowed are {string.Join(", ", Scopes.All)}.";
+            yield return $"Scopes has '{unknown}'. The valid scopes are {string.Join(", ", Scopes.All)}.";
         if (key.Prefixes.Any(string.IsNullOrEmpty))
             yield return "Prefixes has an empty element. Remove Prefixes to allow all names.";
     }

@@ -6,7 +6,7 @@ using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.Server.ApiKeys;
 
-/// <summary>Identifies callers by <c>Authorization: Bearer KEY</c> or <c>X-Api-Key: KEY</c>.</summary>
+/// <summary>Authenticates callers by <c>Authorization: Bearer KEY</c> or <c>X-Api-Key: KEY</c>.</summary>
 internal sealed class ApiKeyHandler(IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory logger, UrlEncoder encoder, ApiKeyRing keys)
     : AuthenticationHandler<AuthenticationSchemeOptions>(options, logger, encoder)
 {
@@ -33,13 +33,15 @@ internal sealed class ApiKeyHandler(IOptionsMonitor<AuthenticationSchemeOptions>
             : AuthenticateResult.Fail("The API key is unknown.");
     }
 
-    /// <summary>Whether the request has a key, also an unknown one.</summary>
+    /// <summary>Returns whether the request contains an API key, even an unknown one.</summary>
     public static bool HasKey(HttpRequest request) => TryReadKey(request, out _);
 
     private static bool TryReadKey(HttpRequest request, [NotNullWhen(true)] out string? key)
     {
         var authorization = request.Headers.Authorization.ToString();
-        key = authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? authorization[Bearer.Length..].Trim() : request.Headers["X-Api-Key"].ToString();
+        key = authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)
+            ? authorization[Bearer.Length..].Trim()
+            : request.Headers["X-Api-Key"].ToString();
         return key.Length > 0;
     }
 }

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Options;
 
 namespace RedisLocking.Server.ApiKeys;
 
-/// <summary>The accepted keys: those of the configuration, and those of the last valid version of the file.</summary>
+/// <summary>Contains the accepted API keys: the keys from the configuration and from the last valid version of the key file.</summary>
 internal sealed class ApiKeyRing
 {
     private readonly AccessOptions _options;
@@ -24,19 +24,19 @@ internal sealed class ApiKeyRing
         IsOpen = _options.AllowAnonymous || (_keys.Length == 0 && _mistake is null && environment.IsDevelopment());
     }
 
-    /// <summary>Whether all callers are accepted, because there are no keys and none are needed. This does not change until the next start.</summary>
+    /// <summary>Gets a value indicating whether anonymous callers are accepted. The value doesn't change until the service restarts.</summary>
     public bool IsOpen { get; }
 
-    /// <summary>The number of accepted keys.</summary>
+    /// <summary>Gets the number of accepted keys.</summary>
     public int Count => _keys.Length;
 
-    /// <summary>The mistake because of which the current file is not used. Null if there is none.</summary>
+    /// <summary>Gets the error that prevents the current key file from being used, or null if there is none.</summary>
     public string? Mistake => _mistake;
 
-    /// <summary>Settings of the keys that are allowed, but are probably mistakes.</summary>
+    /// <summary>Gets warnings for key settings that are valid but probably unintended.</summary>
     public IEnumerable<string> Doubts => ApiKey.FindDoubts(_accepted);
 
-    /// <summary>Replaces the keys of the file, if the new ones are valid.</summary>
+    /// <summary>Replaces the keys from the file if the file has changed and the new keys are valid.</summary>
     /// <returns>Whether the keys were replaced.</returns>
     public bool TryReplace(KeysFile file)
     {
@@ -50,13 +50,13 @@ internal sealed class ApiKeyRing
         return true;
     }
 
-    /// <summary>The caller that the key belongs to. Null if the key is unknown.</summary>
+    /// <summary>Returns the principal of an API key, or null if the key is unknown.</summary>
     public ClaimsPrincipal? Find(string key)
     {
         Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(Encoding.UTF8.GetBytes(key), digest);
 
-        // Compares all keys, so that the time does not show which one matched.
+        // Compare all keys, so that the response time doesn't reveal which one matched.
         ClaimsPrincipal? found = null;
         foreach (var one in _keys)
         {
@@ -67,8 +67,11 @@ internal sealed class ApiKeyRing
         return found;
     }
 
-    /// <summary>Finds keys that would be allowed to use all names because their last prefix was removed.</summary>
+    /// <summary>Returns an error for each key that would become unrestricted because its last prefix was removed.</summary>
     private IEnumerable<string> FindLostLimits(IEnumerable<ApiKeyOptions> keys) => keys
         .Where(key => key.HasEmptiedPrefixes && _keys.Any(before => before.Name == key.Name && before.IsLimited))
-        .Select(key => $"API key '{key.Name}' had Prefixes, and now has an empty list, which would allow all names. If this is intended, remove Prefixes. Otherwise remove the key.");
+        .Select(
+            key =>
+                $"API key '{key.Name}' had Prefixes, and now has an empty list, which would allow all names. If this is intended, remove Prefixes. "
+                + "Otherwise, remove the key.");
 }

@@ -4,8 +4,8 @@ using RedisLocking.Server.Diagnostics;
 namespace RedisLocking.Server.ApiKeys;
 
 /// <summary>
-/// Follows the file of API keys. It reads the file at an interval instead of watching it, because a mounted secret is replaced by
-/// changing a link, which causes no event. An invalid or missing file changes nothing.
+/// Reloads the API key file. It polls instead of watching the file, because a mounted secret is replaced by changing a symbolic link, which raises no
+/// event. If the file is invalid or missing, the current keys remain in use.
 /// </summary>
 internal sealed class ApiKeysFile(ApiKeyRing ring, IOptions<AccessOptions> options, TimeProvider time, ILogger<ApiKeysFile> logger) : BackgroundService
 {

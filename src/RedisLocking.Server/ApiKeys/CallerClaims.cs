@@ -2,7 +2,7 @@ using System.Security.Claims;
 
 namespace RedisLocking.Server.ApiKeys;
 
-/// <summary>The claims of a caller.</summary>
+/// <summary>Creates and checks the claims of a caller.</summary>
 internal static class CallerClaims
 {
     public const string Scope = "scope";
@@ -10,7 +10,7 @@ internal static class CallerClaims
 
     private const string Scheme = ApiKeyHandler.SchemeName;
 
-    /// <summary>Any caller of a service without keys.</summary>
+    /// <summary>The principal of every caller when the service allows anonymous access.</summary>
     public static readonly ClaimsPrincipal Anybody = Make("anonymous", [Scopes.Admin], []);
 
     public static ClaimsPrincipal Make(string name, IEnumerable<string> scopes, IEnumerable<string> prefixes) => new(new ClaimsIdentity(
@@ -21,10 +21,10 @@ internal static class CallerClaims
         ],
         Scheme));
 
-    /// <summary>Whether the caller may use only names with certain prefixes.</summary>
+    /// <summary>Returns whether the caller is restricted to names with certain prefixes.</summary>
     public static bool IsLimited(this ClaimsPrincipal caller) => caller.HasClaim(claim => claim.Type == Prefix);
 
-    /// <summary>Whether the caller may use this name.</summary>
+    /// <summary>Returns whether the caller is allowed to use a name.</summary>
     public static bool MayUse(this ClaimsPrincipal caller, string name)
     {
         var isLimited = false;

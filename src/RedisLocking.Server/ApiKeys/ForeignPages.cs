@@ -3,8 +3,8 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.ApiKeys;
 
 /// <summary>
-/// Refuses changes from web pages of other origins. With API keys, such a page has no key. Without keys, any page in a developer's
-/// browser could take locks away.
+/// Rejects state-changing cross-origin requests when the service allows anonymous access. Otherwise, any page in a developer's browser could force-release
+/// locks. With API keys, such a page has no key and is denied anyway.
 /// </summary>
 internal sealed class ForeignPages(ApiKeyRing keys)
 {
@@ -15,16 +15,25 @@ internal sealed class ForeignPages(ApiKeyRing keys)
         if (!keys.IsOpen || isReading || !IsForeign(context.Request))
             return next(context);
         throw new ProblemException(
-            StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "A web page of another origin has sent this request, and the service has no API keys to identify it. If it is your own page, let the proxy pass on the Host header, or use API keys.");
+            StatusCodes.Status403Forbidden,
+            ProblemCodes.Forbidden,
+            "The request was sent by a web page of another origin, and the service has no API keys to authenticate it. "
+            + "If it's your page, configure the proxy to forward the Host header, or use API keys.");
     }
 
-    /// <summary>Uses the browser's own header, which it sends on trusted connections. Otherwise compares the page's origin with the requested address.</summary>
+    /// <summary>
+    /// Returns whether a request is cross-origin. It uses <c>Sec-Fetch-Site</c>, which browsers send only on secure connections, and otherwise compares the
+    /// <c>Origin</c> and <c>Host</c> headers.
+    /// </summary>
     private static bool IsForeign(HttpRequest request)
     {
         var site = request.Headers["Sec-Fetch-Site"].ToString();
         if (site.Length > 0)
             return site is not ("same-origin" or "none");
         var origin = request.Headers.Origin.ToString();
-        return origin.Length > 0 && !(Uri.TryCreate(origin, UriKind.Absolute, out var page) && page.Authority.Equals(request.Host.Value, StringComparison.OrdinalIgnoreCase));
+        if (origin.Length == 0)
+            return false;
+        var isSameHost = Uri.TryCreate(origin, UriKind.Absolute, out var page) && page.Authority.Equals(request.Host.Value, StringComparison.OrdinalIgnoreCase);
+        return !isSameHost;
     }
 }

@@ -5,10 +5,12 @@ using RedisLocking.Server.Settings;
 
 namespace RedisLocking.Server.ApiKeys;
 
-/// <summary>The contents of a file of API keys. It is read like the section <c>Service</c>, in any encoding with a byte-order mark.</summary>
+/// <summary>
+/// Represents the contents of an API key file. The file is parsed like the <c>Service</c> section, and can be UTF-8 or any encoding with a byte-order mark.
+/// </summary>
 /// <param name="Keys">The keys.</param>
-/// <param name="Mistake">Why none of the keys can be accepted. Null if there is no mistake.</param>
-/// <param name="Text">The whole text. Null if the file could not be read.</param>
+/// <param name="Mistake">The error that prevents the keys from being used, or null if the file is valid.</param>
+/// <param name="Text">The text of the file, or null if the file is invalid or couldn't be read.</param>
 internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Mistake, string? Text = null)
 {
     private static readonly KnownSetting[] Known = [AccessOptions.KeysSetting];
@@ -21,18 +23,19 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Mista
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            return Wrong($"It cannot be read: {failure.Message}");
+            return Wrong($"The file cannot be read: {failure.Message}");
         }
     }
 
     public static KeysFile Parse(string text)
     {
-        // Reading replaces bytes that are not UTF-8 by this character.
-        if (text.IndexOf('\uFFFD', StringComparison.Ordinal) is var bad and >= 0)
-            return Wrong($"It is not UTF-8 at line {text.AsSpan(0, bad).Count('\n') + 1}. Save it as UTF-8, and not as ANSI or Windows-1252.");
+        // Decoding replaces invalid UTF-8 bytes with U+FFFD.
+        var invalidIndex = text.IndexOf('\uFFFD', StringComparison.Ordinal);
+        if (invalidIndex >= 0)
+            return Wrong($"The file is not UTF-8 at line {text.AsSpan(0, invalidIndex).Count('\n') + 1}. Save it as UTF-8 instead of ANSI or Windows-1252.");
         var json = Encoding.UTF8.GetBytes(text);
         if (JsonSyntax.FindMistake(json, isForPeople: true) is { } syntax)
-            return Wrong($"It is {syntax}.");
+            return Wrong($"The file is {syntax}.");
 
         IConfiguration read;
         try
@@ -48,9 +51,8 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Mista
         reader.Read(read, Known);
         if (reader.Mistakes is [var first, ..])
             return Wrong(first);
-        return read.GetSection(AccessOptions.KeysSetting.Name) is var section && section.Exists()
-            ? new KeysFile(ApiKeyOptions.ReadAll(section), Mistake: null, text)
-            : Wrong("It has no ApiKeys.");
+        var section = read.GetSection(AccessOptions.KeysSetting.Name);
+        return section.Exists() ? new KeysFile(ApiKeyOptions.ReadAll(section), Mistake: null, text) : Wrong("The file has no ApiKeys.");
     }
 
     private static KeysFile Wrong(string mistake) => new([], mistake);

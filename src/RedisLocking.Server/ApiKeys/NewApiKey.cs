@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RedisLocking.Server.ApiKeys;
 
-/// <summary>A new key, which is shown once, and its hash for the configuration.</summary>
+/// <summary>Represents a generated API key, which is shown once, and its hash for the configuration.</summary>
 internal sealed record NewApiKey(string Key, string Hash)
 {
     public static NewApiKey Create()
@@ -12,5 +12,6 @@ internal sealed record NewApiKey(string Key, string Hash)
         return new NewApiKey(key, "sha256:" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key))));
     }
 
-    public string Describe() => $"key:  {Key}\nhash: {Hash}\n\nThe key is for its user, and is shown only now. The hash is for Service:ApiKeys.";
+    public string Describe() =>
+        $"key:  {Key}\nhash: {Hash}\n\nGive the key to the client. It isn't shown again. Add the hash to Service:ApiKeys.";
 }

@@ -4,22 +4,22 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Bodies;
 
 /// <summary>
-/// Limits the total memory of large bodies. A request above the limit waits, and its body waits in the client's socket. If too many
-/// wait, the request is rejected. Values in responses and values in streams each have a separate limit of the same size, so that
-/// listeners can't delay reads.
+/// Limits the total memory of large request bodies. A request that exceeds the limit is queued, and its body remains in the socket. If the queue is full,
+/// the request is rejected. Values in responses and values in streams each have a separate limit of the same size, so that stream clients can't delay
+/// reads.
 /// </summary>
 internal sealed class BodyMemory : IDisposable
 {
-    /// <summary>Bodies up to this size do not count. A request for a lock is that small.</summary>
+    /// <summary>The maximum size of a body that doesn't count toward the limit. An acquire request is smaller than this.</summary>
     public const int Small = 16 * 1024;
 
     private const int LeastLimit = 8 * 1024 * 1024;
     private const int LargestLimit = 1024 * 1024 * 1024;
 
-    // A value is in memory several times: as received, as checked, and as sent to Redis.
+    // A value is in memory multiple times: as received, as validated, and as sent to Redis.
     private const int PartOfMemory = 16;
 
-    // Only a small part of a waiting body is in the server's buffers.
+    // The queue can be larger than the budget, because only a small part of a queued body is in the web server's buffers.
     private const int WaitingPerTaken = 4;
 
     private readonly MemoryBudget _bodies;
@@ -37,7 +37,7 @@ internal sealed class BodyMemory : IDisposable
         var most = Math.Clamp(limit, LeastLimit, LargestLimit);
         _bodies = new MemoryBudget(most, WaitingPerTaken * most, time, slowClients);
 
-        // A request that waits to read a value has no body, so any number may wait.
+        // A request that waits to read a value has no body, so the queue is unlimited.
         _answers = new MemoryBudget(most, long.MaxValue, time, slowClients);
         _streams = new MemoryBudget(most, long.MaxValue, time, slowClients);
 
@@ -49,18 +49,22 @@ internal sealed class BodyMemory : IDisposable
     public static void ReleaseBody(HttpContext context) => context.Features.Get<MemoryReservation>()?.Dispose();
 
     /// <summary>Reads the body.</summary>
-    /// <exception cref="ProblemException">The server has too many large bodies.</exception>
+    /// <exception cref="ProblemException">The memory for large bodies is exhausted.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpContext context)
     {
         var length = context.Request.ContentLength;
         var reservation = length > Small ? await StartUploadAsync(context, length.Value) : null;
         using var text = new MemoryStream((int)Math.Min(length ?? Small, int.MaxValue / 2));
         var buffer = new byte[Math.Min(length ?? Small, Small)];
-        while (await context.Request.Body.ReadAsync(buffer, context.RequestAborted) is var read and > 0)
+        int read;
+        while ((read = await context.Request.Body.ReadAsync(buffer, context.RequestAborted)) > 0)
         {
             text.Write(buffer, 0, read);
             if (reservation is null && text.Length > Small)
-                reservation = await StartUploadAsync(context, context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize ?? LeastLimit);
+            {
+                var maxBodySize = context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize ?? LeastLimit;
+                reservation = await StartUploadAsync(context, maxBodySize);
+            }
         }
 
         reservation?.EndTransfer();
@@ -77,7 +81,7 @@ internal sealed class BodyMemory : IDisposable
         }
         catch (ProblemException) when (context.Request.Headers.Expect.Count == 0)
         {
-            // Many clients read no response before they have sent the whole body. A client that asks first (Expect: 100-continue) sends none.
+            // Drain the body, because many clients don't read the response until they've sent it. With Expect: 100-continue, the client sends no body.
             await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
             throw;
         }

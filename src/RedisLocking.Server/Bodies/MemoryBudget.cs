@@ -6,8 +6,8 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Bodies;
 
 /// <summary>
-/// Memory that requests take in their order. What a request has taken counts until it has ended and Redis has answered its calls. A
-/// call that has timed out is still on its way, and a Redis that stalls would otherwise get more and more of them.
+/// Represents memory that requests reserve in FIFO order. A reservation lasts until the request has completed and Redis has replied to its calls. A call
+/// that has timed out is still in flight, and such calls would otherwise accumulate while Redis stalls.
 /// </summary>
 /// <remarks>While requests are queued, clients that hold memory for a slow transfer are disconnected. Otherwise, a transfer has no time limit.</remarks>
 internal sealed class MemoryBudget : IDisposable
@@ -20,7 +20,7 @@ internal sealed class MemoryBudget : IDisposable
 
     private const int Unit = 1024;
 
-    // The default deadline of a call. A request that waits behind unanswered calls is refused as soon as one of its own would fail.
+    // The default deadline of a Redis call. A request that is queued behind pending calls is rejected when its own call would have timed out.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SlowClientCheckInterval = TimeSpan.FromSeconds(1);
 
@@ -33,8 +33,8 @@ internal sealed class MemoryBudget : IDisposable
     private int _keptForRedis;
     private int _queued;
 
-    /// <param name="bytes">How much may be taken.</param>
-    /// <param name="waitingBytes">For how much requests may wait.</param>
+    /// <param name="bytes">The total size of the reservations.</param>
+    /// <param name="waitingBytes">The total size that queued requests can wait for.</param>
     /// <param name="time">The clock.</param>
     /// <param name="slowClients">Disconnects slow clients.</param>
     public MemoryBudget(long bytes, long waitingBytes, TimeProvider time, SlowClients slowClients)
@@ -52,7 +52,7 @@ internal sealed class MemoryBudget : IDisposable
     }
 
     /// <summary>Waits until the memory for a request is available. Sending the response counts as a transfer.</summary>
-    /// <returns>Releases the memory. The end of the request does this too.</returns>
+    /// <returns>The reservation. It's released when it's disposed or when the request completes.</returns>
     /// <exception cref="ProblemException">The queue is full, the request was queued for too long, or Redis is unavailable.</exception>
     public async ValueTask<MemoryReservation> TakeAsync(HttpContext context, long bytes)
     {
@@ -124,7 +124,9 @@ internal sealed class MemoryBudget : IDisposable
         // The memory can become available before the cancellation takes effect. The request then proceeds.
         await givingUp.CancelAsync();
         await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return waiting.IsCanceled && !cancellationToken.IsCancellationRequested ? throw rejection : await waiting;
+        if (waiting.IsCanceled && !cancellationToken.IsCancellationRequested)
+            throw rejection;
+        return await waiting;
     }
 
     private ProblemException? FindRejection(long queuedAt)

@@ -27,7 +27,7 @@ internal sealed class MemoryReservation(TimeProvider time, Action disconnect, Ac
     /// <summary>Aborts the request if its current transfer has reached the time limit. The request then releases the reservation.</summary>
     public void DisconnectIfSlow(TimeSpan maxTransferTime)
     {
-        // The lock keeps the request from completing. Afterward, the connection could be serving another request.
+        // The lock prevents the request from completing. After it completes, the connection could be serving another request.
         lock (_gate)
         {
             if (_isDisposed || _transferStartedAt is not { } startedAt || time.GetElapsedTime(startedAt) < maxTransferTime)

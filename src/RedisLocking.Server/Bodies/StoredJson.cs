@@ -6,7 +6,7 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Bodies;
 
-/// <summary>A stored value: JSON in UTF-8, which is written to responses without changes.</summary>
+/// <summary>Represents a stored value: UTF-8 JSON that is written to responses unchanged.</summary>
 [JsonConverter(typeof(AsItIs))]
 internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
 {
@@ -14,8 +14,8 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
 
     private static readonly JsonDocumentOptions Unique = new() { AllowDuplicateProperties = false, MaxDepth = MostLevels };
 
-    /// <summary>Checks a whole body. Does not copy it.</summary>
-    /// <exception cref="ProblemException">Some clients could not read the value.</exception>
+    /// <summary>Validates a complete request body and returns it without copying.</summary>
+    /// <exception cref="ProblemException">The body isn't valid JSON, or some clients couldn't parse it.</exception>
     public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> body)
     {
         if (JsonSyntax.FindMistake(body.Span) is { } syntax)
@@ -33,10 +33,10 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
         return body.Trim(" \t\r\n"u8);
     }
 
-    /// <summary>Checks and copies a part of a body.</summary>
+    /// <summary>Validates and copies a part of a request body.</summary>
     /// <param name="value">The value.</param>
-    /// <param name="where">The place of the value in the body, for a message.</param>
-    /// <exception cref="ProblemException">Some clients could not read the value.</exception>
+    /// <param name="where">The location of the value in the body, for error messages.</param>
+    /// <exception cref="ProblemException">Some clients couldn't parse the value.</exception>
     public static ReadOnlyMemory<byte> Of(JsonElement value, string where)
     {
         var raw = JsonMarshal.GetRawUtf8Value(value);
@@ -57,14 +57,16 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
         }
         catch (Exception unreadable) when (unreadable is JsonException or InvalidOperationException)
         {
-            throw ProblemException.BadRequest($"{where} is deeper than {MostLevels} levels, or has a text with half of a surrogate pair.");
+            throw ProblemException.BadRequest($"{where} is nested deeper than {MostLevels} levels, or contains a string with half of a surrogate pair.");
         }
     }
 
     internal sealed class AsItIs : JsonConverter<StoredJson>
     {
-        public override StoredJson Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => throw new NotSupportedException("Values are read as they were sent.");
+        public override StoredJson Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            throw new NotSupportedException("StoredJson can only be serialized. Request values are read as raw bytes.");
 
-        public override void Write(Utf8JsonWriter writer, StoredJson value, JsonSerializerOptions options) => writer.WriteRawValue(value.Bytes.Span, skipInputValidation: true);
+        public override void Write(Utf8JsonWriter writer, StoredJson value, JsonSerializerOptions options) =>
+            writer.WriteRawValue(value.Bytes.Span, skipInputValidation: true);
     }
 }

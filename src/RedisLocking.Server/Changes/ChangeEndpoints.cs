@@ -9,35 +9,43 @@ using RedisLocking.Server.Values;
 
 namespace RedisLocking.Server.Changes;
 
-/// <summary><c>/v1/changes</c>: the history of the values.</summary>
+/// <summary>Maps <c>/v1/changes</c>, the change history of the values.</summary>
 internal static class ChangeEndpoints
 {
-    /// <summary>A page ends after about 1 MB, and its last value may have as much.</summary>
+    /// <summary>The maximum size of a page. A page is closed after about 1 MB, and its last value can add another 1 MB.</summary>
     public const int MostBytes = 2 * StoreLimits.MaxValueBytes;
 
     private const string LastEventId = "Last-Event-ID";
 
-    private const string Allowed = "a JSON object, optionally with maxAge and maxAgeOfDeleted as texts such as \"24h\" and maxVersions as a whole number";
+    private const string Allowed = "a JSON object, optionally with maxAge and maxAgeOfDeleted as strings such as \"24h\" and maxVersions as an integer";
 
     public static void MapChanges(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Values").WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText);
-        routes.MapGet("/changes", FindAsync).WithName("followChanges").RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("prefix", "group", "key", "after", "last", "size"))
-            .WithSummary("Lists the changes of values. With Accept: text/event-stream, sends each change as a server-sent event: put, or delete.")
-            .WithDescription("An event stream begins after `Last-Event-ID`, after `after`, or now. If it falls behind the history, it ends with the event `compacted`.")
-            .WithMetadata(new RequestHeader(LastEventId, "The id of the last event. Browsers send it when they connect again."))
+        routes.MapGet("/changes", FindAsync).WithName("followChanges").RequireAuthorization(Scopes.StoreRead)
+            .WithMetadata(new QueryNames("prefix", "group", "key", "after", "last", "size"))
+            .WithSummary("Lists the changes of values. With Accept: text/event-stream, sends each change as a put or delete server-sent event.")
+            .WithDescription(
+                "An event stream starts after `Last-Event-ID`, after `after`, or at the current revision. "
+                + "If it falls behind the retained history, it closes with the `compacted` event.")
+            .WithMetadata(new RequestHeader(LastEventId, "The ID of the last received event. Browsers send it when they reconnect."))
             .Produces<ChangePageAnswer>(StatusCodes.Status200OK, "application/json", ServerSentEvents.ContentType)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
         routes.MapPut("/changes", EnableAsync).WithName("keepHistory").RequireAuthorization(Scopes.Admin).RequireUnrestrictedKey()
-            .WithSummary("Begins the history of the values, or changes its limits.").Accepts<HistoryBody>(isOptional: true, "application/json").Produces(StatusCodes.Status204NoContent)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status507InsufficientStorage);
+            .WithSummary("Enables the change history, or changes its limits.").Accepts<HistoryBody>(isOptional: true, "application/json")
+            .Produces(StatusCodes.Status204NoContent)
+            .Problems(
+                StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType,
+                StatusCodes.Status507InsufficientStorage);
         routes.MapDelete("/changes", RemoveAsync).WithName("removeHistory").RequireAuthorization(Scopes.Admin).RequireUnrestrictedKey()
             .WithMetadata(new QueryNames("before"))
-            .WithSummary("Removes the history before a revision, or ends it.").Produces(StatusCodes.Status204NoContent)
+            .WithSummary("Removes the history before a revision, or disables the history.").Produces(StatusCodes.Status204NoContent)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
     }
 
-    private static async Task<IResult> FindAsync(HttpContext context, [AsParameters] RangeOfValues values, IVersionedStore store, ChangeStream stream, BodyMemory memory, string? after = null, long? last = null, int size = 100)
+    private static async Task<IResult> FindAsync(
+        HttpContext context, [AsParameters] RangeOfValues values, IVersionedStore store, ChangeStream stream, BodyMemory memory, string? after = null,
+        long? last = null, int size = 100)
     {
         if (size is < 1 or > StoreLimits.MaxOperations)
             throw ProblemException.BadRequest($"size must be from 1 to {StoreLimits.MaxOperations}; it is {size}.");
@@ -47,12 +55,18 @@ internal static class ChangeEndpoints
         context.Response.Headers.Vary = "Accept";
         var position = PositionOf(context, after);
         if (ServerSentEvents.IsWanted(context.Request))
-            return last is null ? await stream.ServeAsync(context, range, position) : throw ProblemException.BadRequest("last is only for pages, because a stream of events has no last revision.");
+        {
+            if (last is not null)
+                throw ProblemException.BadRequest("last is only for pages, because an event stream has no last revision.");
+            return await stream.ServeAsync(context, range, position);
+        }
+
         if (position is null)
-            throw ProblemException.BadRequest("after is missing: the id of the last change that you have, or a revision.");
+            throw ProblemException.BadRequest("after is missing. Specify the ID of the last change that you received, or a revision.");
 
         await memory.EnterAnswerAsync(context, MostBytes);
-        var page = await HistoryProblems.ReadAsync(() => ((IRangeHistory)store.History).ReadRangeChangesAsync(range, position.Value, last ?? StoreLimits.MaxNumber, size, context.RequestAborted));
+        var page = await HistoryProblems.ReadAsync(
+            () => ((IRangeHistory)store.History).ReadRangeChangesAsync(range, position.Value, last ?? StoreLimits.MaxNumber, size, context.RequestAborted));
         var reached = ChangeId.Of(page.Position!.Value);
         return TypedResults.Ok(new ChangePageAnswer(
             [.. page.Changes.Where(change => context.User.MayUseValue(change.Key)).Select(ChangeAnswer.Of)],
@@ -70,7 +84,7 @@ internal static class ChangeEndpoints
         }
         catch (ArgumentException apart)
         {
-            // In a Cluster, the store needs a partition.
+            // In Redis Cluster, the history requires a store with a partition.
             throw ProblemException.BadRequest(apart);
         }
     }
@@ -82,7 +96,7 @@ internal static class ChangeEndpoints
         else if (long.TryParse(before, NumberStyles.None, CultureInfo.InvariantCulture, out var revision) && revision <= StoreLimits.MaxNumber)
             await HistoryProblems.ReadAsync(async () => await CompactAsync(store, revision, context.RequestAborted));
         else
-            throw ProblemException.BadRequest("before must be the oldest revision that can be read afterwards, or \"end\" to end the history.");
+            throw ProblemException.BadRequest("before must be the oldest revision that remains readable, or \"end\" to disable the history.");
         return TypedResults.NoContent();
     }
 
@@ -98,7 +112,7 @@ internal static class ChangeEndpoints
         return true;
     }
 
-    // A browser that connects again sends the header, and the same query as before.
+    // The header takes precedence, because a browser that reconnects sends it together with the original query.
     private static ChangePosition? PositionOf(HttpContext context, string? after) => context.Request.Headers[LastEventId].ToString() switch
     {
         { Length: > 0 } id => ChangeId.Read(id, LastEventId),

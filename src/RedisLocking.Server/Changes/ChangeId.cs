@@ -4,14 +4,14 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Changes;
 
-/// <summary>The position of a change as text: <c>revision-number</c>, or only the revision if all of its changes come before.</summary>
+/// <summary>Formats and parses the position of a change: <c>revision-number</c>, or only <c>revision</c> for the end of a revision.</summary>
 internal static class ChangeId
 {
     public static string Of(ChangePosition position) => position.Number == int.MaxValue
         ? string.Create(CultureInfo.InvariantCulture, $"{position.Revision}")
         : string.Create(CultureInfo.InvariantCulture, $"{position.Revision}-{position.Number}");
 
-    /// <exception cref="ProblemException">The text is no position.</exception>
+    /// <exception cref="ProblemException">The text isn't a valid position.</exception>
     public static ChangePosition Read(string text, string what)
     {
         var parts = text.Split('-', 2);
@@ -23,7 +23,7 @@ internal static class ChangeId
                 return new ChangePosition(revision, (int)number);
         }
 
-        throw ProblemException.BadRequest($"{what} must be the id of a change, or a revision.");
+        throw ProblemException.BadRequest($"{what} must be a change ID or a revision.");
     }
 
     private static long? Number(string text, long most) =>

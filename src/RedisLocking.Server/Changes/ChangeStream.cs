@@ -10,8 +10,8 @@ using RedisLocking.Server.Values;
 namespace RedisLocking.Server.Changes;
 
 /// <summary>
-/// Sends a listener each change of some values, once and in order. Each event has the position of its change as its id, which a
-/// client sends when it connects again.
+/// Streams the changes of a key range to a client, exactly once and in order. The ID of each event is the position of its change, which the client sends
+/// when it reconnects.
 /// </summary>
 internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, WaiterLimit waiting, TimeProvider time, ILogger<ChangeStream> logger)
 {
@@ -26,14 +26,15 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
             var history = (IRangeHistory)store.History;
             var first = after ?? await NowAsync(leaving.Token);
 
-            // Refusals can still be ordinary responses here. This reads no values of later revisions.
+            // Probe the history before the response starts, so that an error can still be returned as a status code. This reads no later revisions.
             await HistoryProblems.ReadAsync(() => history.ReadRangeChangesAsync(range, first, first.Revision, limit: 1, leaving.Token));
             var pages = new MeteredWatch(context, history, range, memory, time).WatchAsync(first, leaving.Token);
-            await ServerSentEvents.SendAsync(context.Response, MessagesAsync(pages, first, context.User.MayUseValue, leaving.Token), time, leaving.Token);
+            await ServerSentEvents.SendAsync(
+                context.Response, MessagesAsync(pages, first, context.User.MayUseValue, leaving.Token), time, leaving.Token);
         }
         catch (Exception ended) when (context.Response.HasStarted && ended is StoreUnavailableException or InvalidOperationException)
         {
-            // A client that connects again gets the reason as a response.
+            // The response has started, so the client receives the error only when it reconnects.
             logger.WatchEnded(ended.Message);
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
@@ -47,7 +48,7 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
     private static async IAsyncEnumerable<byte[]> MessagesAsync(
         IAsyncEnumerable<ChangePage> pages, ChangePosition first, Func<string, bool> isAllowed, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        // So a client that is disconnected before the first event also continues from here.
+        // Send the position first, so that a client that disconnects before the first event also resumes from here.
         yield return ServerSentEvents.Position(ChangeId.Of(first));
         await using var watch = pages.GetAsyncEnumerator(cancellationToken);
         HistoryCompactedException? compacted = null;
@@ -55,9 +56,12 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
         {
             var page = watch.Current;
             foreach (var change in page.Changes.Where(change => isAllowed(change.Key)))
-                yield return ServerSentEvents.Message(change.Entry is null ? "delete" : "put", ChangeAnswer.Of(change), ChangesJson.Default.ChangeAnswer, ChangeId.Of(change.Position));
+            {
+                var type = change.Entry is null ? "delete" : "put";
+                yield return ServerSentEvents.Message(type, ChangeAnswer.Of(change), ChangesJson.Default.ChangeAnswer, ChangeId.Of(change.Position));
+            }
 
-            // A listener to values that rarely change would otherwise connect again with a position that is no longer kept.
+            // Advance the client's position. If its values rarely change, it would otherwise reconnect with a position that was compacted.
             if (page.Changes is not [.., var last] || !isAllowed(last.Key))
                 yield return ServerSentEvents.Position(ChangeId.Of(page.Position!.Value));
         }
@@ -79,6 +83,10 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
         }
     }
 
-    private async Task<ChangePosition> NowAsync(CancellationToken cancellationToken) =>
-        ChangePosition.EndOf((await store.ExecuteAsync(new TransactionRequest([], [Operation.Get("now")], []), cancellationToken)).Revision);
+    private async Task<ChangePosition> NowAsync(CancellationToken cancellationToken)
+    {
+        // Any read returns the current revision, so the key is arbitrary.
+        var reply = await store.ExecuteAsync(new TransactionRequest([], [Operation.Get("now")], []), cancellationToken);
+        return ChangePosition.EndOf(reply.Revision);
+    }
 }

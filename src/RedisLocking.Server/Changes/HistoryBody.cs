@@ -5,17 +5,17 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Changes;
 
-/// <summary>How much of the history is kept at least. Without a limit, only a compaction removes anything.</summary>
+/// <summary>The minimum history to retain. Without limits, only a compaction removes history.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record HistoryBody
 {
-    /// <summary>How long earlier states are kept: a number and a unit, from 1s to 24000h.</summary>
+    /// <summary>How long previous versions are retained: a number and a unit, from 1s to 24000h.</summary>
     public string? MaxAge { get; init; }
 
-    /// <summary>How long the states of a value are kept after it was deleted or has ended: a number and a unit, from 1min to 24000h.</summary>
+    /// <summary>How long the versions of a deleted or expired value are retained: a number and a unit, from 1min to 24000h.</summary>
     public string? MaxAgeOfDeleted { get; init; }
 
-    /// <summary>How many earlier states of each value are kept: 1 to 1,000,000.</summary>
+    /// <summary>The number of previous versions to retain for each value, from 1 to 1,000,000.</summary>
     public int? MaxVersions { get; init; }
 
     /// <exception cref="ProblemException">A limit is out of range.</exception>
@@ -23,7 +23,12 @@ internal sealed record HistoryBody
     {
         try
         {
-            return new HistoryLimits { MaxAge = AgeOf(MaxAge, "maxAge"), MaxAgeOfDeleted = AgeOf(MaxAgeOfDeleted, "maxAgeOfDeleted"), MaxVersions = MaxVersions };
+            return new HistoryLimits
+            {
+                MaxAge = AgeOf(MaxAge, "maxAge"),
+                MaxAgeOfDeleted = AgeOf(MaxAgeOfDeleted, "maxAgeOfDeleted"),
+                MaxVersions = MaxVersions,
+            };
         }
         catch (ArgumentOutOfRangeException)
         {
@@ -31,6 +36,10 @@ internal sealed record HistoryBody
         }
     }
 
-    private static TimeSpan? AgeOf(string? text, string name) =>
-        text is null ? null : TypedDuration.TryParse(text, out var age) ? age : throw ProblemException.BadRequest($"{name} must be {TypedDuration.Form}.");
+    private static TimeSpan? AgeOf(string? text, string name)
+    {
+        if (text is null)
+            return null;
+        return TypedDuration.TryParse(text, out var age) ? age : throw ProblemException.BadRequest($"{name} must be {TypedDuration.Form}.");
+    }
 }

@@ -4,10 +4,10 @@ using RedisLocking.Server.Bodies;
 
 namespace RedisLocking.Server.Changes;
 
-/// <summary>The watch of one listener. Each large page counts in <see cref="BodyMemory"/> until the listener asks for the next.</summary>
+/// <summary>Watches changes for one client. A large page counts toward <see cref="BodyMemory"/> until the client requests the next page.</summary>
 internal sealed class MeteredWatch(HttpContext context, IRangeHistory history, KeyRange range, BodyMemory memory, TimeProvider time)
 {
-    // A page that waits for memory is in memory already. Listeners that get the same page share it, so a short wait costs little.
+    // A page that waits for a reservation is already in memory. Clients that receive the same page share it, so a short wait costs little.
     private static readonly TimeSpan LongestWaitWithPage = TimeSpan.FromSeconds(1);
 
     public async IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition after, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -20,8 +20,13 @@ internal sealed class MeteredWatch(HttpContext context, IRangeHistory history, K
                 await foreach (var page in history.WatchRangeAsync(range, after, cancellationToken))
                 {
                     var bytes = page.Changes.Sum(change => change.Key.Length + (change.Entry?.Value.Length ?? 0));
-                    if (bytes > BodyMemory.Small && (taken ??= await TryEnterAsync(bytes, cancellationToken)) is null)
-                        break;
+                    if (bytes > BodyMemory.Small)
+                    {
+                        taken ??= await TryEnterAsync(bytes, cancellationToken);
+                        if (taken is null)
+                            break;
+                    }
+
                     after = page.Position!.Value;
                     taken?.StartTransfer();
                     yield return page;
@@ -29,7 +34,7 @@ internal sealed class MeteredWatch(HttpContext context, IRangeHistory history, K
                     taken = null;
                 }
 
-                // The listener waits without its page, and then reads it again.
+                // Drop the page while waiting for memory, and then read it again.
                 taken = await memory.EnterMessageAsync(context, ChangeEndpoints.MostBytes, cancellationToken);
             }
         }

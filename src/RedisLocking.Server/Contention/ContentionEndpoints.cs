@@ -4,38 +4,43 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Contention;
 
-/// <summary><c>/v1/contention</c>: the locks that callers wait for.</summary>
+/// <summary>Maps <c>/v1/contention</c>, which reports the locks that callers wait for.</summary>
 internal static class ContentionEndpoints
 {
     private const int MostContended = 50;
 
     public static void MapContention(this IEndpointRouteBuilder routes) => routes.MapGet("/contention", WorstAsync).WithName("getContention")
-        .WithTags("Operators").RequireAuthorization(Scopes.Read).WithSummary("Returns the locks with the longest waits.").Produces<ContentionAnswer>().Problems();
+        .WithTags("Operators").RequireAuthorization(Scopes.Read).WithSummary("Returns the locks with the longest waits.").Produces<ContentionAnswer>()
+        .Problems();
 
-    private static async Task<IResult> WorstAsync(HttpContext context, ContentionTable contention, LockSurvey survey, LockIndex index, string? prefix = null)
+    private static async Task<IResult> WorstAsync(
+        HttpContext context, ContentionTable contention, LockSurvey survey, LockIndex index, string? prefix = null)
     {
         await survey.FreshenAsync(context.RequestAborted);
         var waiters = index.WaitedFor;
         bool Includes(string name) => (prefix is null || name.StartsWith(prefix, StringComparison.Ordinal)) && context.User.MayUse(name);
 
-        // Locks with current waiters come first, even if none of these waits has ended yet.
+        // Locks with current waiters come first, even if none of these waits has completed yet.
         var (since, worst) = contention.Worst(MostContended, Includes);
         var now = waiters.Where(pair => Includes(pair.Key)).OrderByDescending(pair => pair.Value).Take(MostContended)
-            .Select(pair => worst.FirstOrDefault(one => one.Name == pair.Key) ?? new Contended(pair.Key, Grants: 0, Refusals: 0, P50: 0, P99: 0));
-        return TypedResults.Ok(new ContentionAnswer(
-            since, [.. now.Union(worst).Take(MostContended).Select(one => new ContendedAnswer(one.Name, one.Grants, one.Refusals, one.P50, one.P99, waiters.GetValueOrDefault(one.Name)))]));
+            .Select(
+                pair =>
+                    worst.FirstOrDefault(one => one.Name == pair.Key) ?? new Contended(pair.Key, Grants: 0, Refusals: 0, P50: 0, P99: 0));
+        var locks = now.Union(worst).Take(MostContended)
+            .Select(one => new ContendedAnswer(one.Name, one.Grants, one.Refusals, one.P50, one.P99, waiters.GetValueOrDefault(one.Name)));
+        return TypedResults.Ok(new ContentionAnswer(since, [.. locks]));
     }
 }
 
 /// <summary>The locks with the longest waits.</summary>
-/// <param name="Since">The beginning of the measurement, five to ten minutes ago.</param>
-/// <param name="Locks">First the locks with current waiters, then those with the longest total wait. At most 50.</param>
+/// <param name="Since">The start of the measurement period, which is five to ten minutes ago.</param>
+/// <param name="Locks">The locks with current waiters, followed by the locks with the longest total wait. At most 50.</param>
 internal sealed record ContentionAnswer(DateTimeOffset Since, IReadOnlyList<ContendedAnswer> Locks);
 
-/// <summary>The waits for one lock.</summary>
+/// <summary>The wait statistics of one lock.</summary>
 /// <param name="Name">The lock.</param>
-/// <param name="Grants">The number of requests that got the lock.</param>
-/// <param name="Refusals">The number of requests that did not.</param>
+/// <param name="Grants">The number of requests that acquired the lock.</param>
+/// <param name="Refusals">The number of requests that failed to acquire the lock.</param>
 /// <param name="P50">The median wait, in seconds.</param>
 /// <param name="P99">The 99th percentile of the waits, in seconds.</param>
 /// <param name="Waiters">The current number of waiters, as in <c>/v1/locks</c>.</param>

@@ -2,10 +2,10 @@ using RedisLocking.Server.Events;
 
 namespace RedisLocking.Server.Contention;
 
-/// <summary>Counts how long requests waited for each lock in the last five to ten minutes, on all replicas.</summary>
+/// <summary>Records how long requests waited for each lock in the last five to ten minutes, across all service instances.</summary>
 internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 {
-    /// <summary>The number of locks that are counted at the same time. Further locks in the same minutes are not counted.</summary>
+    /// <summary>The maximum number of locks that are tracked in one period. Additional locks are ignored.</summary>
     public const int MostLocks = 10_000;
 
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(5);
@@ -19,7 +19,8 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
     public void Observe(LockEvent one)
     {
         var isGrant = one.Type is LockEventType.Granted or LockEventType.HandedOff;
-        if (one.Waited is not { } waited || (!isGrant && one.Type is not LockEventType.Refused))
+        var isAcquireResult = isGrant || one.Type is LockEventType.Refused;
+        if (one.Waited is not { } waited || !isAcquireResult)
             return;
         lock (_gate)
         {
@@ -28,15 +29,16 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
             {
                 if (_now.Count >= MostLocks)
                     return;
-                _now.Add(one.Name, counts = new Counts());
+                counts = new Counts();
+                _now.Add(one.Name, counts);
             }
 
             counts.Add(isGrant, waited);
         }
     }
 
-    /// <summary>The locks with waits or refusals. Those with the longest total wait come first.</summary>
-    /// <param name="most">The largest number of locks to return.</param>
+    /// <summary>Returns the locks with waits or failed acquisitions, ordered by descending total wait.</summary>
+    /// <param name="most">The maximum number of locks to return.</param>
     /// <param name="includes">Selects locks by name.</param>
     public (DateTimeOffset Since, IReadOnlyList<Contended> Locks) Worst(int most, Func<string, bool> includes)
     {
@@ -47,15 +49,21 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
             foreach (var (name, counts) in _before.Concat(_now).Where(pair => includes(pair.Key)))
             {
                 if (!all.TryGetValue(name, out var sum))
-                    all.Add(name, sum = new Counts());
+                {
+                    sum = new Counts();
+                    all.Add(name, sum);
+                }
+
                 sum.Add(counts);
             }
 
-            return (_beforeBegan, [.. all
+            var locks = all
                 .Where(pair => pair.Value.Waited > 0 || pair.Value.Refusals > 0)
                 .OrderByDescending(pair => pair.Value.Waited).ThenByDescending(pair => pair.Value.Refusals).ThenBy(pair => pair.Key, StringComparer.Ordinal)
                 .Take(most)
-                .Select(pair => new Contended(pair.Key, pair.Value.Grants, pair.Value.Refusals, pair.Value.Waits.Quantile(0.5), pair.Value.Waits.Quantile(0.99)))]);
+                .Select(pair => new Contended(
+                    pair.Key, pair.Value.Grants, pair.Value.Refusals, pair.Value.Waits.Quantile(0.5), pair.Value.Waits.Quantile(0.99)));
+            return (_beforeBegan, [.. locks]);
         }
     }
 
@@ -65,8 +73,10 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
         if (now - _nowBegan < Period)
             return;
         var isOld = now - _nowBegan >= 2 * Period;
-        (_before, _now) = (isOld ? [] : _now, new(StringComparer.Ordinal));
-        (_beforeBegan, _nowBegan) = (isOld ? now : _nowBegan, now);
+        _before = isOld ? [] : _now;
+        _beforeBegan = isOld ? now : _nowBegan;
+        _now = new(StringComparer.Ordinal);
+        _nowBegan = now;
     }
 
     private sealed class Counts
@@ -75,7 +85,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 
         public int Refusals { get; private set; }
 
-        /// <summary>The total wait of all requests, in seconds.</summary>
+        /// <summary>Gets the total wait of all requests, in seconds.</summary>
         public double Waited { get; private set; }
 
         public WaitHistogram Waits { get; } = new();
@@ -100,5 +110,5 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
     }
 }
 
-/// <summary>The waits for one lock.</summary>
+/// <summary>Represents the wait statistics of one lock.</summary>
 internal sealed record Contended(string Name, int Grants, int Refusals, double P50, double P99);

@@ -1,6 +1,9 @@
 namespace RedisLocking.Server.Contention;
 
-/// <summary>Counts durations in buckets that grow by the square root of two, from 0.1 ms on. A quantile is accurate to a fifth.</summary>
+/// <summary>
+/// Counts durations in buckets that start at 0.1 ms and grow by the square root of two. A quantile is reported as the upper bound of its bucket, or as 0
+/// for the first bucket.
+/// </summary>
 internal sealed class WaitHistogram
 {
     private const double Smallest = 0.0001;
@@ -23,7 +26,7 @@ internal sealed class WaitHistogram
         _count += other._count;
     }
 
-    /// <summary>The duration that this part of all durations does not exceed, in seconds. 0 if there are none.</summary>
+    /// <summary>Returns the duration, in seconds, that the given fraction of all durations doesn't exceed. Returns 0 if there are none.</summary>
     public double Quantile(double part)
     {
         var left = (int)Math.Ceiling(part * _count);

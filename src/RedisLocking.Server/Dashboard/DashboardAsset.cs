@@ -4,14 +4,14 @@ using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.Server.Dashboard;
 
-/// <summary>A file of the dashboard. It is embedded in the assembly, so it is found wherever the service is started.</summary>
+/// <summary>Represents a file of the dashboard. The files are embedded in the assembly, so they don't depend on the working directory.</summary>
 /// <param name="Name">The file's name.</param>
 /// <param name="ContentType">The content type.</param>
 /// <param name="Content">The bytes.</param>
 /// <param name="Tag">The entity tag, which changes with the content.</param>
 internal sealed record DashboardAsset(string Name, string ContentType, ReadOnlyMemory<byte> Content, EntityTagHeaderValue Tag)
 {
-    private const string Prefix = "dashboard/"; // The name of the resources in the project file.
+    private const string Prefix = "dashboard/"; // Must match the LogicalName in the project file.
 
     private static readonly FrozenDictionary<string, string> ContentTypes = new Dictionary<string, string>(StringComparer.Ordinal)
     {

@@ -1,6 +1,6 @@
 namespace RedisLocking.Server.Dashboard;
 
-/// <summary><c>/</c> and the files of its page. Anybody may read these files, because the page fetches all data with the reader's own key.</summary>
+/// <summary>Maps <c>/</c> and the dashboard's static files. They allow anonymous access, because the page fetches all data with the user's API key.</summary>
 internal static class DashboardEndpoints
 {
     private const string Page = "index.html";
@@ -12,12 +12,12 @@ internal static class DashboardEndpoints
         foreach (var asset in DashboardAsset.ReadAll())
         {
             var path = asset.Name == Page ? "/" : $"/dashboard/{asset.Name}";
-            // A page has about thirty files. They do not count as requests to the service.
+            // The page loads about thirty files, which shouldn't count toward the rate limit.
             routes.MapMethods(path, Methods, context => SendAsync(context, asset)).AllowAnonymous().DisableRateLimiting().ExcludeFromDescription();
         }
     }
 
-    // The browser asks for each file again, and gets 304 if it has not changed. A page therefore never mixes files of two versions.
+    // The browser revalidates each file and gets 304 if it's unchanged, so a page never mixes the files of two versions.
     private static Task SendAsync(HttpContext context, DashboardAsset asset)
     {
         SecurityHeaders.Set(context.Response.Headers);

@@ -1,9 +1,9 @@
 namespace RedisLocking.Server.Dashboard;
 
-/// <summary>Restricts what a browser does with the dashboard, whatever the names of locks contain.</summary>
+/// <summary>Sets the security headers of the dashboard, which protect it from malicious content in lock names.</summary>
 internal static class SecurityHeaders
 {
-    // Nothing from other origins, no inline code and no frames. Text never becomes markup, because no policy allows it.
+    // Blocks other origins, inline code and framing. No Trusted Types policy is allowed, so a string can never become markup.
     private const string ContentSecurityPolicy =
         "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; " +
         "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";

@@ -3,14 +3,14 @@ using System.Diagnostics;
 
 namespace RedisLocking.Server.Diagnostics;
 
-/// <summary>Removes lease handles from the scopes of log messages. The framework adds the path of the request to them, and a handle gives access to its lease.</summary>
+/// <summary>Removes lease handles from log scopes. ASP.NET Core adds the request path to the scope, and a handle gives access to its lease.</summary>
 internal sealed class SecretFreeScopes : IExternalScopeProvider
 {
     private readonly LoggerExternalScopeProvider _scopes = new();
 
     public void ForEachScope<TState>(Action<object?, TState> callback, TState state)
     {
-        // Same as the framework's own provider.
+        // Add the trace context, as the default scope provider does.
         if (Activity.Current is { } activity)
             callback(new Scope([new("SpanId", activity.SpanId), new("TraceId", activity.TraceId), new("ParentId", activity.ParentSpanId)]), state);
         _scopes.ForEachScope(callback, state);

@@ -1,13 +1,16 @@
 namespace RedisLocking.Server.Diagnostics;
 
-/// <summary>Finds paths that contain the handle of a lease.</summary>
+/// <summary>Redacts lease handles in request paths.</summary>
 internal static class SecretPath
 {
-    // Without the version before it, because a path that matches no route may contain a handle too.
+    // The API version is omitted, because a path that matches no route can also contain a handle.
     private const string Leases = "/leases/";
 
-    /// <summary>The path with an asterisk instead of the handle. Null if it has none.</summary>
-    public static string? Find(string? path) =>
-        // Routes ignore case.
-        path?.IndexOf(Leases, StringComparison.OrdinalIgnoreCase) is int at and >= 0 ? path[..(at + Leases.Length)] + "*" : null;
+    /// <summary>Returns the path with an asterisk in place of the handle, or null if the path contains no handle.</summary>
+    public static string? Find(string? path)
+    {
+        // Routes are case-insensitive.
+        var index = path?.IndexOf(Leases, StringComparison.OrdinalIgnoreCase) ?? -1;
+        return index < 0 ? null : path![..(index + Leases.Length)] + "*";
+    }
 }

@@ -1,83 +1,96 @@
 namespace RedisLocking.Server.Diagnostics;
 
-/// <summary>All log messages of the service. They never contain a handle or an API key.</summary>
+/// <summary>Defines the log messages of the service. They never contain a lease handle or an API key.</summary>
 internal static partial class ServiceLog
 {
-    [LoggerMessage(1, LogLevel.Warning, "No Redis is configured (Redis:ConnectionString or ConnectionStrings:Redis). The locks are in the memory of this one process: they end with it, and other replicas do not see them.")]
+    [LoggerMessage(1, LogLevel.Warning,
+        "No Redis is configured (Redis:ConnectionString or ConnectionStrings:Redis). "
+        + "Locks are stored in the memory of this process, so they're lost when it exits and other service instances can't see them.")]
     public static partial void InMemory(this ILogger logger);
 
-    [LoggerMessage(2, LogLevel.Warning, "The service is open: all clients that reach it may take locks, and take them away from others.")]
+    [LoggerMessage(2, LogLevel.Warning,
+        "The service allows anonymous access. Any client that can reach it can acquire and force-release locks.",
+        EventName = "IsOpen")]
     public static partial void IsOpen(this ILogger logger);
 
-    [LoggerMessage(3, LogLevel.Information, "The API keys were read again. {Count} are accepted.")]
+    [LoggerMessage(3, LogLevel.Information, "The API keys were reloaded. {Count} are accepted.")]
     public static partial void ApiKeysRead(this ILogger logger, int count);
 
-    [LoggerMessage(4, LogLevel.Error, "The new API keys are invalid, and the previous ones stay accepted. {Mistake}")]
+    [LoggerMessage(4, LogLevel.Error, "The new API keys are invalid, so the previous keys remain in use. {Mistake}", EventName = "ApiKeysWrong")]
     public static partial void ApiKeysWrong(this ILogger logger, string mistake);
 
-    [LoggerMessage(5, LogLevel.Warning, "A request was answered 503. {Reason}")]
+    [LoggerMessage(5, LogLevel.Warning, "A request failed with status code 503. {Reason}")]
     public static partial void StoreUnavailable(this ILogger logger, string reason);
 
-    [LoggerMessage(6, LogLevel.Information, "Stopping: no longer ready, but still serving for {Delay}.")]
+    [LoggerMessage(6, LogLevel.Information, "The service is shutting down. It reports that it isn't ready, and continues to serve requests for {Delay}.")]
     public static partial void Draining(this ILogger logger, TimeSpan delay);
 
-    [LoggerMessage(7, LogLevel.Warning, "{Client} took lock '{Name}' away; holders: {Holders}.")]
+    [LoggerMessage(7, LogLevel.Warning, "{Client} force-released lock '{Name}'. Holders: {Holders}.")]
     public static partial void Forced(this ILogger logger, string client, LockName name, int holders);
 
-    [LoggerMessage(8, LogLevel.Warning, "Events are not exchanged with other replicas: {Reason}")]
+    [LoggerMessage(8, LogLevel.Warning, "Failed to exchange events with other service instances: {Reason}", EventName = "NoticesFailed")]
     public static partial void NoticesFailed(this ILogger logger, string reason);
 
-    [LoggerMessage(9, LogLevel.Warning, "The locks could not be read for events: {Reason}")]
+    [LoggerMessage(9, LogLevel.Warning, "Failed to poll the locks for events: {Reason}", EventName = "PatrolFailed")]
     public static partial void PatrolFailed(this ILogger logger, string reason);
 
-    [LoggerMessage(10, LogLevel.Warning, "More than {Most} locks are held: only actions through this service are reported as events.")]
+    [LoggerMessage(10, LogLevel.Warning,
+        "More than {Most} locks are held, so only operations through this service are reported as events.",
+        EventName = "TooManyToPatrol")]
     public static partial void TooManyToPatrol(this ILogger logger, int most);
 
-    [LoggerMessage(11, LogLevel.Information, "A stream of leaders was ended: {Reason}")]
+    [LoggerMessage(11, LogLevel.Information, "A leader stream was closed: {Reason}", EventName = "ObservingEnded")]
     public static partial void ObservingEnded(this ILogger logger, string reason);
 
-    [LoggerMessage(12, LogLevel.Warning, "{Doubt}")]
+    [LoggerMessage(12, LogLevel.Warning, "{Doubt}", EventName = "ApiKeysDoubtful")]
     public static partial void ApiKeysDoubtful(this ILogger logger, string doubt);
 
     [LoggerMessage(13, LogLevel.Warning, "The setting {Name} is unknown and has no effect.")]
     public static partial void UnknownSetting(this ILogger logger, string name);
 
-    [LoggerMessage(14, LogLevel.Warning, "{Client} sent a {Method} with a query parameter {Name}, which is unknown and has no effect. The response says so too. This message is logged once a minute at most.")]
+    [LoggerMessage(14, LogLevel.Warning,
+        "{Client} sent a {Method} request with a query parameter {Name}, which is unknown and has no effect. "
+        + "The response includes a notice. This message is logged at most once a minute.")]
     public static partial void UnknownQueryParameter(this ILogger logger, string client, string method, string name);
 
-    [LoggerMessage(15, LogLevel.Warning, "The name of lock '{Name}' has {Oddity}. The name without them is another lock.")]
+    [LoggerMessage(15, LogLevel.Warning,
+        "The name of lock '{Name}' contains {Oddity}. The name without them refers to a different lock.",
+        EventName = "OddName")]
     public static partial void OddName(this ILogger logger, LockName name, string oddity);
 
-    [LoggerMessage(16, LogLevel.Warning, "The locks '{Name}' and '{Other}' are both in use. They are two locks, because names are compared byte by byte.")]
+    [LoggerMessage(16, LogLevel.Warning, "The locks '{Name}' and '{Other}' are both in use. They're different locks, because names are compared byte by byte.")]
     public static partial void SimilarNames(this ILogger logger, LockName name, LockName other);
 
-    [LoggerMessage(17, LogLevel.Information, "A stream of changes was ended: {Reason}")]
+    [LoggerMessage(17, LogLevel.Information, "A change stream was closed: {Reason}", EventName = "WatchEnded")]
     public static partial void WatchEnded(this ILogger logger, string reason);
 
-    [LoggerMessage(18, LogLevel.Warning, "{Warning}")]
+    [LoggerMessage(18, LogLevel.Warning, "{Warning}", EventName = "NoReserve")]
     public static partial void NoReserve(this ILogger logger, string warning);
 
-    [LoggerMessage(19, LogLevel.Warning, "A request was refused because Redis is full. {Reason}")]
+    [LoggerMessage(19, LogLevel.Warning, "A request was rejected because Redis is out of memory. {Reason}")]
     public static partial void StoreFull(this ILogger logger, string reason);
 
-    [LoggerMessage(20, LogLevel.Warning, "{What} has failed, and is repeated until Redis answers.")]
+    [LoggerMessage(20, LogLevel.Warning, "{What} failed and is retried until Redis responds.", EventName = "CleanupRepeated")]
     public static partial void CleanupRepeated(this ILogger logger, string what);
 
-    [LoggerMessage(21, LogLevel.Information, "{What} is done.")]
+    [LoggerMessage(21, LogLevel.Information, "{What} has completed.")]
     public static partial void CleanupDone(this ILogger logger, string what);
 
-    [LoggerMessage(22, LogLevel.Warning, "{What} is given up. What is left in Redis expires by itself.")]
+    [LoggerMessage(22, LogLevel.Warning, "{What} was abandoned. The remaining data in Redis expires automatically.", EventName = "CleanupGivenUp")]
     public static partial void CleanupGivenUp(this ILogger logger, string what);
 
-    [LoggerMessage(23, LogLevel.Warning, "The service stops before {Count} releases or removals have reached Redis. What is left there expires by itself.")]
+    [LoggerMessage(23, LogLevel.Warning,
+        "The service is shutting down with {Count} releases or removals that haven't reached Redis. The remaining data expires automatically.",
+        EventName = "CleanupsLeft")]
     public static partial void CleanupsLeft(this ILogger logger, int count);
 
     [LoggerMessage(24, LogLevel.Warning,
-        "{Client} sent a {Method} with a body to a route that reads none. The response says so too. This message is logged once a minute at most.")]
+        "{Client} sent a {Method} request with a body to a route that ignores it. The response includes a notice. "
+        + "This message is logged at most once a minute.")]
     public static partial void UnreadBody(this ILogger logger, string client, string method);
 
     [LoggerMessage(25, LogLevel.Warning,
-        "The metrics are served at port {Port} of all addresses, without a key, although the service listens only on certain addresses. "
+        "The metrics are served without authentication on port {Port} of all addresses, although the service listens only on specific addresses. "
         + "Set Metrics:Address to one address, or to * if this is intended.")]
     public static partial void MetricsOnAllAddresses(this ILogger logger, int port);
 
@@ -87,6 +100,6 @@ internal static partial class ServiceLog
     [LoggerMessage(27, LogLevel.Warning, "A client with the API key '{Client}' was disconnected because it sent or received data too slowly.")]
     public static partial void SlowClientDisconnected(this ILogger logger, string client);
 
-    [LoggerMessage(30, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' has ended without a release. Owner: {Owner}; reason: {Reason}.")]
+    [LoggerMessage(30, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' was lost without being released. Owner: {Owner}; reason: {Reason}.")]
     public static partial void LeaseLost(this ILogger logger, string leaseId, string name, string? owner, string reason);
 }

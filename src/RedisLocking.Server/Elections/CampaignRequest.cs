@@ -6,7 +6,7 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Elections;
 
-/// <summary>The request of a candidate.</summary>
+/// <summary>A request to become the leader of an election.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record CampaignRequest
 {
@@ -17,7 +17,7 @@ internal sealed record CampaignRequest
     [RegularExpression(AcquireRequest.DurationPattern)]
     public string? Ttl { get; init; }
 
-    /// <summary>How long to wait while somebody else leads, at most 60s unless the service is configured otherwise. Default: 0s.</summary>
+    /// <summary>How long to wait while another candidate is the leader. The maximum is 60s, unless the service is configured otherwise. Default: 0s.</summary>
     [RegularExpression(AcquireRequest.DurationPattern)]
     public string? Wait { get; init; }
 
@@ -25,11 +25,12 @@ internal sealed record CampaignRequest
     [StringLength(128, MinimumLength = 1)]
     public string? Owner { get; init; }
 
-    /// <exception cref="ProblemException">A part of the request is not allowed.</exception>
+    /// <exception cref="ProblemException">A property of the request is invalid.</exception>
     public AcquireTerms Terms(TimeSpan maxWait) =>
-        AcquireTerms.Of(new AcquireRequest { Ttl = Ttl, Wait = Wait, Owner = Owner }, maxWait) with { Form = Events.LockForm.Election, Value = Checked(Value) };
+        AcquireTerms.Of(
+            new AcquireRequest { Ttl = Ttl, Wait = Wait, Owner = Owner }, maxWait) with { Form = Events.LockForm.Election, Value = Checked(Value) };
 
-    /// <exception cref="ProblemException">The value is not allowed.</exception>
+    /// <exception cref="ProblemException">The value is invalid.</exception>
     public static string Checked(string? value)
     {
         try

@@ -14,37 +14,44 @@ using RedisLocking.Server.Streaming;
 namespace RedisLocking.Server.Elections;
 
 /// <summary>
-/// <c>/v1/elections</c>: campaigns, and reads who leads. A leadership is a lease like any other, and is renewed and released by its
-/// handle. It also has a value, which its holder can change.
+/// Maps <c>/v1/elections</c>, which campaigns and returns the leader. A leadership is a lease that is renewed and released through its handle. It also has
+/// a value, which the leader can change.
 /// </summary>
 internal static class ElectionEndpoints
 {
-    /// <summary>The size of a value whose characters are all escaped, and of the rest of a request.</summary>
+    /// <summary>The maximum body size, which allows for a value in which every character is escaped, plus the rest of the request.</summary>
     private const long MaxBodySize = (6 * IElection.MaxValueBytes) + LimitServices.MaxBodySize;
 
     public static void MapElections(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Elections");
-        routes.MapPost("/elections/{**name}", CampaignAsync).WithName("campaign").RequireAuthorization(Scopes.Lock).WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
-            .WithSummary("Campaigns, and returns the handle of the leadership.")
+        routes.MapPost("/elections/{**name}", CampaignAsync).WithName("campaign").RequireAuthorization(Scopes.Lock)
+            .WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
+            .WithSummary("Campaigns for the leadership, and returns the handle of its lease.")
             .WithDescription(Acquiring.Description)
             .WithMetadata(Acquiring.KeyHeader, Acquiring.Location)
             .Accepts<CampaignRequest>("application/json").Produces<LeaseAnswer>(StatusCodes.Status201Created)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
+            .Problems(
+                StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge,
+                StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
         routes.MapGet("/elections/{**name}", FindAsync).WithName("getLeader").RequireAuthorization(Scopes.Read)
-            .WithSummary("Returns the leader. With Accept: text/event-stream, also sends each change as a server-sent event: leader, or nobody.")
-            .Produces<LeaderAnswer>(StatusCodes.Status200OK, "application/json", ServerSentEvents.ContentType).Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
-        routes.MapPut("/leases/{lease}/value", ProclaimAsync).WithName("proclaimValue").RequireAuthorization(Scopes.Lock).WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
+            .WithSummary("Returns the leader. With Accept: text/event-stream, also sends each change as a `leader` or `nobody` server-sent event.")
+            .Produces<LeaderAnswer>(StatusCodes.Status200OK, "application/json", ServerSentEvents.ContentType)
+            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
+        routes.MapPut("/leases/{lease}/value", ProclaimAsync).WithName("proclaimValue").RequireAuthorization(Scopes.Lock)
+            .WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
             .WithSummary("Changes the value of a leader. It does not renew the lease.")
             .Accepts<ProclaimRequest>("application/json").Produces(StatusCodes.Status204NoContent)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
+            .Problems(
+                StatusCodes.Status400BadRequest, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
     }
 
     private static async Task<IResult> CampaignAsync(HttpContext context, RequestedLock requested, Acquiring acquiring, IOptions<ServiceOptions> options)
     {
         if (!context.User.MayUse(requested.Name.Value))
             return ServiceProblems.OtherPrefix();
-        var request = await JsonRequestBody.RequireAsync(context, ElectionsJson.Default.CampaignRequest, "a JSON object with a value, and optionally with ttl, wait and owner, all as texts such as \"30s\"");
+        const string expectedBody = "a JSON object with a value, and optionally with ttl, wait and owner, all as strings such as \"30s\"";
+        var request = await JsonRequestBody.RequireAsync(context, ElectionsJson.Default.CampaignRequest, expectedBody);
         return await acquiring.ServeAsync(context, requested.Name, request.Terms(options.Value.MaxWait));
     }
 
@@ -56,9 +63,8 @@ internal static class ElectionEndpoints
         if (ServerSentEvents.IsWanted(context.Request))
             return await stream.ServeAsync(context, requested.Name);
         await memory.EnterLeaderAsync(context);
-        return await locks.Election(requested.Name).GetLeaderAsync(context.RequestAborted) is { } leader
-            ? TypedResults.Ok(LeaderAnswer.Of(requested.Name, leader))
-            : ServiceProblems.NobodyLeads();
+        var leader = await locks.Election(requested.Name).GetLeaderAsync(context.RequestAborted);
+        return leader is null ? ServiceProblems.NobodyLeads() : TypedResults.Ok(LeaderAnswer.Of(requested.Name, leader));
     }
 
     private static async Task<IResult> ProclaimAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
@@ -69,6 +75,7 @@ internal static class ElectionEndpoints
         if (found is not IDetachedLeadership leadership)
             throw ProblemException.BadRequest("The lease does not belong to an election. Only a leader has a value.");
         var request = await JsonRequestBody.RequireAsync(context, ElectionsJson.Default.ProclaimRequest, "a JSON object with a value, which is a string");
-        return await leadership.ProclaimAsync(CampaignRequest.Checked(request.Value), context.RequestAborted) ? TypedResults.NoContent() : events.Gone(found);
+        var isProclaimed = await leadership.ProclaimAsync(CampaignRequest.Checked(request.Value), context.RequestAborted);
+        return isProclaimed ? TypedResults.NoContent() : events.Gone(found);
     }
 }

@@ -8,8 +8,8 @@ using RedisLocking.Server.Streaming;
 namespace RedisLocking.Server.Elections;
 
 /// <summary>
-/// Sends a listener the current leader, and then each change. A slow listener may miss states, but always gets the latest. The
-/// listeners of one election share their reads of the store. Each keeps a request open, so it counts as a waiting one.
+/// Streams the current leader and each change to a client. A slow client can miss intermediate states, but always receives the latest one. The clients of
+/// an election share their store reads. Each stream counts toward the <see cref="WaiterLimit"/>.
 /// </summary>
 internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, BodyMemory memory, TimeProvider time, ILogger<LeaderStream> logger)
 {
@@ -26,7 +26,7 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, Bod
             using var leaving = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
             var election = locks.Election(name);
 
-            // Failures of the store, and a name that belongs to another kind of lock, can still be ordinary responses here.
+            // Read the leader before the response starts, so that a store failure or a lock type mismatch can still be returned as a status code.
             var retainedBytes = await MeasureLeaderAsync(context, election, leaving.Token);
             var fits = admission.TryResize(retainedBytes);
             if (!fits)
@@ -35,7 +35,7 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, Bod
         }
         catch (LockUnavailableException ended) when (context.Response.HasStarted)
         {
-            // The name now belongs to another kind of lock. A client that connects again gets this as a response.
+            // The name is now used by a different lock type. The client receives the error when it reconnects.
             logger.ObservingEnded(ended.Message);
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Elections;
 
-/// <summary>The request of a leader to change its value.</summary>
+/// <summary>A request to change the value of the leader.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ProclaimRequest
 {

@@ -7,18 +7,18 @@ using RedisLocking.Server.Streaming;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary><c>/v1/events</c> and <c>/v1/history</c>: current and past events.</summary>
+/// <summary>Maps <c>/v1/events</c> and <c>/v1/history</c>, which return live and past lock events.</summary>
 internal static class EventEndpoints
 {
     public static void MapEvents(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Operators");
         routes.MapGet("/events", StreamAsync).WithName("followEvents").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix"))
-            .WithSummary("Sends the events of locks from now on, as server-sent events.")
-            .WithDescription("Events are for people and dashboards. No lock depends on them.")
+            .WithSummary("Streams new lock events as server-sent events.")
+            .WithDescription("Events are intended for monitoring. Locking doesn't depend on them.")
             .Produces<LockEvent>(contentType: "text/event-stream").Problems();
         routes.MapGet("/history/{**name}", HistoryOf).WithName("getHistory").RequireAuthorization(Scopes.Read)
-            .WithSummary("Returns the past events of a lock that this replica remembers.")
+            .WithSummary("Returns the past events of a lock that this service instance has retained.")
             .Produces<HistoryAnswer>().Problems(StatusCodes.Status400BadRequest);
     }
 
@@ -29,10 +29,17 @@ internal static class EventEndpoints
         if (subscription is null)
             return ServiceProblems.TooManyListen(context, EventFeed.MostListeners);
         var messages = subscription.Events.ReadAllAsync(leaving.Token)
-            .Where(one => (prefix is null || one.Name.StartsWith(prefix, StringComparison.Ordinal)) && context.User.MayUse(one.Name))
-            .Select(one => ServerSentEvents.Message(JsonSerializer.Serialize(one.Type, EventsJson.Default.LockEventType).Trim('"'), one, EventsJson.Default.LockEvent));
+            .Where(one => prefix is null || one.Name.StartsWith(prefix, StringComparison.Ordinal))
+            .Where(one => context.User.MayUse(one.Name))
+            .Select(CreateMessage);
         await ServerSentEvents.SendAsync(context.Response, messages, time, leaving.Token);
         return TypedResults.Empty;
+    }
+
+    private static byte[] CreateMessage(LockEvent lockEvent)
+    {
+        var type = JsonSerializer.Serialize(lockEvent.Type, EventsJson.Default.LockEventType).Trim('"');
+        return ServerSentEvents.Message(type, lockEvent, EventsJson.Default.LockEvent);
     }
 
     private static IResult HistoryOf(HttpContext context, RequestedLock requested, EventHistory history) => context.User.MayUse(requested.Name.Value)

@@ -3,13 +3,13 @@ using System.Threading.Channels;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary>Sends events to the current listeners. A listener that reads too slowly is disconnected, so that it notices the gap and reads everything again.</summary>
+/// <summary>Publishes events to subscribers. A subscriber that reads too slowly is disconnected, so that it detects the gap and reloads its state.</summary>
 internal sealed class EventFeed : ILockObserver
 {
-    /// <summary>How many unread events a listener may have.</summary>
+    /// <summary>The maximum number of unread events for one subscriber.</summary>
     public const int MostBehind = 1_000;
 
-    /// <summary>How many listeners a replica serves.</summary>
+    /// <summary>The maximum number of subscribers for one service instance.</summary>
     public const int MostListeners = 1_000;
 
     private readonly ConcurrentDictionary<Channel<LockEvent>, byte> _listeners = new();
@@ -26,7 +26,7 @@ internal sealed class EventFeed : ILockObserver
         }
     }
 
-    /// <summary>Adds a listener, until it is disposed. Returns null if there are too many.</summary>
+    /// <summary>Adds a subscriber until the result is disposed. Returns null if the limit is reached.</summary>
     public Subscription? TrySubscribe()
     {
         if (Interlocked.Increment(ref _count) > MostListeners)
@@ -44,10 +44,10 @@ internal sealed class EventFeed : ILockObserver
         });
     }
 
-    /// <summary>The events of one listener.</summary>
+    /// <summary>Represents the subscription of one client.</summary>
     internal sealed class Subscription(ChannelReader<LockEvent> events, Action end) : IDisposable
     {
-        /// <summary>Completes when the listener was too slow.</summary>
+        /// <summary>Gets the events. The channel completes if the subscriber is too slow.</summary>
         public ChannelReader<LockEvent> Events => events;
 
         public void Dispose() => end();

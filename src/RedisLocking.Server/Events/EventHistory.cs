@@ -1,12 +1,12 @@
 namespace RedisLocking.Server.Events;
 
-/// <summary>The latest events of each lock that this replica knows. Limited: the locks without events for the longest time are removed first.</summary>
+/// <summary>Retains the latest events of each lock. When the total limit is reached, the lock with the least recent event is evicted.</summary>
 internal sealed class EventHistory : ILockObserver
 {
-    /// <summary>The number of events per lock.</summary>
+    /// <summary>The maximum number of events for one lock.</summary>
     public const int MostOfOne = 100;
 
-    /// <summary>The total number of events, which takes about 10 MB.</summary>
+    /// <summary>The maximum total number of events, which use about 10 MB.</summary>
     public const int MostEvents = 20_000;
 
     private readonly Lock _gate = new();
@@ -16,15 +16,21 @@ internal sealed class EventHistory : ILockObserver
 
     public void Observe(LockEvent one)
     {
-        // Refusals would replace all other events.
+        // Failed acquisitions are so frequent that they would displace all other events.
         if (one.Type is LockEventType.Refused)
             return;
         lock (_gate)
         {
             if (_byName.TryGetValue(one.Name, out var past))
+            {
                 _byAge.Remove(past);
+            }
             else
-                _byName.Add(one.Name, past = new LinkedListNode<Past>(new Past(one.Name, [])));
+            {
+                past = new LinkedListNode<Past>(new Past(one.Name, []));
+                _byName.Add(one.Name, past);
+            }
+
             _byAge.AddLast(past);
             past.Value.Events.Enqueue(one);
             if (past.Value.Events.Count > MostOfOne)
@@ -40,7 +46,7 @@ internal sealed class EventHistory : ILockObserver
         }
     }
 
-    /// <summary>The events of a lock, newest first.</summary>
+    /// <summary>Returns the events of a lock, newest first.</summary>
     public IReadOnlyList<LockEvent> Of(string name)
     {
         lock (_gate)

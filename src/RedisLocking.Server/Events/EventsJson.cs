@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary>The JSON types for events, and for the messages between replicas.</summary>
+/// <summary>The JSON types for events and for the messages between service instances.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(LockEvent))]
 [JsonSerializable(typeof(HistoryAnswer))]

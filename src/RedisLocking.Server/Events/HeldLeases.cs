@@ -3,26 +3,28 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.Server.Events;
 
 /// <summary>
-/// Combines two sources into one sequence of events: the messages of replicas, which are exact and fast but may arrive in any order,
-/// and polls of the store, which see all leases, but later. Each lease begins once and ends once.
+/// Merges two sources into one event sequence. Messages from service instances are exact and fast, but can arrive in any order. Polls of the store see all
+/// leases, but later. The start and the end of each lease are reported once.
 /// </summary>
 /// <remarks>
 /// <list type="bullet">
-/// <item>A grant of a lock that only one holder can have proves that earlier leases have ended, even without a message.</item>
-/// <item>A lease that has ended does not begin again, because the message of its grant may arrive after that of its release.</item>
-/// <item>A poll proves nothing about a lease that became known after the poll began. A lease younger than <see cref="Settling"/> is left to its
-/// message, which contains more (token and wait).</item>
+/// <item>The acquisition of an exclusive lock proves that its previous leases are no longer valid, even if no message reported that.</item>
+/// <item>An ended lease is never started again, because its acquisition message can arrive after its release message.</item>
+/// <item>
+/// A poll proves nothing about a lease that became known after the poll started. A poll skips a lease that is younger than <see cref="Settling"/>, because
+/// the lease's message also contains the fencing token and the wait time.
+/// </item>
 /// </list>
 /// </remarks>
 internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<LockEvent> tell)
 {
-    /// <summary>How long a message may take.</summary>
+    /// <summary>The time that is allowed for the delivery of a message.</summary>
     public static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long the end of a lease is remembered at least.</summary>
+    /// <summary>The minimum time for which an ended lease is remembered.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(10);
 
-    /// <summary>The largest number of known leases. Above it, all are forgotten, and the next poll starts from the beginning.</summary>
+    /// <summary>The maximum number of tracked leases. At the limit, all leases are discarded, and the next poll starts over.</summary>
     public const int MostKnown = 50_000;
 
     private readonly Lock _gate = new();
@@ -30,7 +32,7 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
     private readonly RecentTimes _lastEnds = new(Memory);
     private bool _hasLooked;
 
-    /// <summary>Applies an event of a replica.</summary>
+    /// <summary>Applies an event that a service instance reported.</summary>
     public void Apply(LockEvent one)
     {
         lock (_gate)
@@ -64,29 +66,36 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
 
     /// <summary>Applies the result of a poll of all locks.</summary>
     /// <param name="locks">The held locks.</param>
-    /// <param name="began">When the poll began.</param>
-    /// <param name="now">When it ended.</param>
+    /// <param name="began">The time when the poll started.</param>
+    /// <param name="now">The time when the poll completed.</param>
     public void Look(IEnumerable<LockInfo> locks, DateTimeOffset began, DateTimeOffset now)
     {
         lock (_gate)
         {
             TurnOver(now);
-            var seen = locks.SelectMany(one => one.Holders.Select(holder => (one, holder))).DistinctBy(pair => pair.holder.LeaseId, StringComparer.Ordinal).ToList();
+            var seen = locks
+                .SelectMany(info => info.Holders.Select(holder => (info, holder)))
+                .DistinctBy(pair => pair.holder.LeaseId, StringComparer.Ordinal)
+                .ToList();
             var there = seen.Select(pair => pair.holder.LeaseId).ToHashSet(StringComparer.Ordinal);
 
-            // If a lock has more holders than are listed, it is unknown which of them have ended.
-            var unclear = locks.Where(one => one.HolderCount > one.Holders.Count).DistinctBy(one => one.Name).ToDictionary(one => one.Name.Value, StringComparer.Ordinal);
-            foreach (var known in leases.All.Where(known => known.HeardOf < began && !there.Contains(known.Id) && !unclear.ContainsKey(known.Name)).ToList())
+            // If a lock has more holders than the poll lists, it is unknown which of its leases still exist.
+            var unclear = locks
+                .Where(info => info.HolderCount > info.Holders.Count)
+                .DistinctBy(info => info.Name)
+                .ToDictionary(info => info.Name.Value, StringComparer.Ordinal);
+            var missing = leases.All.Where(known => known.HeardOf < began && !there.Contains(known.Id) && !unclear.ContainsKey(known.Name)).ToList();
+            foreach (var known in missing)
                 EndUnheard(known, now);
-            foreach (var (one, holder) in seen)
-                See(one, holder, now);
+            foreach (var (info, holder) in seen)
+                See(info, holder, now);
             leases.CorrectFor(unclear.Values);
             _hasLooked = true;
         }
     }
 
-    /// <summary>There are too many locks to poll. Forgets the leases, and reports only the events of replicas.</summary>
-    /// <param name="first">The locks that the poll has read. Their leases count as held until the next poll.</param>
+    /// <summary>Discards the tracked leases because there are too many locks to poll. Only messages produce events afterward.</summary>
+    /// <param name="first">The locks that the poll has read. The metric counts their leases as held until the next poll.</param>
     public void GiveUpLooking(IEnumerable<LockInfo> first)
     {
         lock (_gate)
@@ -110,12 +119,14 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
             return;
         }
 
-        if (_ended.Has(holder.LeaseId) || LeaseIdText.IsReleased(holder.LeaseId) || (_hasLooked && holder.Since > now - Settling))
+        var hasEnded = _ended.Has(holder.LeaseId) || LeaseIdText.IsReleased(holder.LeaseId);
+        var isMessagePending = _hasLooked && holder.Since > now - Settling;
+        if (hasEnded || isMessagePending)
             return;
         var grant = new LockEvent(LockEventType.Granted, one.Name.Value, now, FormOf(one, holder), holder.LeaseId, holder.Owner);
         if (_hasLooked)
             Begin(grant, holder.LeaseId, now + holder.ExpiresIn);
-        else // It may be from the replicas before a deployment, and the crash of its holder must still count.
+        else // The first poll can find leases from the instances before a deployment. A crash of their holders must still count as a loss.
             Remember(new KnownLease(holder.LeaseId, grant) { Expires = now + holder.ExpiresIn, IsOfService = true });
     }
 
@@ -124,7 +135,7 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
         var lease = new KnownLease(id, grant) { Expires = expires };
         var before = grant.IsExclusive ? leases.Of(grant.Name) : [];
 
-        // The message of a grant may arrive after that of the next one. Its lease is then the one that has ended.
+        // Messages can arrive out of order. If a newer lease is already known, this lease is the outdated one.
         if (Array.Exists(before, other => other.Token > grant.Token))
         {
             tell(grant);
@@ -148,7 +159,7 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
         leases.Add(lease);
     }
 
-    /// <summary>A lease has ended without a message.</summary>
+    /// <summary>Reports the end of a lease for which no message was received.</summary>
     private void EndUnheard(KnownLease known, DateTimeOffset now)
     {
         Forget(known.Id, known.Name, now);
@@ -157,7 +168,7 @@ internal sealed class HeldLeases(KnownLeases leases, LostLeases lost, Action<Loc
         tell(new LockEvent(type, known.Name, now, known.Form, known.Id, known.Owner, known.Token));
     }
 
-    // A waiter may have been reported as the next holder already. Its token is greater.
+    // Skip leases with a greater fencing token, because the next holder might have been reported already.
     private void EndForced(LockEvent forced)
     {
         foreach (var known in leases.Of(forced.Name).Where(known => !(known.Token > forced.Token)))

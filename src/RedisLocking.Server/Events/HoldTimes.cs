@@ -2,7 +2,9 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary>Measures how long clients hold their leases. Only the replica that granted a lease measures it, whichever replica releases it.</summary>
+/// <summary>
+/// Measures how long clients hold their leases. The service instance that acquired a lease measures it, regardless of which instance releases it.
+/// </summary>
 internal sealed class HoldTimes(LockMetrics metrics)
 {
     private readonly Lock _gate = new();
@@ -20,7 +22,7 @@ internal sealed class HoldTimes(LockMetrics metrics)
         lock (_gate)
             held = at.UtcDateTime - _grants.Take(leaseId);
 
-        // The clock of another replica may be behind.
+        // The duration can be negative if the clock of the other instance is behind.
         if (held is { } duration)
             metrics.HeldFor(LeaseKind.Of(leaseId), duration > TimeSpan.Zero ? duration : TimeSpan.Zero);
     }

@@ -1,11 +1,11 @@
 namespace RedisLocking.Server.Events;
 
-/// <summary>The other replicas that use the same store.</summary>
+/// <summary>Exchanges events with the other service instances (replicas) that use the same store.</summary>
 internal interface IReplicas
 {
-    /// <summary>Called for each event of another replica. Set before the service starts.</summary>
+    /// <summary>Gets or sets the callback for events from other instances. Set it before the service starts.</summary>
     Action<LockEvent>? OnReceived { get; set; }
 
-    /// <summary>Sends an event to the other replicas soon. Nothing depends on its arrival.</summary>
+    /// <summary>Queues an event for the other instances. Delivery isn't guaranteed.</summary>
     void Tell(LockEvent one);
 }

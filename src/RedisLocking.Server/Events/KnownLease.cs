@@ -1,8 +1,8 @@
 namespace RedisLocking.Server.Events;
 
-/// <summary>A lease that is held, as far as this replica knows.</summary>
-/// <param name="id">The id of the lease.</param>
-/// <param name="grant">The message of its grant, or what a poll has found.</param>
+/// <summary>Represents a lease that this service instance considers held.</summary>
+/// <param name="id">The ID of the lease.</param>
+/// <param name="grant">The acquisition event, from a message or a poll.</param>
 internal sealed class KnownLease(string id, LockEvent grant)
 {
     public string Id => id;
@@ -13,17 +13,17 @@ internal sealed class KnownLease(string id, LockEvent grant)
 
     public string? Owner { get; } = grant.Owner;
 
-    /// <summary>Null if a poll has found the lease.</summary>
+    /// <summary>Gets the fencing token, or null if the lease was found by a poll.</summary>
     public FencingToken? Token { get; } = grant.Token;
 
     public DateTimeOffset HeardOf { get; } = grant.At;
 
-    /// <summary>When the lease ends, by its grant or the last poll. Renewals since then are unknown.</summary>
+    /// <summary>Gets or sets the expiration time according to the acquisition or the last poll. Later renewals aren't reflected.</summary>
     public DateTimeOffset? Expires { get; set; }
 
-    /// <summary>Whether the service has granted it, so that a replica will report its release.</summary>
+    /// <summary>Gets a value indicating whether the lease was acquired through the service, so that an instance will report its release.</summary>
     public bool IsOfService { get; init; } = grant.Token is not null;
 
-    /// <summary>Whether the TTL may have passed. <see cref="Expires"/> is too late by the time that the answer of the store took.</summary>
+    /// <summary>Returns whether the lease might have expired. <see cref="Expires"/> is late by the latency of the store's reply.</summary>
     public bool MayHaveExpiredAt(DateTimeOffset now) => Expires - HeldLeases.Settling <= now;
 }

@@ -3,8 +3,8 @@ using RedisLocking.Diagnostics;
 namespace RedisLocking.Server.Events;
 
 /// <summary>
-/// The held leases, by id and by lock. It keeps <c>redislocking.leases.held</c> at the number of the detached ones. Applications count
-/// the others themselves. It is not thread-safe.
+/// Indexes the held leases by ID and by lock name, and reports the number of detached leases in <c>redislocking.leases.held</c>. Applications report their
+/// other leases. This type isn't thread-safe.
 /// </summary>
 internal sealed class KnownLeases(LockMetrics metrics)
 {
@@ -18,14 +18,18 @@ internal sealed class KnownLeases(LockMetrics metrics)
 
     public KnownLease? Find(string id) => _byId.GetValueOrDefault(id);
 
-    /// <summary>A copy of the leases of one lock.</summary>
+    /// <summary>Returns a copy of the leases of one lock.</summary>
     public KnownLease[] Of(string name) => _byName.TryGetValue(name, out var leases) ? [.. leases] : [];
 
     public void Add(KnownLease lease)
     {
         _byId.Add(lease.Id, lease);
         if (!_byName.TryGetValue(lease.Name, out var leases))
-            _byName.Add(lease.Name, leases = []);
+        {
+            leases = [];
+            _byName.Add(lease.Name, leases);
+        }
+
         leases.Add(lease);
         Measure(lease, 1);
     }
@@ -49,7 +53,7 @@ internal sealed class KnownLeases(LockMetrics metrics)
         _byName.Clear();
     }
 
-    /// <summary>Makes the metric right for locks whose holders a poll has counted, although not all are known. It replaces the last correction.</summary>
+    /// <summary>Adjusts the metric for locks whose holders a poll has counted but not fully listed. It replaces the previous adjustment.</summary>
     public void CorrectFor(IEnumerable<LockInfo> locks)
     {
         var unknown = new Dictionary<string, int>(StringComparer.Ordinal);

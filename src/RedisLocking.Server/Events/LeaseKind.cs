@@ -4,12 +4,12 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary>What the id of a lease says about it.</summary>
+/// <summary>Reads the properties of a lease from its ID.</summary>
 internal static class LeaseKind
 {
     public static bool IsDetached(string leaseId) => leaseId.StartsWith(LeaseIdText.Detached, StringComparison.Ordinal) && !LeaseIdText.IsReleased(leaseId);
 
-    /// <summary>The value of the tag for the kind of lock.</summary>
+    /// <summary>Returns the value of the metric tag for the lock type.</summary>
     public static string Of(string leaseId) => KindSuffix.TypeOf(leaseId) switch
     {
         LockType.Semaphore => LockKinds.Semaphore,

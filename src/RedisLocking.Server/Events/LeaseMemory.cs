@@ -5,13 +5,13 @@ using System.Security.Cryptography;
 namespace RedisLocking.Server.Events;
 
 /// <summary>
-/// Remembers a value for each of the latest leases, in two generations. It keeps 64 bits of a digest in place of the id, so it takes at
-/// most 5 MB. It is not thread-safe.
+/// Stores a value for each recent lease, in two generations. The key is a 64-bit hash of the lease ID, so the cache uses at most 5 MB. This type isn't
+/// thread-safe.
 /// </summary>
 internal sealed class LeaseMemory<T>
     where T : struct
 {
-    /// <summary>How many leases are remembered at least.</summary>
+    /// <summary>The number of leases in a generation, which is the minimum number that is retained.</summary>
     public const int Least = 50_000;
 
     private Dictionary<long, T> _before = [];
@@ -28,10 +28,19 @@ internal sealed class LeaseMemory<T>
         _now[KeyOf(leaseId)] = value;
     }
 
-    public T? Find(string leaseId) => KeyOf(leaseId) is var key && (_now.TryGetValue(key, out var value) || _before.TryGetValue(key, out value)) ? value : null;
+    public T? Find(string leaseId)
+    {
+        var key = KeyOf(leaseId);
+        return _now.TryGetValue(key, out var value) || _before.TryGetValue(key, out value) ? value : null;
+    }
 
-    /// <summary>Returns the value and forgets it.</summary>
-    public T? Take(string leaseId) => KeyOf(leaseId) is var key && (_now.Remove(key, out var value) || _before.Remove(key, out value)) ? value : null;
+    /// <summary>Removes and returns the value of a lease, or returns null if there is none.</summary>
+    public T? Take(string leaseId)
+    {
+        var key = KeyOf(leaseId);
+        var isRemoved = _now.Remove(key, out var value) || _before.Remove(key, out value);
+        return isRemoved ? value : null;
+    }
 
     private static long KeyOf(string leaseId)
     {

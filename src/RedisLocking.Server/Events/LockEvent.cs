@@ -5,21 +5,22 @@ namespace RedisLocking.Server.Events;
 /// <summary>An event of a lock.</summary>
 /// <param name="Type">The type of the event.</param>
 /// <param name="Name">The lock.</param>
-/// <param name="At">The time, by the clock of the replica that reported it.</param>
-/// <param name="Form">How the lock was taken. Null if it is unknown.</param>
-/// <param name="LeaseId">The lease. Null if the event belongs to none.</param>
-/// <param name="Owner">The label of the owner, or the labels of all leases that were taken away. Null if there is none.</param>
-/// <param name="Token">The fencing token of the lease. Null if it is unknown, as for leases that the service did not grant.</param>
+/// <param name="At">The time of the event, according to the service instance that reported it.</param>
+/// <param name="Form">The mode in which the lock was requested, or null if it's unknown.</param>
+/// <param name="LeaseId">The ID of the lease, or null if the event isn't related to one lease.</param>
+/// <param name="Owner">The owner label, or the labels of the force-released leases. Null if there is none.</param>
+/// <param name="Token">The fencing token, or null if it's unknown, as for leases that weren't acquired through the service.</param>
 /// <param name="Waited">How long the request waited, in seconds. Null if it is unknown.</param>
-/// <param name="ExpiresIn">How long a granted lease lasts unless it is renewed, in seconds. Null if it is unknown.</param>
+/// <param name="ExpiresIn">The time until an acquired lease expires unless it's renewed, in seconds. Null if it's unknown.</param>
 internal sealed record LockEvent(
-    LockEventType Type, string Name, DateTimeOffset At, LockForm? Form = null, string? LeaseId = null, string? Owner = null, FencingToken? Token = null, double? Waited = null, double? ExpiresIn = null)
+    LockEventType Type, string Name, DateTimeOffset At, LockForm? Form = null, string? LeaseId = null, string? Owner = null, FencingToken? Token = null,
+    double? Waited = null, double? ExpiresIn = null)
 {
-    /// <summary>The name of the API key that took the lock away. Null for other events.</summary>
+    /// <summary>The name of the API key that force-released the lock. Omitted for other events.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? By { get; init; }
 
-    /// <summary>Whether the lock can have no other holder at the same time.</summary>
+    /// <summary>Gets a value indicating whether the lock can have only one holder.</summary>
     [JsonIgnore]
     public bool IsExclusive => Form is LockForm.Mutex or LockForm.Write or LockForm.Election;
 }
@@ -28,11 +29,11 @@ internal sealed record LockEvent(
 [JsonConverter(typeof(JsonStringEnumConverter<LockEventType>))]
 internal enum LockEventType
 {
-    /// <summary>A caller got a lock that was free.</summary>
+    /// <summary>A caller acquired a free lock.</summary>
     [JsonStringEnumMemberName("granted")]
     Granted,
 
-    /// <summary>A caller got the lock after it had waited for another lease to end.</summary>
+    /// <summary>A caller acquired the lock after waiting for the previous holder.</summary>
     [JsonStringEnumMemberName("handed-off")]
     HandedOff,
 
@@ -40,15 +41,15 @@ internal enum LockEventType
     [JsonStringEnumMemberName("released")]
     Released,
 
-    /// <summary>The TTL of a lease has passed.</summary>
+    /// <summary>A lease expired.</summary>
     [JsonStringEnumMemberName("expired")]
     Expired,
 
-    /// <summary>An administrator took the lock away.</summary>
+    /// <summary>An administrator force-released the lock.</summary>
     [JsonStringEnumMemberName("forced")]
     Forced,
 
-    /// <summary>A caller did not get the lock within its wait.</summary>
+    /// <summary>A caller failed to acquire the lock within its wait time.</summary>
     [JsonStringEnumMemberName("refused")]
     Refused,
 }

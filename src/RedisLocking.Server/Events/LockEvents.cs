@@ -2,7 +2,7 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary>Collects the events of this replica, the others and the polls, and passes them to all observers and to the metrics of leases.</summary>
+/// <summary>Collects the events from this service instance, other instances and polls, and passes them to the observers and lease metrics.</summary>
 internal sealed class LockEvents
 {
     private readonly HeldLeases _leases;
@@ -18,11 +18,13 @@ internal sealed class LockEvents
             foreach (var observer in all)
                 observer.Observe(one);
         });
-        (_replicas, _lost, _holds) = (replicas, lost, new HoldTimes(metrics));
+        _replicas = replicas;
+        _lost = lost;
+        _holds = new HoldTimes(metrics);
         replicas.OnReceived = Apply;
     }
 
-    /// <summary>Reports an event of this replica to the observers here and to the other replicas.</summary>
+    /// <summary>Reports an event of this instance to the local observers and to the other instances.</summary>
     public void Report(LockEvent one)
     {
         if (one is { Type: LockEventType.Granted, LeaseId: { } id })
@@ -31,14 +33,14 @@ internal sealed class LockEvents
         _replicas.Tell(one);
     }
 
-    /// <summary>Reports the release of a lease, unless a replica has reported it before.</summary>
+    /// <summary>Reports the release of a lease, unless an instance has already reported it.</summary>
     public void ReportReleased(IDetachedLease lease, DateTimeOffset at)
     {
         if (!_lost.IsReleased(lease.LeaseId))
             Report(new LockEvent(LockEventType.Released, lease.Name.Value, at, LeaseId: lease.LeaseId, Owner: lease.Owner, Token: lease.FencingToken));
     }
 
-    /// <summary>Reports that a client has found its lease gone. This is a loss, unless the lease was released.</summary>
+    /// <summary>Reports that a client used a lease that is no longer valid. It counts as lost unless it was released.</summary>
     public void ReportMissed(IDetachedLease lease) => _lost.Missed(lease, _leases.Find(lease.LeaseId));
 
     /// <inheritdoc cref="HeldLeases.Look"/>
@@ -47,7 +49,7 @@ internal sealed class LockEvents
     /// <inheritdoc cref="HeldLeases.GiveUpLooking"/>
     public void GiveUpLooking(IReadOnlyList<LockInfo> first) => _leases.GiveUpLooking(first);
 
-    // The metrics need each message, also one that the observers do not get because the lease has already ended for them.
+    // The metrics need every message, even one that the observers don't receive because the end of the lease was already reported.
     private void Apply(LockEvent one)
     {
         if (one is { Type: LockEventType.Released, LeaseId: { } id })

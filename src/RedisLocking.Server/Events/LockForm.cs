@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary>How a lock is taken.</summary>
+/// <summary>The mode in which a lock is requested.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<LockForm>))]
 internal enum LockForm
 {

@@ -2,22 +2,22 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary>Decides which leases of clients have ended without a release. The store only shows that a lease is gone.</summary>
+/// <summary>Determines which client leases ended without a release. The store shows only that a lease no longer exists.</summary>
 /// <remarks>
 /// <para>
-/// A lease that is gone is a suspect for <see cref="Grace"/>, because the message of its release may still be on its way from another
-/// replica. Without that message, it is lost if one of these holds:
+/// A missing lease is a suspect for <see cref="Grace"/>, because its release message might still be in flight from another service instance.
+/// If no message arrives, the lease counts as lost in each of these cases:
 /// </para>
 /// <list type="bullet">
-/// <item>Its client has used the handle, and got a 410.</item>
-/// <item>The service granted it, or it was held when this replica started, and its TTL has passed. Such a client may never come back.</item>
-/// <item>An administrator took the lock away through the service.</item>
+/// <item>Its client used the handle and received 410 Gone.</item>
+/// <item>It has expired, and was acquired through the service or held when this instance started. Its client might never return.</item>
+/// <item>An administrator force-released the lock through the service.</item>
 /// </list>
-/// <para>Any other lease may have been released by an application that has its handle, which sends no message.</para>
+/// <para>Any other lease might have been released by an application that has its handle, which sends no message.</para>
 /// </remarks>
 internal sealed class LostLeases(TimeProvider time)
 {
-    /// <summary>How long the message of a release is waited for. It is long enough for a replica that stalls for a second.</summary>
+    /// <summary>How long to wait for a release message. It's long enough for an instance that stalls for a second.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(3);
 
     private const int MostSuspects = 50_000;
@@ -32,7 +32,7 @@ internal sealed class LostLeases(TimeProvider time)
         Released,
         Lost,
 
-        /// <summary>It was gone before its TTL had passed, and its client has not come back yet.</summary>
+        /// <summary>The lease disappeared before it expired, and its client hasn't used the handle since.</summary>
         EndedEarly,
     }
 
@@ -51,14 +51,14 @@ internal sealed class LostLeases(TimeProvider time)
         }
     }
 
-    /// <summary>An administrator took the lock away. The next holder may have been reported before.</summary>
+    /// <summary>Records that a lock was force-released. The next holder might have been reported already.</summary>
     public void Forced(string name)
     {
         lock (_gate)
             _forced.Note(name, time.GetUtcNow());
     }
 
-    /// <summary>A poll, another grant or a forced release shows that a lease is gone.</summary>
+    /// <summary>Records that a poll, another acquisition or a forced release has shown that a lease no longer exists.</summary>
     public void Vanished(KnownLease lease)
     {
         if (!LeaseKind.IsDetached(lease.Id))
@@ -68,16 +68,16 @@ internal sealed class LostLeases(TimeProvider time)
         Add(lease.Id, new Suspect(lease.Name, lease.Owner, now, isEarly, IsLostUnlessReleased: lease.IsOfService && !isEarly));
     }
 
-    /// <summary>A client has found its lease gone.</summary>
+    /// <summary>Records that a client used a lease that is no longer valid.</summary>
     /// <param name="lease">The lease of the handle.</param>
-    /// <param name="known">What this replica knows of it. Null if it is unknown, or has vanished before.</param>
+    /// <param name="known">The tracked lease, or null if it was never tracked or has already been removed.</param>
     public void Missed(IDetachedLease lease, KnownLease? known)
     {
         var now = time.GetUtcNow();
         Add(lease.LeaseId, new Suspect(lease.Name.Value, lease.Owner, now, IsEarly: known?.MayHaveExpiredAt(now) == false, IsLostUnlessReleased: true));
     }
 
-    /// <summary>Decides about the suspects whose grace is over. Returns each lost lease once.</summary>
+    /// <summary>Resolves the suspects whose grace period has elapsed. Each lost lease is returned once.</summary>
     public List<LostLease> Decide()
     {
         List<LostLease> lost = [];
@@ -91,7 +91,7 @@ internal sealed class LostLeases(TimeProvider time)
                 if (isForced || suspect.IsLostUnlessReleased)
                 {
                     _fates.Note(id, Fate.Lost);
-                    lost.Add(new LostLease(id, suspect.Name, suspect.Owner, isForced ? LockResults.Forced : suspect.IsEarly ? LockResults.Refused : LockResults.Expired));
+                    lost.Add(new LostLease(id, suspect.Name, suspect.Owner, GetLossReason(suspect, isForced)));
                 }
                 else if (suspect.IsEarly)
                 {
@@ -103,6 +103,13 @@ internal sealed class LostLeases(TimeProvider time)
         }
 
         return lost;
+    }
+
+    private static string GetLossReason(Suspect suspect, bool isForced)
+    {
+        if (isForced)
+            return LockResults.Forced;
+        return suspect.IsEarly ? LockResults.Refused : LockResults.Expired;
     }
 
     private void Add(string id, Suspect suspect)
@@ -122,9 +129,9 @@ internal sealed class LostLeases(TimeProvider time)
     private sealed record Suspect(string Name, string? Owner, DateTimeOffset Since, bool IsEarly, bool IsLostUnlessReleased);
 }
 
-/// <summary>A lease that has ended without a release.</summary>
-/// <param name="Id">The id of the lease.</param>
+/// <summary>Represents a lease that ended without a release.</summary>
+/// <param name="Id">The ID of the lease.</param>
 /// <param name="Name">The lock.</param>
-/// <param name="Owner">The label of the owner. Null if there is none.</param>
-/// <param name="Reason">The value of the tag in metrics.</param>
+/// <param name="Owner">The owner label, or null if there is none.</param>
+/// <param name="Reason">The reason, as the value of a metric tag.</param>
 internal sealed record LostLease(string Id, string Name, string? Owner, string Reason);

@@ -1,12 +1,12 @@
 namespace RedisLocking.Server.Events;
 
-/// <summary>For a store in this process, which has no other replicas.</summary>
+/// <summary>Implements <see cref="IReplicas"/> for the in-memory store, which no other service instance shares.</summary>
 internal sealed class NoReplicas : IReplicas
 {
     public Action<LockEvent>? OnReceived { get; set; }
 
     public void Tell(LockEvent one)
     {
-        // There are no other replicas.
+        // There are no other instances.
     }
 }

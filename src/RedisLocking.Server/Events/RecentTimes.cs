@@ -3,10 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace RedisLocking.Server.Events;
 
 /// <summary>
-/// Remembers recent times by name, in two generations. The older generation is removed as a whole, so no search for old entries is
-/// needed.
+/// Stores recent timestamps by name, in two generations. The older generation is discarded as a whole, so expired entries never need to be searched for.
 /// </summary>
-/// <param name="least">How long a time is remembered at least. It is at most twice as long.</param>
+/// <param name="least">The minimum time for which an entry is retained. It's removed at the second rotation after it was set.</param>
 internal sealed class RecentTimes(TimeSpan least)
 {
     private Dictionary<string, DateTimeOffset> _before = new(StringComparer.Ordinal);
@@ -23,7 +22,7 @@ internal sealed class RecentTimes(TimeSpan least)
         return at is not null;
     }
 
-    /// <summary>Removes the older generation if it is due.</summary>
+    /// <summary>Discards the older generation if the current one has reached the retention time.</summary>
     public void TurnOver(DateTimeOffset now)
     {
         if (now - _began < least)

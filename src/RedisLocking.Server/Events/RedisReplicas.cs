@@ -7,12 +7,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Server.Events;
 
 /// <summary>
-/// Exchanges events with the other replicas, in batches on one channel of their common Redis. A lost message, or more events than can
-/// be sent, costs an operator a line in a stream, or lets a released lease count as lost. No lock depends on them.
+/// Exchanges events with the other service instances, in batches on one Redis pub/sub channel. A lost or dropped message omits an event from a stream, or
+/// causes a released lease to be counted as lost. Locking doesn't depend on these messages.
 /// </summary>
 internal sealed class RedisReplicas : BackgroundService, IReplicas
 {
-    /// <summary>The number of events that may wait to be sent. Above it, the oldest are dropped.</summary>
+    /// <summary>The maximum number of queued events. At the limit, the oldest events are dropped.</summary>
     private const int MostUnsent = 10_000;
 
     private const int MostInOneMessage = 500;
@@ -22,7 +22,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
 
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a replica that stops waits for its last events to be sent.</summary>
+    /// <summary>How long an instance waits during shutdown for its remaining events to be sent.</summary>
     private static readonly TimeSpan LastEvents = TimeSpan.FromSeconds(2);
 
     private readonly Channel<LockEvent> _unsent = Channel.CreateBounded<LockEvent>(
@@ -36,23 +36,27 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
 
     public RedisReplicas(StoreConnection connection, TimeProvider time, ILogger<RedisReplicas> logger)
     {
-        (_connection, _time, _logger, _self) = (connection, time, logger, ReplicaId.New(connection.Database));
+        _connection = connection;
+        _time = time;
+        _logger = logger;
+        _self = ReplicaId.New(connection.Database);
 
-        // Before any service starts. If a probe opened the connection first, this replica would never subscribe.
+        // Register before any hosted service starts. If a health check opened the connection first, this instance would never subscribe.
         connection.WhenOpened(redis => _ = SubscribeAsync(redis));
     }
 
     public Action<LockEvent>? OnReceived { get; set; }
 
-    // The client added its channel prefix in the first release. It is kept, so that old and new replicas receive each other's events.
+    // In the first release, the Redis client added its channel prefix. It's still included, so that old and new instances exchange events.
     private RedisChannel Topic => RedisChannel.Literal($"{_connection.ChannelPrefix}{_connection.KeyPrefix}:service:events");
 
     public void Tell(LockEvent one) => _unsent.Writer.TryWrite(one);
 
-    // The last requests have ended by now. Without the messages of their releases, other replicas could count those leases as lost.
+    // All requests have completed by now. Without their release messages, other instances could count those leases as lost.
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (_unsent.Writer.TryComplete() && !_hasFailed && ExecuteTask is { } sending)
+        var isFirstStop = _unsent.Writer.TryComplete();
+        if (isFirstStop && !_hasFailed && ExecuteTask is { } sending)
             await sending.WaitAsync(LastEvents, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await base.StopAsync(cancellationToken);
     }
@@ -80,9 +84,9 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
     {
         try
         {
-            // Only a queue keeps the order of messages. Without a connection the flag still returns it, and the client subscribes later.
+            // Only a message queue preserves the order. With FireAndForget, the queue is returned even while disconnected, and the client subscribes later.
             var messages = await redis.GetSubscriber().SubscribeAsync(Topic, CommandFlags.FireAndForget);
-            messages.OnMessage(one => OnMessage((byte[]?)one.Message));
+            messages.OnMessage(received => OnMessage((byte[]?)received.Message));
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)
         {
@@ -107,8 +111,10 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
 
     private void OnMessage(ReadOnlySpan<byte> message)
     {
-        // Redis sends messages to the clients of all logical databases. A replica also gets its own messages, and skips them.
-        if (message.Length < ReplicaId.Length || message.StartsWith(_self) || (ReplicaId.DatabaseOf(message) is { } database && database != _connection.Database))
+        // Pub/sub spans all logical databases, and an instance also receives its own messages. Skip both.
+        if (message.Length < ReplicaId.Length || message.StartsWith(_self))
+            return;
+        if (ReplicaId.DatabaseOf(message) is { } database && database != _connection.Database)
             return;
         try
         {
@@ -117,7 +123,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
         }
         catch (JsonException)
         {
-            // From a version with other events, while replicas are being replaced.
+            // During a rolling update, another version can send events that this one can't parse.
         }
     }
 

@@ -4,14 +4,14 @@ using System.Security.Cryptography;
 namespace RedisLocking.Server.Events;
 
 /// <summary>
-/// The first 16 bytes of a replica's messages. They identify the replica and its logical database. Replicas of the first release send
-/// a random <see cref="Guid"/> of version 4, and accept any 16 bytes. This is a Guid of version 8, whose content is free.
+/// Creates and reads the first 16 bytes of a message, which identify the sending service instance and its logical database. Instances of the first release
+/// send a random version 4 <see cref="Guid"/> and accept any 16 bytes. Later ones send a version 8 GUID, which has a custom layout.
 /// </summary>
 internal static class ReplicaId
 {
     public const int Length = 16;
 
-    // The position of the version in Guid.ToByteArray: the upper half of this byte.
+    // In Guid.ToByteArray, the version is in the upper four bits of this byte.
     private const int VersionAt = 7;
     private const int DatabaseAt = 12;
 
@@ -23,7 +23,7 @@ internal static class ReplicaId
         return id;
     }
 
-    /// <summary>The logical database. Null for a replica of the first release, which does not send it.</summary>
+    /// <summary>Returns the logical database, or null for an instance of the first release, which doesn't send it.</summary>
     public static int? DatabaseOf(ReadOnlySpan<byte> id) =>
         id[VersionAt] >> 4 == 8 ? BinaryPrimitives.ReadInt32BigEndian(id[DatabaseAt..]) : null;
 }

@@ -1,6 +1,6 @@
 namespace RedisLocking.Server.Idempotency;
 
-/// <summary>Keeps the records in this process, like its locks.</summary>
+/// <summary>Stores the idempotency records in this process, for use with in-memory locks.</summary>
 internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempotencyRecords
 {
     private readonly Lock _gate = new();
@@ -49,7 +49,7 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
         return Task.CompletedTask;
     }
 
-    // No call of this store fails, so an outcome is always written.
+    // This store never fails, so an outcome that was sent has always been written.
     public Task CloseAsync(RequestNote note) => note.Outcome is null ? ForgetAsync(note) : Task.CompletedTask;
 
     public Task ShortenAsync(StoredOutcome outcome, TimeSpan lasts, CancellationToken cancellationToken)
@@ -82,9 +82,12 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
     private static string MarkOf(string key) => "mark:" + key;
 
     private bool IsOfAnother_NeedsGate(RequestNote note) =>
-        _records.TryGetValue(note.Key, out var there) && there.Ends > time.GetUtcNow() && there.Noted != note.Begun && there.Noted != note.Outcome;
+        _records.TryGetValue(note.Key, out var there)
+            && there.Ends > time.GetUtcNow()
+            && there.Noted != note.Begun
+            && there.Noted != note.Outcome;
 
-    /// <summary>Removes old records whenever the number has doubled since the last time.</summary>
+    /// <summary>Removes expired records whenever the count has doubled since the last cleanup.</summary>
     private void Tidy(DateTimeOffset now)
     {
         if (_records.Count < _tidyAt)

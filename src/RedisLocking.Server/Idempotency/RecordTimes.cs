@@ -1,14 +1,14 @@
 namespace RedisLocking.Server.Idempotency;
 
-/// <summary>How long the service remembers requests.</summary>
+/// <summary>Defines how long idempotency records and marks are retained.</summary>
 internal static class RecordTimes
 {
-    /// <summary>How long a repetition gets the first result. No mark lasts longer.</summary>
+    /// <summary>How long a duplicate request receives the first result. It's also the maximum lifetime of a mark.</summary>
     public static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// How long a record stays beside the mark that replaces it. Replicas of the released versions know no marks, and the clients repeat
-    /// a release for 10 s by default.
+    /// How long a record is retained together with the mark that replaces it. Instances of released versions don't read marks, and the clients retry a
+    /// release for 10 seconds by default.
     /// </summary>
     public static readonly TimeSpan Overlap = TimeSpan.FromSeconds(15);
 }

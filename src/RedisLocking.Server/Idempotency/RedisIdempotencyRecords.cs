@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Server.Idempotency;
 
-/// <summary>Keeps the records in the Redis of the locks, so that a repeated request may go to any replica.</summary>
+/// <summary>Stores the idempotency records on the Redis server of the locks, so that any service instance can process a retry.</summary>
 internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanups cleanups) : IIdempotencyRecords
 {
     private static readonly RedisScript Write = Load("Idempotency/write.lua");
@@ -17,10 +17,10 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     private static readonly RedisScript Mark = Load("Idempotency/mark.lua");
     private static readonly RedisScript Marked = Load("Idempotency/marked.lua");
 
-    // How many sets each level has in each of the 16 hash slots. Together they keep about 60 million marks packed.
+    // The number of sets at each level in each of the 16 hash slots. Together, they store about 60 million marks in Redis's compact encoding.
     private static readonly int[] SetsOfLevels = [1, 32, 1024, 32768];
 
-    // Longer than a packet of an abandoned call can stay in the network.
+    // This is longer than a packet of an abandoned call can remain in the network.
     private static readonly TimeSpan WithdrawalTtl = TimeSpan.FromMinutes(10);
 
     public async Task<byte[]?> BeginAsync(RequestNote note, TimeSpan lasts, CancellationToken cancellationToken)
@@ -34,7 +34,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
         }
         finally
         {
-            // A late copy would tell a repeated request that this one is in progress. The answer does not depend on the withdrawal.
+            // If the write arrived late, a retry would see this request as in progress. The response doesn't depend on the removal, so it isn't awaited.
             if (!hasBegun && note.MayArriveLate)
                 _ = cleanups.RunForRecordAsync("The removal of the record of a failed request", lasts, () => ForgetAsync(note));
         }
@@ -68,11 +68,14 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
         return (bool)await RunAsync(Marked, sets, [mark], cancellationToken);
     }
 
-    /// <summary>A mark has 64 bits and is compared with some hundred others, so one of 10^16 requests is taken for another.</summary>
+    /// <summary>
+    /// Returns the sets and the mark of a key. A mark has 64 bits and is compared with a few hundred others, so about one in 10^16 requests collides.
+    /// </summary>
     private (RedisKey[] Sets, byte[] Mark) MarkOf(string key)
     {
         var digest = SHA256.HashData(Encoding.UTF8.GetBytes(key));
-        var (slot, number) = (digest[0] % 16, BinaryPrimitives.ReadUInt16BigEndian(digest.AsSpan(1)));
+        var slot = digest[0] % 16;
+        var number = BinaryPrimitives.ReadUInt16BigEndian(digest.AsSpan(1));
         var prefix = $"{connection.KeyPrefix}:service:marks1:{{{slot:x}}}";
         return ([.. SetsOfLevels.Select((sets, level) => (RedisKey)$"{prefix}:{level:x}:{number % sets:x}")], digest[^8..]);
     }
@@ -82,7 +85,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
 
     private async Task<RedisResult> RunAsync(RedisScript script, RequestNote note, RedisValue[] arguments, CancellationToken cancellationToken)
     {
-        // The key of the record has no hash tag. As the tag of the mark, it gives both the same hash slot.
+        // The record's key has no hash tag. Using it as the tag of the withdrawal key puts both in the same hash slot.
         var place = PlaceOf(note.Key);
         var call = connection.Scripts.CreateCall(script, place, $"{connection.KeyPrefix}:service:withdrawn:{{{place}}}:{note.Id:N}");
         try

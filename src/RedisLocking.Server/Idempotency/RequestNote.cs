@@ -1,8 +1,8 @@
 namespace RedisLocking.Server.Idempotency;
 
-/// <summary>What one request writes to the record of its key. A request replaces and removes only what it has written itself.</summary>
+/// <summary>Tracks what one request has written to the record of its key. A request replaces and removes only its own values.</summary>
 /// <param name="key">The key of the record.</param>
-/// <param name="begun">Says that the request has begun. No two requests have the same bytes, because they are encrypted with a random nonce.</param>
+/// <param name="begun">The value that indicates that the request has started. It's unique, because it's encrypted with a random nonce.</param>
 internal sealed class RequestNote(string key, byte[] begun)
 {
     public Guid Id { get; } = Guid.NewGuid();
@@ -11,9 +11,9 @@ internal sealed class RequestNote(string key, byte[] begun)
 
     public byte[] Begun => begun;
 
-    /// <summary>The outcome that may have replaced <see cref="Begun"/>. Null if none was sent.</summary>
+    /// <summary>Gets or sets the outcome that might have replaced <see cref="Begun"/>, or null if none was sent.</summary>
     public byte[]? Outcome { get; set; }
 
-    /// <summary>Whether an unanswered call of the request may still reach the store.</summary>
+    /// <summary>Gets or sets a value indicating whether a call without a reply might still reach the store.</summary>
     public bool MayArriveLate { get; set; }
 }

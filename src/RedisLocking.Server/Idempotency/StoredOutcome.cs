@@ -1,8 +1,8 @@
 namespace RedisLocking.Server.Idempotency;
 
-/// <summary>Identifies the outcome in a record, without keeping it in memory.</summary>
+/// <summary>Identifies the outcome in a record without retaining the whole outcome in memory.</summary>
 /// <param name="Key">The key of the record.</param>
-/// <param name="Beginning">The first bytes of the record. No other outcome has them, because they contain the random nonce of its encryption.</param>
+/// <param name="Beginning">The first bytes of the record. They're unique, because they contain the random encryption nonce.</param>
 internal sealed record StoredOutcome(string Key, byte[] Beginning)
 {
     private const int Length = 16;

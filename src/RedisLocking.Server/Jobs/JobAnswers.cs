@@ -7,12 +7,12 @@ namespace RedisLocking.Server.Jobs;
 
 /// <summary>The progress of a job.</summary>
 /// <param name="Name">The name of the job and of its mutex.</param>
-/// <param name="Now">The store's clock.</param>
+/// <param name="Now">The current time of the store.</param>
 /// <param name="LastStarted">The latest occurrence that has started. Null if there is none.</param>
 /// <param name="Attempts">The number of attempts for that occurrence, including one that is running.</param>
 /// <param name="LastCompleted">The latest occurrence that is complete. Null if there is none.</param>
-/// <param name="LastSuccess">When it was completed.</param>
-/// <param name="StartedBy">The scheduler of the last attempt. Null if that attempt named none.</param>
+/// <param name="LastSuccess">The time when that occurrence was completed.</param>
+/// <param name="StartedBy">The scheduler of the last attempt, or null if that attempt didn't specify one.</param>
 internal sealed record JobAnswer(
     string Name, DateTimeOffset Now, DateTimeOffset? LastStarted, int Attempts, DateTimeOffset? LastCompleted, DateTimeOffset? LastSuccess,
     SchedulerAnswer? StartedBy)
@@ -23,24 +23,24 @@ internal sealed record JobAnswer(
 
 /// <summary>The application that starts a job, and its schedule.</summary>
 /// <param name="Application">The name of the application.</param>
-/// <param name="Environment">Its environment. Null if it named none.</param>
-/// <param name="Schedule">Its cron expression and time zone. Null if it named none.</param>
+/// <param name="Environment">The environment of the application, or null if it wasn't specified.</param>
+/// <param name="Schedule">The cron expression and time zone, or null if they weren't specified.</param>
 internal sealed record SchedulerAnswer(string Application, string? Environment, string? Schedule)
 {
     public static SchedulerAnswer? Of(JobScheduler? scheduler) =>
         scheduler is null ? null : new(scheduler.Application, scheduler.Environment, scheduler.Schedule);
 }
 
-/// <summary>Either the attempt that has begun, or why the occurrence must not run.</summary>
+/// <summary>The attempt that was started, or the reason why the occurrence must not run.</summary>
 internal sealed record JobStartAnswer
 {
     private const string AlreadyCompleted = "already-completed", Superseded = "superseded", GivenUp = "given-up";
 
-    /// <summary>The number of the attempt, from 1. Do the work only if it is present.</summary>
+    /// <summary>The number of the attempt, starting at 1. Run the job only if this property is present.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Attempt { get; init; }
 
-    /// <summary>Why no attempt has begun: the occurrence is complete, a later one has started, or its attempts are used up.</summary>
+    /// <summary>The reason why no attempt was started: the occurrence is complete, a later one has started, or no attempts remain.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     [AllowedValues(AlreadyCompleted, Superseded, GivenUp)]
     public string? Outcome { get; init; }

@@ -6,21 +6,26 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Jobs;
 
-/// <summary>Names an occurrence of a job.</summary>
+/// <summary>Identifies an occurrence of a job.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal partial record OccurrenceBody
 {
     public const string Form = "a time in ISO 8601 with its offset, such as \"2030-01-31T03:00:00Z\"";
 
-    // Without an offset, the time would depend on the time zone of the server.
+    // An offset is required, because the time would otherwise depend on the time zone of the service instance.
     private static readonly string[] Formats =
-        [.. from separator in "T " from seconds in (string[])[":ss.FFFFFFF", ""] from offset in (string[])["'Z'", "zzz", "zz"] select $"yyyy-MM-dd'{separator}'HH:mm{seconds}{offset}"];
+    [
+        .. from separator in "T "
+           from seconds in (string[])[":ss.FFFFFFF", ""]
+           from offset in (string[])["'Z'", "zzz", "zz"]
+           select $"yyyy-MM-dd'{separator}'HH:mm{seconds}{offset}",
+    ];
 
-    /// <summary>When the work was due, in whole seconds and with an offset. All callers must send the same time.</summary>
+    /// <summary>The time when the job was due, in whole seconds and with an offset. All callers must send the same time.</summary>
     /// <example>"2030-01-31T03:00:00Z"</example>
     public required string Occurrence { get; init; }
 
-    /// <exception cref="ProblemException">The text is not such a time.</exception>
+    /// <exception cref="ProblemException">The occurrence isn't a valid time with an offset.</exception>
     public DateTimeOffset ReadOccurrence()
     {
         var text = Nanoseconds().Replace(Occurrence?.Trim().ToUpperInvariant() ?? "", "");
@@ -29,7 +34,7 @@ internal partial record OccurrenceBody
             : throw ProblemException.BadRequest($"occurrence must be {Form}.");
     }
 
-    // Go and Java write nine decimals, and .NET reads seven.
+    // Matches the decimals after the seventh. Go and Java write nine decimals, but .NET parses only seven.
     [GeneratedRegex(@"(?<=\.[0-9]{7})[0-9]+", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex Nanoseconds();
 }
@@ -38,16 +43,16 @@ internal partial record OccurrenceBody
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record BeginJobBody : OccurrenceBody
 {
-    /// <summary>After how many attempts the occurrence is given up. Default: 3.</summary>
+    /// <summary>The maximum number of attempts for the occurrence. Default: 3.</summary>
     [Range(1, int.MaxValue)]
     public int? MaxAttempts { get; init; }
 }
 
-/// <summary>The request to take an attempt back.</summary>
+/// <summary>The request to cancel an attempt.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record CancelJobBody
 {
-    /// <summary>The number of the attempt that this lease has begun.</summary>
+    /// <summary>The number of the attempt that this lease started.</summary>
     [Range(1, int.MaxValue)]
     public required int Attempt { get; init; }
 }

@@ -12,48 +12,57 @@ using RedisLocking.Server.Reserve;
 
 namespace RedisLocking.Server.Jobs;
 
-/// <summary><c>/v1/jobs</c> and <c>/v1/leases/{lease}/job</c>: runs work once for each occurrence, under a lease of the mutex with the job's name.</summary>
+/// <summary>Maps <c>/v1/jobs</c> and <c>/v1/leases/{lease}/job</c>, which run each occurrence of a job once, under the mutex with the job's name.</summary>
 internal static class JobEndpoints
 {
-    /// <summary>The policy for reading a job. A host that runs the job reads it before it waits for the lock.</summary>
+    /// <summary>The policy for reading a job. It accepts the lock scope, because a host reads the job before it waits for the lock.</summary>
     public const string LockOrRead = $"{Scopes.Lock} or {Scopes.Read}";
 
     public static void MapJobs(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Jobs");
         routes.MapGet("/jobs/{**name}", FindAsync).WithName("getJob").RequireAuthorization(LockOrRead)
-            .WithSummary("Returns the progress of a job, also of one that has never run.").Produces<JobAnswer>().Problems(StatusCodes.Status400BadRequest);
+            .WithSummary("Returns the progress of a job, even if it has never run.").Produces<JobAnswer>().Problems(StatusCodes.Status400BadRequest);
 
         var held = routes.MapGroup("/leases/{lease}/job").RequireAuthorization(Scopes.Lock)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType);
         held.MapPost("/begin", BeginAsync).WithName("beginJob").WithMetadata(new QueryNames("application", "schedule"))
-            .WithSummary("Begins an attempt to run an occurrence, unless it must not run.").WithDescription("A request that is sent again gets the same attempt.")
-            .Accepts<BeginJobBody>("application/json").Produces<JobStartAnswer>().Problems(StatusCodes.Status410Gone, StatusCodes.Status507InsufficientStorage);
+            .WithSummary("Starts an attempt to run an occurrence, unless it must not run.").WithDescription("A retry of the request receives the same attempt.")
+            .Accepts<BeginJobBody>("application/json").Produces<JobStartAnswer>()
+            .Problems(StatusCodes.Status410Gone, StatusCodes.Status507InsufficientStorage);
         held.MapPost("/complete", CompleteAsync).WithName("completeJob")
-            .WithSummary("Records an occurrence as complete, if the lease still holds the mutex.").WithDescription("After a `503`, send it again while the lease lasts.")
-            .Accepts<OccurrenceBody>("application/json").Produces(StatusCodes.Status204NoContent).Problems(StatusCodes.Status410Gone, StatusCodes.Status507InsufficientStorage);
+            .WithSummary("Records an occurrence as complete, if the lease still holds the mutex.")
+            .WithDescription("After a `503`, retry while the lease is valid.")
+            .Accepts<OccurrenceBody>("application/json").Produces(StatusCodes.Status204NoContent)
+            .Problems(StatusCodes.Status410Gone, StatusCodes.Status507InsufficientStorage);
         held.MapPost("/cancel", CancelAsync).WithName("cancelJob")
-            .WithSummary("Takes back an attempt that was stopped from outside, so that it does not count.")
+            .WithSummary("Cancels an attempt that was interrupted, so that it doesn't count toward the maximum.")
             .Accepts<CancelJobBody>("application/json").Produces(StatusCodes.Status204NoContent);
     }
 
-    private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockProvider locks) =>
-        context.User.MayUse(requested.Name.Value)
-            ? TypedResults.Ok(JobAnswer.Of(requested.Name, await JobRecords.Of(locks).ReadAsync(requested.Name, context.RequestAborted)))
-            : ServiceProblems.OtherPrefix();
+    private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockProvider locks)
+    {
+        if (!context.User.MayUse(requested.Name.Value))
+            return ServiceProblems.OtherPrefix();
+        var status = await JobRecords.Of(locks).ReadAsync(requested.Name, context.RequestAborted);
+        return TypedResults.Ok(JobAnswer.Of(requested.Name, status));
+    }
 
-    // The scheduler is in the query, because a replica of an earlier version would refuse a body with more members.
+    // The scheduler is in the query, because an instance of an earlier version would reject a body with additional properties.
     private static async Task<IResult> BeginAsync(
         HttpContext context, string lease, string? application, string? schedule, ILockProvider locks, LockEvents events)
     {
         var found = FindMutex(context, locks, lease);
         var scheduler = ReadScheduler(application, schedule);
-        var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.BeginJobBody, $"a JSON object with occurrence, {OccurrenceBody.Form}, and optionally maxAttempts, a whole number");
-        var (occurrence, maxAttempts) = (body.ReadOccurrence(), Positive("maxAttempts", body.MaxAttempts ?? JobOptions.DefaultMaxAttempts));
+        const string expectedBody = $"a JSON object with occurrence, {OccurrenceBody.Form}, and optionally maxAttempts, an integer";
+        var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.BeginJobBody, expectedBody);
+        var occurrence = body.ReadOccurrence();
+        var maxAttempts = Positive("maxAttempts", body.MaxAttempts ?? JobOptions.DefaultMaxAttempts);
         try
         {
             var start = await WriteAsync(
-                context, locks, found.Name, records => records.BeginAsync(JobLease.Of(found), occurrence, maxAttempts, scheduler, context.RequestAborted));
+                context, locks, found.Name,
+                records => records.BeginAsync(JobLease.Of(found), occurrence, maxAttempts, scheduler, context.RequestAborted));
             return TypedResults.Ok(JobStartAnswer.Of(start));
         }
         catch (LockLostException)
@@ -65,29 +74,33 @@ internal static class JobEndpoints
     private static async Task<IResult> CompleteAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
         var found = FindMutex(context, locks, lease);
-        var occurrence = (await JsonRequestBody.RequireAsync(context, JobsJson.Default.OccurrenceBody, $"a JSON object with occurrence, {OccurrenceBody.Form}")).ReadOccurrence();
+        var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.OccurrenceBody, $"a JSON object with occurrence, {OccurrenceBody.Form}");
+        var occurrence = body.ReadOccurrence();
 
-        // The work is done, so it is recorded even if the client hangs up.
-        return await WriteAsync(context, locks, found.Name, records => records.CompleteAsync(JobLease.Of(found), occurrence, CancellationToken.None))
-            ? TypedResults.NoContent()
-            : events.Gone(found);
+        // The job has run, so record it even if the client disconnects.
+        var isRecorded = await WriteAsync(
+            context, locks, found.Name, records => records.CompleteAsync(JobLease.Of(found), occurrence, CancellationToken.None));
+        return isRecorded ? TypedResults.NoContent() : events.Gone(found);
     }
 
     private static async Task<IResult> CancelAsync(HttpContext context, string lease, ILockProvider locks)
     {
         var found = FindMutex(context, locks, lease);
-        var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.CancelJobBody, "a JSON object with attempt, a whole number");
+        var body = await JsonRequestBody.RequireAsync(context, JobsJson.Default.CancelJobBody, "a JSON object with attempt, an integer");
         await JobRecords.Of(locks).CancelAsync(JobLease.Of(found), Positive("attempt", body.Attempt), CancellationToken.None);
         return TypedResults.NoContent();
     }
 
-    /// <summary>The record of a new job lasts for over a year, so it needs room as a value does. A job that has one goes on like a lock.</summary>
+    /// <summary>
+    /// Writes to the record of a job. A new record is retained for over a year, so it's subject to the memory limit like a value. An existing record is
+    /// exempt, like a lock.
+    /// </summary>
     private static async Task<T> WriteAsync<T>(HttpContext context, ILockProvider locks, LockName name, Func<IJobRecords, ValueTask<T>> write)
     {
         var records = JobRecords.Of(locks);
-        using var admitted = context.RequestServices.GetService<LockReserve>() is { } reserve && await records.ReadAsync(name, CancellationToken.None) is { LastStarted: null }
-            ? await reserve.AdmitAsync(new Growth(Growth.OfKey(name.Value)), context.RequestAborted)
-            : null;
+        var reserve = context.RequestServices.GetService<LockReserve>();
+        var needsAdmission = reserve is not null && await records.ReadAsync(name, CancellationToken.None) is { LastStarted: null };
+        using var admitted = needsAdmission ? await reserve!.AdmitAsync(new Growth(Growth.OfKey(name.Value)), context.RequestAborted) : null;
         try
         {
             return await write(records);
@@ -105,13 +118,13 @@ internal static class JobEndpoints
             throw ProblemException.OtherPrefix();
         return found.Parts.Count == 0 && KindSuffix.TypeOf(found.LeaseId) == LockType.Mutex
             ? found
-            : throw ProblemException.BadRequest("A job runs under the lease of one mutex. Take the lock with the job's name, without mode and permits.");
+            : throw ProblemException.BadRequest("A job requires the lease of one mutex. Acquire the lock with the job's name, without mode or permits.");
     }
 
     private static JobScheduler? ReadScheduler(string? application, string? schedule)
     {
         if (application is null)
-            return schedule is null ? null : throw ProblemException.BadRequest("schedule needs application.");
+            return schedule is null ? null : throw ProblemException.BadRequest("schedule requires application.");
         try
         {
             return new JobScheduler(application) { Schedule = schedule };

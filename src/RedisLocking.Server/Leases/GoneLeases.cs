@@ -3,10 +3,10 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Leases;
 
-/// <summary>Answers a client whose lease has ended.</summary>
+/// <summary>Creates the response for a lease that is no longer valid.</summary>
 internal static class GoneLeases
 {
-    /// <summary>Reports the lease, so that its loss is counted, and returns the 410.</summary>
+    /// <summary>Reports the lease so that its loss is counted, and returns 410 Gone.</summary>
     public static IResult Gone(this LockEvents events, IDetachedLease lease)
     {
         events.ReportMissed(lease);

@@ -5,25 +5,33 @@ using RedisLocking.Server.Names;
 
 namespace RedisLocking.Server.Leases;
 
-/// <summary>A lease, as its holder sees it.</summary>
-/// <param name="Lease">The handle, for <c>/v1/leases/</c>. It is a secret, and only in the response to the request that took the lock.</param>
+/// <summary>A lease, as returned to its holder.</summary>
+/// <param name="Lease">The lease handle for <c>/v1/leases/</c>. It's a secret, and is included only in the response to the acquire request.</param>
 /// <param name="Name">The lock.</param>
-/// <param name="Owner">The label from the request.</param>
-/// <param name="Token">The fencing token, which is greater than those of all earlier grants of the lock.</param>
-/// <param name="ExpiresIn">How long the lease lasts unless it is renewed, in seconds.</param>
+/// <param name="Owner">The owner label from the request.</param>
+/// <param name="Token">The fencing token, which is greater than the tokens of all previous holders of the lock.</param>
+/// <param name="ExpiresIn">The time until the lease expires unless it's renewed, in seconds.</param>
 internal sealed record LeaseAnswer(
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LeaseHandle? Lease, string Name, string? Owner, FencingToken Token, double ExpiresIn)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LeaseHandle? Lease,
+    string Name,
+    string? Owner,
+    FencingToken Token,
+    double ExpiresIn)
 {
-    /// <summary>The value of the leader of an election. Only in the response to the request that made it the leader.</summary>
+    /// <summary>The value of an election's leader. It's included only in the response to a campaign.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Value { get; init; }
 }
 
-/// <summary>Creates the responses with a lease.</summary>
+/// <summary>Creates the responses that contain a lease.</summary>
 internal static class LeaseAnswers
 {
-    public static IResult Created(HttpContext context, LeaseAnswer answer) =>
-        TypedResults.Created($"{PublicPath.Of(context.Request, context.RequestServices.GetRequiredService<IOptions<ServiceOptions>>().Value.PathBase)}/v1/leases/{answer.Lease!.Value}", answer);
+    public static IResult Created(HttpContext context, LeaseAnswer answer)
+    {
+        var options = context.RequestServices.GetRequiredService<IOptions<ServiceOptions>>().Value;
+        var pathBase = PublicPath.Of(context.Request, options.PathBase);
+        return TypedResults.Created($"{pathBase}/v1/leases/{answer.Lease!.Value}", answer);
+    }
 
     public static IResult Ok(IDetachedLease lease, TimeSpan left) =>
         TypedResults.Ok(new LeaseAnswer(Lease: null, lease.Name.Value, lease.Owner, lease.FencingToken, left.TotalSeconds));

@@ -4,15 +4,16 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Leases;
 
-/// <summary><c>/v1/leases</c>: the operations with a lease's handle, on any replica.</summary>
+/// <summary>Maps <c>/v1/leases</c>, the operations on a lease handle. Any service instance can process them.</summary>
 internal static class LeaseEndpoints
 {
     public static void MapLeases(this IEndpointRouteBuilder routes)
     {
-        var leases = routes.MapGroup("/leases/{lease}").WithTags("Leases").RequireAuthorization(Scopes.Lock).Problems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone);
-        leases.MapGet("", CheckAsync).WithName("getLease").WithSummary("Returns how long a lease lasts.").Produces<LeaseAnswer>();
-        leases.MapPut("", RenewAsync).WithName("renewLease").WithSummary("Renews a lease: sets its full TTL again.")
-            .WithDescription("`410` is final: stop working, because somebody else may hold the lock. After a `503`, try again until the TTL is over.")
+        var leases = routes.MapGroup("/leases/{lease}").WithTags("Leases").RequireAuthorization(Scopes.Lock)
+            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone);
+        leases.MapGet("", CheckAsync).WithName("getLease").WithSummary("Returns the remaining time of a lease.").Produces<LeaseAnswer>();
+        leases.MapPut("", RenewAsync).WithName("renewLease").WithSummary("Renews a lease, which resets its TTL.")
+            .WithDescription("A `410` is final: stop the work, because another caller might hold the lock. After a `503`, retry until the TTL has elapsed.")
             .Produces<LeaseAnswer>();
         leases.MapDelete("", ReleaseAsync).WithName("releaseLease").WithSummary("Releases a lease.").Produces(StatusCodes.Status204NoContent);
     }
@@ -22,7 +23,8 @@ internal static class LeaseEndpoints
         var found = Find(locks, lease);
         if (!context.User.MayUse(found.Name.Value))
             return ServiceProblems.OtherPrefix();
-        return await found.CheckAsync(context.RequestAborted) is { } left ? LeaseAnswers.Ok(found, left) : events.Gone(found);
+        var remaining = await found.CheckAsync(context.RequestAborted);
+        return remaining is null ? events.Gone(found) : LeaseAnswers.Ok(found, remaining.Value);
     }
 
     private static async Task<IResult> RenewAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
@@ -30,24 +32,27 @@ internal static class LeaseEndpoints
         var found = Find(locks, lease);
         if (!context.User.MayUse(found.Name.Value))
             return ServiceProblems.OtherPrefix();
-        return await found.RenewAsync(context.RequestAborted) ? LeaseAnswers.Ok(found, found.Ttl) : events.Gone(found);
+        var isRenewed = await found.RenewAsync(context.RequestAborted);
+        return isRenewed ? LeaseAnswers.Ok(found, found.Ttl) : events.Gone(found);
     }
 
-    private static async Task<IResult> ReleaseAsync(HttpContext context, string lease, ILockProvider locks, RepeatableRelease release, LockEvents events, TimeProvider time)
+    private static async Task<IResult> ReleaseAsync(
+        HttpContext context, string lease, ILockProvider locks, RepeatableRelease release, LockEvents events, TimeProvider time)
     {
         var found = Find(locks, lease);
         if (!context.User.MayUse(found.Name.Value))
             return ServiceProblems.OtherPrefix();
-        if (!await release.ReleaseAsync(context, new LeaseHandle(lease), found))
+        var wasHeld = await release.ReleaseAsync(context, new LeaseHandle(lease), found);
+        if (!wasHeld)
             return events.Gone(found);
         events.ReportReleased(found, time.GetUtcNow());
         return TypedResults.NoContent();
     }
 
-    /// <summary>The lease of a handle.</summary>
+    /// <summary>Returns the lease that a handle refers to.</summary>
     /// <param name="locks">The locks.</param>
     /// <param name="lease">The handle.</param>
-    /// <param name="mistake">The message if the handle is invalid. It names the place of the handle.</param>
+    /// <param name="mistake">The error message for an invalid handle, which specifies where the request contains the handle.</param>
     /// <exception cref="ProblemException">The handle is invalid.</exception>
     public static IDetachedLease Find(ILockProvider locks, string lease, string mistake = "The path does not end with the handle of a lease.")
     {
@@ -61,5 +66,6 @@ internal static class LeaseEndpoints
         }
     }
 
-    private static ProblemException Unreadable(string mistake) => ProblemException.BadRequest($"{mistake} It may have been truncated or changed.");
+    private static ProblemException Unreadable(string mistake) =>
+        ProblemException.BadRequest($"{mistake} It might have been truncated or modified.");
 }

@@ -8,8 +8,11 @@ using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Leases;
 
-/// <summary>Counts and logs the lost leases of clients. Each replica may notice the same loss, so only the first to record it in the store counts it.</summary>
-internal sealed class LossCounter(LostLeases lost, IIdempotencyRecords records, LockMetrics metrics, TimeProvider time, ILogger<LossCounter> logger) : BackgroundService
+/// <summary>
+/// Counts and logs lost client leases. Every service instance can detect the same loss, so only the first one to record it in the store counts it.
+/// </summary>
+internal sealed class LossCounter(
+    LostLeases lost, IIdempotencyRecords records, LockMetrics metrics, TimeProvider time, ILogger<LossCounter> logger) : BackgroundService
 {
     private const int CallsAtOnce = 100;
 
@@ -35,11 +38,11 @@ internal sealed class LossCounter(LostLeases lost, IIdempotencyRecords records, 
 
     private async Task<bool> IsFirstAsync(LostLease lease, CancellationToken stopping)
     {
-        // A digest, because the id contains the owner, and braces in it would be a hash tag.
+        // Hash the lease ID, because it contains the owner label, and braces in the label would act as a hash tag.
         var key = $"lost:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(lease.Id)), 0, 16)}";
         try
         {
-            // The record decides between replicas that notice the loss at once, and the mark stops those that notice it later.
+            // The record arbitrates between instances that detect the loss concurrently. The mark stops instances that detect it later.
             var other = await records.BeginAsync(new RequestNote(key, Guid.NewGuid().ToByteArray()), RecordTimes.Overlap, stopping);
             if (other is not null || await records.IsMarkedAsync(key, stopping))
                 return false;
@@ -48,7 +51,7 @@ internal sealed class LossCounter(LostLeases lost, IIdempotencyRecords records, 
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)
         {
-            // A loss that is counted twice does less harm than one that raises no alert.
+            // Counting a loss twice is less harmful than missing an alert.
             return true;
         }
     }

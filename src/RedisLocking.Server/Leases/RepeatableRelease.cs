@@ -5,22 +5,24 @@ using RedisLocking.Server.Stores;
 namespace RedisLocking.Server.Leases;
 
 /// <summary>
-/// Releases leases. If the answer was lost and a proxy sends the request again, the lease has already ended. This is a success if the
-/// first request found it held. The service therefore marks this before the release, under the <c>Idempotency-Key</c>.
+/// Releases leases idempotently. If a response is lost and a proxy retries the request, the lease has already been released. The retry must still succeed
+/// if the first request found the lease held, so that fact is recorded under the <c>Idempotency-Key</c> before the release.
 /// </summary>
 internal sealed class RepeatableRelease(IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
     /// <summary>Releases the lease, even if the client disconnects. If the store is unavailable, the release is retried in the background.</summary>
-    /// <returns>Whether the lease was held at this request or at the first one with the same key.</returns>
+    /// <returns>Whether the lease was held when this request, or the first one with the same key, arrived.</returns>
     public async Task<bool> ReleaseAsync(HttpContext context, LeaseHandle handle, IDetachedLease lease)
     {
         var record = IdempotencyKey.Of(context, lease.LeaseId) is { } key ? new RequestRecord(records, key, lease.Name, begun: []) : null;
         try
         {
-            var unknown = $"The lease of lock '{lease.Name}' has ended, and it is unknown whether an earlier request released it.";
-            return await ReleaseIfHeldAsync(lease, record)
-                || (record is not null
-                    && (await record.IsMarkedAsync(unknown, context.RequestAborted) || await record.ExistsAsync(unknown, context.RequestAborted)));
+            var wasHeld = await ReleaseIfHeldAsync(lease, record);
+            if (wasHeld || record is null)
+                return wasHeld;
+
+            var ifUnavailable = $"The lease of lock '{lease.Name}' is no longer valid, and it's unknown whether a previous request released it.";
+            return await record.IsMarkedAsync(ifUnavailable, context.RequestAborted) || await record.ExistsAsync(ifUnavailable, context.RequestAborted);
         }
         catch (LockUnavailableException)
         {
@@ -40,7 +42,7 @@ internal sealed class RepeatableRelease(IIdempotencyRecords records, Cleanups cl
         if (await lease.CheckAsync(CancellationToken.None) is null)
             return false;
 
-        // The release is more important than the mark. The record is for replicas that know no marks.
+        // Ignore failures, because the release is more important than the mark. The record is for older instances that don't read marks.
         await Task.WhenAll(record.TryMarkAsync(CancellationToken.None), record.TryBeginAsync(RecordTimes.Overlap, CancellationToken.None));
         await lease.ReleaseAsync(CancellationToken.None);
         return true;

@@ -8,16 +8,18 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Limits;
 
-/// <summary>Adds the limits for requests.</summary>
+/// <summary>Registers the rate, memory and waiter limits for requests.</summary>
 internal static class LimitServices
 {
-    /// <summary>The largest body: 16 KB, about twenty times as much as a request for a lock needs.</summary>
+    /// <summary>The default maximum body size. 16 KB is about twenty times the size of an acquire request.</summary>
     public const long MaxBodySize = BodyMemory.Small;
 
-    /// <summary>How much of a request Kestrel reads ahead. With its default of 1 MB, a body that waits would be in memory.</summary>
+    /// <summary>The maximum size that Kestrel reads ahead. With its default of 1 MB, the body of a queued request would be in memory.</summary>
     public const long MaxBufferSize = 64 * 1024;
 
-    /// <summary>The first request of the dashboard. It shows the form for a key after a 401, but not after a 429.</summary>
+    /// <summary>
+    /// The path of the dashboard's first request. It's exempt from the anonymous rate limit, because the sign-in form appears only after a 401.
+    /// </summary>
     public const string SignInPath = "/v1/service";
 
     private static readonly TimeSpan Replenishment = TimeSpan.FromMilliseconds(100);
@@ -44,14 +46,18 @@ internal static class LimitServices
         });
     }
 
-    /// <summary>Each API key has its own limit. Callers without a key share one per address, which is much lower, because they are refused anyway.</summary>
+    /// <summary>
+    /// Returns the rate limit partition of a request. Each API key has a separate limit. Unauthenticated callers share a much lower limit for each IP
+    /// address, because they're denied anyway.
+    /// </summary>
     private static RateLimitPartition<(string? Key, IPAddress? Address)> PartitionOf(HttpContext context, int perSecond)
     {
         if (context.User.Identity is { IsAuthenticated: true, Name: { } key })
             return RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>((key, null), _ => Bucket(perSecond));
-        return context.Request.Path.Equals(SignInPath, StringComparison.OrdinalIgnoreCase)
-            ? RateLimitPartition.GetNoLimiter<(string?, IPAddress?)>((null, null))
-            : RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>((null, context.Connection.RemoteIpAddress), _ => Bucket(Math.Max(10, perSecond / 100)));
+        if (context.Request.Path.Equals(SignInPath, StringComparison.OrdinalIgnoreCase))
+            return RateLimitPartition.GetNoLimiter<(string?, IPAddress?)>((null, null));
+        var address = context.Connection.RemoteIpAddress;
+        return RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>((null, address), _ => Bucket(Math.Max(10, perSecond / 100)));
     }
 
     private static TokenBucketRateLimiterOptions Bucket(int perSecond) => new()

@@ -1,15 +1,15 @@
 namespace RedisLocking.Server.Limits;
 
 /// <summary>
-/// Returns memory to the system after a burst of requests. The garbage collector runs only when memory is allocated, so an idle
-/// service would otherwise keep the memory of its busiest second.
+/// Returns memory to the operating system after a burst of requests. The garbage collector runs only when memory is allocated, so an idle service would
+/// otherwise retain its peak memory.
 /// </summary>
 internal sealed class MemoryReturn(TimeProvider time) : BackgroundService
 {
     private const long QuietBytes = 8 * 1024 * 1024;
     private const long WorthwhileBytes = 16 * 1024 * 1024;
 
-    // A collection removes from pools what was not used for a minute.
+    // Collect for more than a minute, because a collection trims only the pooled buffers that have been unused for a minute.
     private const int CollectionsAfterABurst = 7;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);

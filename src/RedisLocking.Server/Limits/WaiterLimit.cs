@@ -26,13 +26,13 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     {
     }
 
-    /// <summary>The current number of waiting requests.</summary>
+    /// <summary>Gets the current number of admitted requests.</summary>
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>The number of refused requests.</summary>
+    /// <summary>Gets the number of rejected requests.</summary>
     public long Refused => Interlocked.Read(ref _refused);
 
-    /// <summary>Cancelled when all waits must end.</summary>
+    /// <summary>Gets a cancellation token that is canceled when the service shuts down.</summary>
     public CancellationToken Closing => _closing.Token;
 
     /// <summary>Admits a request until the result is disposed. Returns null if it would exceed a limit.</summary>
@@ -55,7 +55,7 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
         return ServiceProblems.TooManyWait(context, maxCount);
     }
 
-    /// <summary>Ends all current waits, and refuses new ones.</summary>
+    /// <summary>Cancels all current and future waits.</summary>
     public Task CloseAsync() => _closing.CancelAsync();
 
     public void Dispose() => _closing.Dispose();

@@ -3,40 +3,42 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>How to take a lock. Without a body, everything has its default.</summary>
+/// <summary>The options for acquiring a lock. If the request has no body, all options have their default values.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record AcquireRequest
 {
-    /// <summary>The form of durations in the OpenAPI document. The service also accepts some other forms that people type.</summary>
+    /// <summary>The format of durations in the OpenAPI document. The service also accepts some other common formats.</summary>
     public const string DurationPattern = "^[0-9]*[.]?[0-9]+(ms|s|m|h)$";
 
     public static readonly AcquireRequest Nothing = new();
 
-    /// <summary>How long the lease lasts from its grant and from each renewal: 100ms to 24h. Default: 30s, unless the service is configured otherwise.</summary>
+    /// <summary>
+    /// How long the lease is valid after it's acquired or renewed, from 100ms to 24h. Default: 30s, unless the service is configured otherwise.
+    /// </summary>
     /// <example>"30s"</example>
     [RegularExpression(DurationPattern)]
     public string? Ttl { get; init; }
 
-    /// <summary>How long to wait while somebody else holds the lock, at most 60s unless the service is configured otherwise. Default: 0s.</summary>
+    /// <summary>How long to wait while another caller holds the lock. The maximum is 60s, unless the service is configured otherwise. Default: 0s.</summary>
     /// <example>"10s"</example>
     [RegularExpression(DurationPattern)]
     public string? Wait { get; init; }
 
-    /// <summary>How long the lock stays taken after its grant, even if the lease is released sooner: up to 24h. Default: 0s.</summary>
+    /// <summary>How long the lock remains held after it's acquired, even if the lease is released sooner. The maximum is 24h. Default: 0s.</summary>
     /// <example>"5s"</example>
     [RegularExpression(DurationPattern)]
     public string? MinHold { get; init; }
 
-    /// <summary>A label for people who look at the lock, such as the name of the job. Default: none.</summary>
+    /// <summary>A label that identifies the holder to operators, such as the name of the job. Default: none.</summary>
     /// <example>"job-7"</example>
     [StringLength(128, MinimumLength = 1)]
     public string? Owner { get; init; }
 
-    /// <summary>A mutex, or a reader or writer of a readers-writer lock. Default: exclusive, a mutex.</summary>
+    /// <summary>The lock mode: exclusive for a mutex, or read or write for a reader-writer lock. Default: exclusive.</summary>
     [AllowedValues("exclusive", "read", "write")]
     public string? Mode { get; init; }
 
-    /// <summary>How many may hold the lock at the same time. This makes it a semaphore, which has no mode.</summary>
+    /// <summary>The maximum number of concurrent holders. It makes the lock a semaphore, and can't be combined with mode.</summary>
     [Range(1, ILockProvider.MaxPermits)]
     public int? Permits { get; init; }
 }

@@ -4,13 +4,13 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>A checked request for a lock.</summary>
+/// <summary>Represents a validated acquire or campaign request.</summary>
 internal sealed record AcquireTerms(LockForm Form, int Permits, TimeSpan Wait, LeaseOptions Options)
 {
-    /// <summary>The value of the leader of an election. Null for other locks.</summary>
+    /// <summary>Gets the value that the leader of an election publishes, or null for other locks.</summary>
     public string? Value { get; init; }
 
-    /// <summary>The memory that the strings of the body retain during the wait.</summary>
+    /// <summary>Gets the memory that the strings of the body retain during the wait.</summary>
     public long RetainedBytes => sizeof(char) * ((long)(Value?.Length ?? 0) + (Options.Owner?.Length ?? 0));
 
     public static AcquireTerms Of(AcquireRequest request, TimeSpan maxWait)
@@ -21,10 +21,13 @@ internal sealed record AcquireTerms(LockForm Form, int Permits, TimeSpan Wait, L
             throw ProblemException.BadRequest($"permits must be from 1 to 1000000; it is {request.Permits}.");
         if (request is { Permits: not null, Mode: not null })
             throw ProblemException.BadRequest("A semaphore (permits) has no mode. Remove one of them.");
-        return new AcquireTerms(FormOf(request), request.Permits ?? 0, wait, new LeaseOptions { Ttl = ttl, MinHold = MinHoldOf(request.MinHold), Owner = Owner(request.Owner) });
+
+        var form = FormOf(request);
+        var options = new LeaseOptions { Ttl = ttl, MinHold = MinHoldOf(request.MinHold), Owner = Owner(request.Owner) };
+        return new AcquireTerms(form, request.Permits ?? 0, wait, options);
     }
 
-    /// <summary>Takes the lock, and returns the handle of its lease. Null if somebody else held the lock for the whole wait.</summary>
+    /// <summary>Acquires the lock and returns the lease handle. Returns null if another caller held the lock for the entire wait.</summary>
     public async ValueTask<LeaseHandle?> TryTakeAsync(ILockProvider locks, LockName name, CancellationToken cancellationToken) => Form switch
     {
         LockForm.Read => await locks.ReadLock(name, Options).TryAcquireDetachedAsync(Wait, cancellationToken),
@@ -34,10 +37,14 @@ internal sealed record AcquireTerms(LockForm Form, int Permits, TimeSpan Wait, L
         _ => await locks.Mutex(name, Options).TryAcquireDetachedAsync(Wait, cancellationToken),
     };
 
-    /// <summary>The whole request as text. The owner may contain anything except a line break, so it comes at the end of its line.</summary>
-    /// <remarks>Without a MinHold, the text is that of the released versions, because a repeated request may reach a replica of one.</remarks>
-    public string Describe() =>
-        $"{Form} {Permits} {Wait.Ticks} {Options.Ttl?.Ticks}{(Options.MinHold is { } least ? $"+{least.Ticks}" : "")} {Options.Owner}{(Value is null ? "" : "\n" + Value)}";
+    /// <summary>Returns a string that identifies the request. The owner can contain any character except a line break, so it's last on its line.</summary>
+    /// <remarks>Without a MinHold, the string is the same as in released versions, because a retry can reach an instance of such a version.</remarks>
+    public string Describe()
+    {
+        var minHoldSuffix = Options.MinHold is { } minHold ? $"+{minHold.Ticks}" : "";
+        var valueLine = Value is null ? "" : "\n" + Value;
+        return $"{Form} {Permits} {Wait.Ticks} {Options.Ttl?.Ticks}{minHoldSuffix} {Options.Owner}{valueLine}";
+    }
 
     private async ValueTask<LeaseHandle?> TryLeadAsync(IElection election, CancellationToken cancellationToken)
     {
@@ -69,14 +76,17 @@ internal sealed record AcquireTerms(LockForm Form, int Permits, TimeSpan Wait, L
         return minHold > TimeSpan.Zero ? minHold : null;
     }
 
-    /// <summary>The refusal has the limit as a number, so that a client can split its wait.</summary>
+    /// <summary>Parses the wait. If it's too long, the problem includes the limit as a number, so that a client can split its wait.</summary>
     private static TimeSpan WaitOf(string text, TimeSpan maxWait)
     {
         var wait = Duration("wait", text);
-        var most = maxWait.TotalSeconds;
-        return wait <= maxWait
-            ? wait
-            : throw new ProblemException(StatusCodes.Status400BadRequest, ProblemCodes.BadRequest, FormattableString.Invariant($"wait must be from 0s to {most}s."), ("maxWait", most));
+        if (wait <= maxWait)
+            return wait;
+
+        // The redislock tool also recognizes this error by the prefix "wait ".
+        var maxSeconds = maxWait.TotalSeconds;
+        var message = FormattableString.Invariant($"wait must be from 0s to {maxSeconds}s.");
+        throw new ProblemException(StatusCodes.Status400BadRequest, ProblemCodes.BadRequest, message, ("maxWait", maxSeconds));
     }
 
     private static TimeSpan Duration(string field, string text) =>

@@ -9,19 +9,20 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>Takes a lock for a caller, which gets the handle of its lease.</summary>
+/// <summary>Handles acquire and campaign requests, and returns the lease handle to the client.</summary>
 internal sealed class Acquiring(
     ILockProvider locks, IdempotentAcquires idempotent, UnusedGrants unused, WaiterLimit waiting, WaitingRequests requests, LockEvents events,
     NameNotices names, TimeProvider time)
 {
-    public const string Description = "Renew the lease every third of its TTL. The answer `410` to a repeated request means that the lease of the first one has ended.";
+    public const string Description =
+        "Renew the lease every third of its TTL. A `410` response to a retry means that the lease of the first request is no longer valid.";
 
     public static readonly RequestHeader KeyHeader = new(
         IdempotencyKey.Header,
-        $"1 to {IdempotencyKey.MaxLength} visible ASCII characters, for example a UUID. A request that is sent again with it gets the lease of the first one.",
+        $"1 to {IdempotencyKey.MaxLength} visible ASCII characters, such as a UUID. A retry with the same key receives the lease of the first request.",
         IdempotencyKey.MaxLength);
 
-    public static readonly ResponseHeader Location = new("Location", "The path of the lease, to renew and release it.", StatusCodes.Status201Created);
+    public static readonly ResponseHeader Location = new("Location", "The path for renewing and releasing the lease.", StatusCodes.Status201Created);
 
     public async Task<IResult> ServeAsync(HttpContext context, LockName name, AcquireTerms terms)
     {
@@ -51,23 +52,28 @@ internal sealed class Acquiring(
         return result;
     }
 
-    private async Task<(LeaseAnswer? Granted, IResult Answer)> AcquireAsync(HttpContext context, LockName name, AcquireTerms terms, bool isRepeatable)
+    private async Task<(LeaseAnswer? Granted, IResult Answer)> AcquireAsync(
+        HttpContext context, LockName name, AcquireTerms terms, bool isRepeatable)
     {
         var began = time.GetTimestamp();
         var (handle, refusal) = await TryAcquireAsync(context, name, terms);
         var waited = time.GetElapsedTime(began).TotalSeconds;
+        var reportedWait = terms.Wait == TimeSpan.Zero ? 0 : waited;
+        if (refusal is not null)
+            return (null, refusal);
         if (handle is null)
         {
-            if (refusal is null)
-                events.Report(new LockEvent(LockEventType.Refused, name.Value, time.GetUtcNow(), terms.Form, Owner: terms.Options.Owner, Waited: terms.Wait == TimeSpan.Zero ? 0 : waited));
-            return (null, refusal ?? (terms.Form == LockForm.Election ? ServiceProblems.SomebodyElseLeads(context) : ServiceProblems.Conflict(context)));
+            events.Report(
+                new LockEvent(LockEventType.Refused, name.Value, time.GetUtcNow(), terms.Form, Owner: terms.Options.Owner, Waited: reportedWait));
+            return (null, terms.Form == LockForm.Election ? ServiceProblems.SomebodyElseLeads(context) : ServiceProblems.Conflict(context));
         }
 
         var detached = locks.Attach(handle);
         events.Report(new LockEvent(
-            LockEventType.Granted, name.Value, time.GetUtcNow(), terms.Form, detached.LeaseId, detached.Owner, detached.FencingToken, terms.Wait == TimeSpan.Zero ? 0 : waited, detached.Ttl.TotalSeconds));
+            LockEventType.Granted, name.Value, time.GetUtcNow(), terms.Form, detached.LeaseId, detached.Owner, detached.FencingToken,
+            reportedWait, detached.Ttl.TotalSeconds));
 
-        // A client that has closed the connection will not release the lock. With a key, it can send the request again and get the lease.
+        // A client that has disconnected can't release the lock. With an idempotency key, it can still retry and receive the lease.
         if (context.RequestAborted.IsCancellationRequested && !isRepeatable)
         {
             await unused.GiveBackAsync(handle);
@@ -78,7 +84,7 @@ internal sealed class Acquiring(
         return (granted, LeaseAnswers.Created(context, granted));
     }
 
-    /// <summary>Returns the handle of the lease, or the reason why the request cannot wait, or neither if somebody else holds the lock.</summary>
+    /// <summary>Returns the lease handle, or the response for a canceled wait. Both are null if another caller holds the lock.</summary>
     private async Task<(LeaseHandle? Handle, IResult? Refusal)> TryAcquireAsync(HttpContext context, LockName name, AcquireTerms terms)
     {
         if (terms.Wait == TimeSpan.Zero)

@@ -7,32 +7,38 @@ using RedisLocking.Server.Stores;
 namespace RedisLocking.Server.Locks;
 
 /// <summary>
-/// Takes locks away. If a proxy has lost the answer, it sends the request again, and the next holder may have the lock by then. For a
-/// while, the same request of the same caller therefore gets the first answer, and takes nothing.
+/// Force-releases locks. A proxy that has lost the response retries the request, and the next holder might have the lock by then. For a short time, the
+/// same request from the same caller therefore receives the first response and releases nothing.
 /// </summary>
 internal sealed class ForcedReleases(
     ILockAdministration administration, IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time, ILogger<ForcedReleases> logger)
 {
-    /// <summary>Proxies repeat a request at once. A person who wants to take the lock from the next holder too needs more time.</summary>
+    /// <summary>How long a response is replayed. Proxies retry immediately, whereas an operator takes longer to force-release the next holder.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(10);
 
     private const int MostOwners = 3;
 
-    /// <summary>Takes a lock away.</summary>
+    /// <summary>Force-releases a lock.</summary>
     /// <param name="context">The request.</param>
     /// <param name="name">The lock.</param>
     /// <param name="leaseId">The lease that must still hold the lock. Null allows any holder.</param>
-    /// <returns>Null if the lock has no holder, or if the given lease does not hold it.</returns>
+    /// <returns>The result, or null if the lock has no holder or the given lease doesn't hold it.</returns>
     public async Task<ForcedAnswer?> ForceAsync(HttpContext context, LockName name, string? leaseId)
     {
         var key = IdempotencyKey.OfSame(context, $"force {name.Value.Length}:{name.Value}{leaseId}");
         var record = new RequestRecord(records, key, name, begun: []);
         var (isRepeated, earlier) = await record.BeginAsync(
-            LocksJson.Default.ForcedAnswer, Remembered, $"Lock '{name}' was not taken away: the request could not be recorded.", context.RequestAborted);
+            LocksJson.Default.ForcedAnswer,
+            Remembered,
+            $"Lock '{name}' was not force-released, because the request could not be recorded.",
+            context.RequestAborted);
         if (earlier is not null)
             return earlier with { Repeated = true };
         if (isRepeated)
-            throw new ProblemException(StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The same request is in progress. Check who holds the lock before you try again.");
+        {
+            throw new ProblemException(
+                StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The same request is in progress. Check who holds the lock before you retry.");
+        }
 
         ForcedAnswer? answer = null;
         try
@@ -46,12 +52,17 @@ internal sealed class ForcedReleases(
             var by = context.User.Identity?.Name ?? "";
             var owners = string.Join(", ", forced.Holders.Select(holder => holder.Owner).OfType<string>().Distinct(StringComparer.Ordinal).Take(MostOwners));
             logger.Forced(by, name, forced.Holders.Count);
-            events.Report(new LockEvent(LockEventType.Forced, name.Value, time.GetUtcNow(), Owner: owners.Length == 0 ? null : owners, Token: forced.FencingToken) { By = by });
+            var ownerLabels = owners.Length == 0 ? null : owners;
+            events.Report(
+                new LockEvent(LockEventType.Forced, name.Value, time.GetUtcNow(), Owner: ownerLabels, Token: forced.FencingToken) { By = by });
             return answer;
         }
         finally
         {
-            await (answer is null ? record.ForgetAsync(cleanups, Remembered) : record.TryFinishAsync(answer, LocksJson.Default.ForcedAnswer, Remembered));
+            if (answer is null)
+                await record.ForgetAsync(cleanups, Remembered);
+            else
+                await record.TryFinishAsync(answer, LocksJson.Default.ForcedAnswer, Remembered);
         }
     }
 }

@@ -6,12 +6,12 @@ using RedisLocking.Server.Stores;
 namespace RedisLocking.Server.Locks;
 
 /// <summary>
-/// Replaces the record of a grant by a mark when its lease has ended, because a repetition then only needs to be told that. So the
-/// records in the store follow the locks that are held.
+/// Replaces the idempotency record of an acquisition with a mark when its lease is released or lost, because a duplicate request then needs only that fact.
+/// The number of records in the store therefore follows the number of held locks.
 /// </summary>
 /// <remarks>
-/// The replica that has granted a lease watches it. It hears of a release at any replica at once. It finds every other end by a check
-/// whenever the age of the lease has doubled. If the replica stops, its records stay for their whole time, which costs only memory.
+/// The service instance that acquired a lease watches it. It's notified of a release at any instance immediately, and detects any other end with a check
+/// each time the age of the lease doubles. If the instance stops, its records remain for their full TTL, which only costs memory.
 /// </remarks>
 internal sealed class GrantRecords(IIdempotencyRecords records, ILockProvider locks, TimeProvider time) : BackgroundService, ILockObserver
 {
@@ -22,13 +22,15 @@ internal sealed class GrantRecords(IIdempotencyRecords records, ILockProvider lo
 
     private readonly ConcurrentDictionary<string, Grant> _byLeaseId = new(StringComparer.Ordinal);
 
-    /// <summary>Watches the lease of a record that was just written, for as long as the record lasts.</summary>
+    /// <summary>Watches the lease of a newly written record until the record expires.</summary>
     public void Watch(LeaseHandle handle, StoredOutcome outcome, TimeSpan lasts) =>
         _byLeaseId[locks.Attach(handle).LeaseId] = new Grant(handle, outcome, time.GetTimestamp(), lasts);
 
     public void Observe(LockEvent one)
     {
-        if (one is { Type: LockEventType.Released, LeaseId: { } id } && _byLeaseId.TryRemove(id, out var grant))
+        if (one is not { Type: LockEventType.Released, LeaseId: { } id })
+            return;
+        if (_byLeaseId.TryRemove(id, out var grant))
             _ = Task.Run(() => FollowUpAsync(id, grant, isReleased: true, CancellationToken.None));
     }
 
@@ -54,16 +56,17 @@ internal sealed class GrantRecords(IIdempotencyRecords records, ILockProvider lo
             }
             else if (isReleased || await locks.Attach(grant.Handle).CheckAsync(stopping) is null)
             {
-                // The mark comes first, so that a repetition finds at least one of the two.
+                // Write the mark first, so that a duplicate request always finds the mark or the record.
                 var left = grant.Lasts - age;
-                await records.MarkAsync(grant.Outcome.Key, left < RecordTimes.Remembered ? left : RecordTimes.Remembered, stopping);
+                await records.MarkAsync(
+                    grant.Outcome.Key, left < RecordTimes.Remembered ? left : RecordTimes.Remembered, stopping);
                 await records.ShortenAsync(grant.Outcome, RecordTimes.Overlap, stopping);
                 _byLeaseId.TryRemove(leaseId, out _);
             }
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is LockUnavailableException or ObjectDisposedException)
         {
-            _byLeaseId[leaseId] = grant; // The next check tries again.
+            _byLeaseId[leaseId] = grant; // Retry at the next check.
         }
     }
 
@@ -71,7 +74,7 @@ internal sealed class GrantRecords(IIdempotencyRecords records, ILockProvider lo
 
     private sealed record Grant(LeaseHandle Handle, StoredOutcome Outcome, long Recorded, TimeSpan Lasts)
     {
-        /// <summary>The age at which the lease is checked next.</summary>
+        /// <summary>Gets or sets the age at which the lease is checked next.</summary>
         public TimeSpan CheckAt { get; set; } = FirstCheck;
     }
 }

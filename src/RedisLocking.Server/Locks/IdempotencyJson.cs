@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>The JSON types for the records of requests.</summary>
+/// <summary>The JSON types for idempotency records.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(IdempotentAcquires.Record))]
 internal sealed partial class IdempotencyJson : JsonSerializerContext;

@@ -10,29 +10,30 @@ using RedisLocking.Server.Stores;
 namespace RedisLocking.Server.Locks;
 
 /// <summary>
-/// Serves a request for a lock once, however often it is sent with its key. The beginning is recorded if there is no record yet. After a
-/// grant, the answer replaces that record. After any other outcome, the record is removed, and a repeated request counts as new.
-/// A key with a mark takes no lock, because its lease has ended or its request was withdrawn.
+/// Processes an acquire request once, no matter how often it's sent with the same idempotency key. The start is recorded if no record exists. If the lock
+/// is acquired, the response replaces that record. After any other outcome, the record is removed, and a retry is treated as a new request. A key with a
+/// mark never acquires a lock, because its lease is no longer valid or its request was withdrawn.
 /// </summary>
 /// <remarks>
-/// If the server dies in between, the record that the request has begun remains for as long as the request could take. Its lease has no
-/// holder and ends by its TTL. If the answer of a grant cannot be recorded, the request fails, and the lock is released as soon as the
-/// store answers. Otherwise a repeated request would wait for its own lock.
+/// If the service instance crashes during the request, the start record remains for as long as the request could have taken, and the unused lease expires.
+/// If the response for an acquired lock can't be recorded, the request fails and the lock is released as soon as the store responds. Otherwise, a retry
+/// would wait for its own lock.
 /// </remarks>
-internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecords grants, ILockProvider locks, UnusedGrants unused, Cleanups cleanups)
+internal sealed class IdempotentAcquires(
+    IIdempotencyRecords records, GrantRecords grants, ILockProvider locks, UnusedGrants unused, Cleanups cleanups)
 {
-    /// <summary>The longest time that a request takes in addition to its wait.</summary>
+    /// <summary>The maximum time that a request takes in addition to its wait.</summary>
     private static readonly TimeSpan Allowance = TimeSpan.FromSeconds(30);
 
-    /// <summary>The name in the failures of a withdrawal, which names no lock.</summary>
+    /// <summary>The lock name for the exceptions of a withdrawal, which doesn't specify a lock.</summary>
     private static readonly LockName AnyLock = new("*");
 
-    /// <summary>Serves the request, or repeats the answer to the first one.</summary>
-    /// <param name="key">The key of the request.</param>
+    /// <summary>Processes the request, or replays the response to the first request with the same key.</summary>
+    /// <param name="key">The idempotency key.</param>
     /// <param name="name">The lock.</param>
-    /// <param name="terms">The rest of the request. A repeated request has the same.</param>
+    /// <param name="terms">The other parameters of the request, which must be the same in a retry.</param>
     /// <param name="context">The request.</param>
-    /// <param name="acquire">Takes the lock.</param>
+    /// <param name="acquire">Acquires the lock.</param>
     public async Task<IResult> ServeAsync(
         IdempotencyKey key, LockName name, AcquireTerms terms, HttpContext context, Func<Task<(LeaseAnswer? Granted, IResult Answer)>> acquire)
     {
@@ -40,17 +41,20 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
         var asked = Fingerprint(name, terms.Describe());
         var json = IdempotencyJson.Default.Record;
         var record = new RequestRecord(records, key, name, JsonSerializer.SerializeToUtf8Bytes(new Record(asked, Granted: null), json));
-        var notRequested = $"Lock '{name}' was not requested: the {IdempotencyKey.Header} could not be recorded.";
+        var notRequested = $"Lock '{name}' was not requested, because the {IdempotencyKey.Header} could not be recorded.";
         var (isRepeated, earlier) = await record.BeginAsync(json, wait + Allowance, notRequested, context.RequestAborted);
         if (earlier is not null)
             return await ReplayAsync(record, earlier, asked, notRequested, context);
         if (isRepeated)
-            throw new ProblemException(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, $"The record of this {IdempotencyKey.Header} cannot be read. Try again with another key.");
+        {
+            var message = $"The record of this {IdempotencyKey.Header} cannot be read. Retry with a new key.";
+            throw new ProblemException(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, message);
+        }
 
         LeaseAnswer? granted = null;
         try
         {
-            // The mark is read after the record, because it is written before the record ends.
+            // Read the mark after the record, because the mark is written before the record expires.
             if (await record.IsMarkedAsync(notRequested, context.RequestAborted))
                 return ServiceProblems.RequestOver();
             (granted, var answer) = await acquire();
@@ -58,10 +62,13 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
                 return answer;
 
             var lasts = Longest(RecordTimes.Remembered, TimeSpan.FromSeconds(granted.ExpiresIn));
-            if (await record.TryFinishAsync(new Record(asked, granted), json, lasts) is { } failure)
+            var failure = await record.TryFinishAsync(new Record(asked, granted), json, lasts);
+            if (failure is not null)
             {
-                return await KeepIfRecordedAsync(record, granted, lasts) ? answer : throw new LockUnavailableException(
-                    name, $"Lock '{name}' was granted, but the outcome of the request could not be recorded.", failure);
+                var isRecorded = await KeepIfRecordedAsync(record, granted, lasts);
+                if (!isRecorded)
+                    throw new LockUnavailableException(name, $"Lock '{name}' was acquired, but the outcome of the request could not be recorded.", failure);
+                return answer;
             }
 
             if (wait == TimeSpan.Zero || !await WasWithdrawnAsync(record))
@@ -86,11 +93,13 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
     public async Task<IResult?> TryReplayAsync(IdempotencyKey key, LockName name, AcquireTerms terms, HttpContext context)
     {
         var record = new RequestRecord(records, key, name, begun: []);
-        var ifUnavailable = $"Lock '{name}' was not requested: the record of the {IdempotencyKey.Header} could not be read.";
+        var ifUnavailable = $"Lock '{name}' was not requested, because the record of the {IdempotencyKey.Header} could not be read.";
         try
         {
             var previous = await record.FindAsync(IdempotencyJson.Default.Record, ifUnavailable, context.RequestAborted);
-            return previous is null ? null : await ReplayAsync(record, previous, Fingerprint(name, terms.Describe()), ifUnavailable, context);
+            return previous is null
+                ? null
+                : await ReplayAsync(record, previous, Fingerprint(name, terms.Describe()), ifUnavailable, context);
         }
         catch (LockUnavailableException)
         {
@@ -98,17 +107,16 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
         }
     }
 
-    /// <summary>Makes sure that the request with this key holds no lock and takes none, whether it has arrived or not.</summary>
-    /// <remarks>
-    /// The withdrawal writes the mark and then reads the record, and the request does the opposite. So at least one of them sees the other.
-    /// </remarks>
+    /// <summary>Ensures that the request with this key neither holds nor acquires a lock, even if it hasn't arrived yet.</summary>
+    /// <remarks>The withdrawal writes the mark and then reads the record, and the request does the opposite, so at least one of them sees the other.</remarks>
     public async Task<IResult> WithdrawAsync(IdempotencyKey key, HttpContext context)
     {
-        const string unknown = "It is unknown whether the request for a lock was withdrawn.";
+        const string unknown = "It's unknown whether the lock request was withdrawn.";
         var record = new RequestRecord(records, key, AnyLock, begun: []);
 
         // A withdrawal can release a lease, so it continues if the client disconnects.
-        if (await record.TryMarkAsync(CancellationToken.None) is { } failure)
+        var failure = await record.TryMarkAsync(CancellationToken.None);
+        if (failure is not null)
             throw new LockUnavailableException(AnyLock, unknown, failure);
         if (await record.FindAsync(IdempotencyJson.Default.Record, unknown, CancellationToken.None) is not { } found)
             return TypedResults.NoContent();
@@ -120,7 +128,7 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
         return TypedResults.NoContent();
     }
 
-    /// <summary>A request goes on waiting after its withdrawal if a proxy keeps its connection open.</summary>
+    /// <summary>Returns whether the request was withdrawn during its wait, which continues if a proxy keeps the connection open.</summary>
     private static async Task<bool> WasWithdrawnAsync(RequestRecord record)
     {
         try
@@ -129,13 +137,13 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
         }
         catch (LockUnavailableException)
         {
-            return false; // The client most likely still waits. Otherwise the lease ends by its TTL.
+            return false; // The client is probably still waiting. Otherwise, the lease expires.
         }
     }
 
     private async Task<IResult> ReplayAsync(RequestRecord record, Record previous, string fingerprint, string ifUnavailable, HttpContext context)
     {
-        // The lease of a withdrawn request may still be there, but it is about to be released.
+        // The lease of a withdrawn request might still exist, but it's about to be released.
         var hasAcquired = previous.Granted is not null && previous.Asked == fingerprint;
         var isWithdrawn = hasAcquired && await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
         return isWithdrawn ? ServiceProblems.RequestOver() : await RepeatAsync(previous, fingerprint, context);
@@ -145,8 +153,8 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
     {
         if (record.Asked != asked)
         {
-            return ServiceProblems.Of(
-                StatusCodes.Status422UnprocessableEntity, ProblemCodes.IdempotencyMismatch, title: null, $"This {IdempotencyKey.Header} was used for a different request: for another lock, or with other options.");
+            var detail = $"This {IdempotencyKey.Header} was used for a different request: for another lock, or with other options.";
+            return ServiceProblems.Of(StatusCodes.Status422UnprocessableEntity, ProblemCodes.IdempotencyMismatch, title: null, detail);
         }
 
         if (record.Granted is not { Lease: { } lease } granted)
@@ -157,19 +165,20 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
     }
 
     /// <summary>
-    /// Settles a grant whose record has not been confirmed, now or when the store answers again. If the record was written, a repeated
-    /// request may have got the lease from it, at any replica. A release would then make two holders.
+    /// Keeps or releases a lease whose record wasn't confirmed, now or when the store responds again. If the record was written, a retry at any service
+    /// instance might have received the lease from it. Releasing the lease would then result in two holders.
     /// </summary>
-    /// <returns>Whether the lease is known to stay.</returns>
+    /// <returns>Whether the lease is known to be kept.</returns>
     private async Task<bool> KeepIfRecordedAsync(RequestRecord record, LeaseAnswer granted, TimeSpan lasts)
     {
         var isKept = false;
-        var description = $"The check of an unconfirmed grant of lock '{granted.Name}'";
+        var description = $"The check of an unconfirmed acquisition of lock '{granted.Name}'";
 
         // The key isn't the handle, because the step can schedule the release of the lease, which would be discarded as a duplicate.
         await cleanups.RunForLeaseAsync(key: record, description, TimeSpan.FromSeconds(granted.ExpiresIn), async () =>
         {
-            isKept = await record.HasFinishedAfterAllAsync() && !await record.IsMarkedAsync("The mark could not be read.", CancellationToken.None);
+            var isRecorded = await record.HasFinishedAfterAllAsync();
+            isKept = isRecorded && !await record.IsMarkedAsync("The mark could not be read.", CancellationToken.None);
             if (isKept)
                 grants.Watch(granted.Lease!, record.Outcome, lasts);
             else
@@ -180,11 +189,12 @@ internal sealed class IdempotentAcquires(IIdempotencyRecords records, GrantRecor
 
     private static TimeSpan Longest(TimeSpan one, TimeSpan other) => other > one ? other : one;
 
-    // The length comes first, so that the name and the terms cannot be confused.
-    private static string Fingerprint(LockName name, string terms) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name.Value.Length}:{name.Value}{terms}")));
+    // The length prefix ensures that the name can't be confused with the parameters.
+    private static string Fingerprint(LockName name, string terms) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name.Value.Length}:{name.Value}{terms}")));
 
-    /// <summary>The record of a request.</summary>
-    /// <param name="Asked">A digest of the request.</param>
-    /// <param name="Granted">The answer. Null while the request is in progress.</param>
+    /// <summary>Represents the stored idempotency record. The property names are part of the stored format.</summary>
+    /// <param name="Asked">A hash of the request.</param>
+    /// <param name="Granted">The response, or null while the request is in progress.</param>
     internal sealed record Record(string Asked, LeaseAnswer? Granted);
 }

@@ -10,36 +10,41 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary><c>/v1/locks</c>: takes locks, reads them, and takes them away from their holders.</summary>
+/// <summary>Maps <c>/v1/locks</c>, which acquires, reads and force-releases locks.</summary>
 internal static class LockEndpoints
 {
-    private const string Allowed = "a JSON object, optionally with minHold, ttl and wait as texts such as \"30s\", owner and mode as texts, and permits as a whole number";
+    private const string Allowed =
+        "a JSON object, optionally with minHold, ttl and wait as strings such as \"30s\", owner and mode as strings, and permits as an integer";
 
     public static void MapLocks(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Locks");
         routes.MapPost("/locks/{**name}", AcquireAsync).WithName("acquireLock").RequireAuthorization(Scopes.Lock)
-            .WithSummary("Takes a lock, and returns the handle of its lease.")
+            .WithSummary("Acquires a lock, and returns the handle of its lease.")
             .WithDescription(Acquiring.Description)
             .WithMetadata(Acquiring.KeyHeader, Acquiring.Location)
             .Accepts<AcquireRequest>(isOptional: true, "application/json").Produces<LeaseAnswer>(StatusCodes.Status201Created)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
+            .Problems(
+                StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge,
+                StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
         routes.MapDelete("/request", WithdrawAsync).WithName("withdrawRequest").RequireAuthorization(Scopes.Lock)
-            .WithSummary("Withdraws a request for a lock or a campaign, and frees what it was granted.")
-            .WithDescription("Close the connection of the request first. If the request arrives within the next ten minutes, it takes nothing.")
-            .WithMetadata(new RequestHeader(IdempotencyKey.Header, "The key of the request. It is required.", IdempotencyKey.MaxLength))
-            .WithMetadata(new ProblemText(StatusCodes.Status409Conflict, "`request-in-progress`: the request has not ended yet. Send the withdrawal again."))
+            .WithSummary("Withdraws an acquire or campaign request, and releases any lease that it acquired.")
+            .WithDescription("Close the connection of the request first. If the request arrives within the next ten minutes, it acquires nothing.")
+            .WithMetadata(new RequestHeader(IdempotencyKey.Header, "The idempotency key of the request to withdraw. Required.", IdempotencyKey.MaxLength))
+            .WithMetadata(
+                new ProblemText(StatusCodes.Status409Conflict, "`request-in-progress`: the request hasn't completed yet. Retry the withdrawal."))
             .Produces(StatusCodes.Status204NoContent).Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
         routes.MapGet("/locks", ListAsync).WithName("listLocks").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix", "cursor", "size"))
             .WithSummary("Lists the held locks.")
-            .WithDescription("The listing has no order. A page may be empty although more follow: go on until `next` is null.")
+            .WithDescription("The listing is unordered. A page can be empty even if more pages follow, so continue until `next` is null.")
             .Produces<LockPageAnswer>().Problems(StatusCodes.Status400BadRequest);
         routes.MapGet("/locks/{**name}", FindAsync).WithName("getLock").RequireAuthorization(Scopes.Read)
-            .WithSummary("Returns the holders of a lock.").Produces<LockAnswer>().Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
+            .WithSummary("Returns the holders of a lock.").Produces<LockAnswer>()
+            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
         routes.MapDelete("/locks/{**name}", ForceAsync).WithName("forceReleaseLock").RequireAuthorization(Scopes.Admin)
             .WithMetadata(new QueryNames("lease"))
-            .WithSummary("Takes a lock away from all of its holders. With lease, only if that lease is one of them.")
-            .WithDescription("The code of the holders goes on. Only a resource that compares fencing tokens refuses their later writes.")
+            .WithSummary("Force-releases a lock from all of its holders. If lease is specified, that lease must be one of the holders.")
+            .WithDescription("The holders' code continues to run. Only a resource that compares fencing tokens rejects their later writes.")
             .Produces<ForcedAnswer>()
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
     }
@@ -52,8 +57,11 @@ internal static class LockEndpoints
         return await acquiring.ServeAsync(context, requested.Name, AcquireTerms.Of(request, options.Value.MaxWait));
     }
 
-    private static Task<IResult> WithdrawAsync(HttpContext context, IdempotentAcquires acquires) =>
-        acquires.WithdrawAsync(IdempotencyKey.Of(context) ?? throw ProblemException.BadRequest($"Send the {IdempotencyKey.Header} of the request."), context);
+    private static Task<IResult> WithdrawAsync(HttpContext context, IdempotentAcquires acquires)
+    {
+        var key = IdempotencyKey.Of(context) ?? throw ProblemException.BadRequest($"Send the {IdempotencyKey.Header} of the request to withdraw.");
+        return acquires.WithdrawAsync(key, context);
+    }
 
     private static async Task<IResult> ListAsync(
         HttpContext context, ILockAdministration administration, WaitingRequests requests, LockCursorProtector cursors,
@@ -69,7 +77,7 @@ internal static class LockEndpoints
         }
         catch (ArgumentException)
         {
-            throw ProblemException.BadRequest("cursor must come from an earlier page. List again from the beginning.");
+            throw ProblemException.BadRequest("cursor must come from a previous page. Restart the listing without a cursor.");
         }
     }
 
@@ -86,8 +94,10 @@ internal static class LockEndpoints
     {
         if (!context.User.MayUse(requested.Name.Value))
             return ServiceProblems.OtherPrefix();
-        if (await releases.ForceAsync(context, requested.Name, string.IsNullOrEmpty(lease) ? null : lease) is { } forced)
+        var leaseId = string.IsNullOrEmpty(lease) ? null : lease;
+        var forced = await releases.ForceAsync(context, requested.Name, leaseId);
+        if (forced is not null)
             return TypedResults.Ok(forced);
-        return string.IsNullOrEmpty(lease) ? ServiceProblems.NotHeld() : ServiceProblems.OtherHolder();
+        return leaseId is null ? ServiceProblems.NotHeld() : ServiceProblems.OtherHolder();
     }
 }

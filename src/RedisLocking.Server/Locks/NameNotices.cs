@@ -6,12 +6,12 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Locks;
 
 /// <summary>
-/// Points out names that are probably meant to name another lock. Names are compared byte by byte, so <c>import</c>, <c>Import</c> and
-/// <c>import</c> with a line break at its end are three locks.
+/// Warns about lock names that were probably meant to refer to another lock. Names are compared byte by byte, so <c>import</c>, <c>Import</c> and
+/// <c>import</c> with a trailing line break are three different locks.
 /// </summary>
 internal sealed class NameNotices(ILogger<NameNotices> logger)
 {
-    /// <summary>How many names are remembered at least. At most twice as many are.</summary>
+    /// <summary>The number of names in a generation. Two generations are retained.</summary>
     private const int Remembered = 10_000;
 
     private const int LongestRemembered = 200;
@@ -25,31 +25,33 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
         var (other, isNew) = Remember(name.Value);
         if (Describe(name.Value) is { } oddity)
         {
-            Notices.Add(context, $"The name has {oddity}. It is another lock than the name without them, because names are compared byte by byte.");
+            Notices.Add(
+                context, $"The name contains {oddity}. It refers to a different lock than the name without them, because names are compared byte by byte.");
             if (isNew)
                 logger.OddName(name, oddity);
         }
 
         if (other is null || !context.User.MayUse(other))
             return;
-        Notices.Add(context, $"The lock {Uri.EscapeDataString(other)} is another one, because names are compared byte by byte. It was requested recently too.");
+        Notices.Add(
+            context, $"The lock {Uri.EscapeDataString(other)} was also requested recently. It is a different lock, because names are compared byte by byte.");
         if (isNew)
             logger.SimilarNames(name, new LockName(other));
     }
 
-    /// <summary>Describes the invisible parts of a name. Null if there are none.</summary>
+    /// <summary>Describes the invisible characters in a name. Returns null if there are none.</summary>
     private static string? Describe(string name)
     {
         if (char.IsWhiteSpace(name[0]) || char.IsWhiteSpace(name[^1]))
-            return "blanks or line breaks at its ends";
+            return "leading or trailing white space";
         if (name.Any(IsUnseen))
-            return "control characters or characters without a width";
-        return name.Any(character => character is >= '\u0300' and <= '\u036F') ? "accents that are separate characters, as in file names of macOS" : null;
+            return "control characters or zero-width characters";
+        return name.Any(character => character is >= '\u0300' and <= '\u036F') ? "combining accents, as in macOS file names" : null;
     }
 
     private static bool IsUnseen(char character) => char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format;
 
-    /// <summary>Remembers a name. Returns another name that looks the same and was requested recently, or null, and whether this name is new.</summary>
+    /// <summary>Records a name. Returns a similar name that was requested recently, if any, and whether this spelling is new.</summary>
     private (string? Other, bool IsNew) Remember(string name)
     {
         if (name.Length > LongestRemembered)
@@ -63,7 +65,11 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
             if (known?.Latest != name)
                 known = new Spellings(name, known?.Latest);
             if (_now.Count >= Remembered)
-                (_before, _now) = (_now, new(StringComparer.Ordinal));
+            {
+                _before = _now;
+                _now = new(StringComparer.Ordinal);
+            }
+
             _now[folded] = known;
             return (known.Other, isNew);
         }
@@ -75,6 +81,6 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
         return seen.Trim().ToLowerInvariant();
     }
 
-    /// <summary>The names that look the same: the latest, and the one before it.</summary>
+    /// <summary>Represents the two most recent spellings of names that look the same.</summary>
     private sealed record Spellings(string Latest, string? Other);
 }

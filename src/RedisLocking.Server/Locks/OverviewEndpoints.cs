@@ -6,12 +6,13 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary><c>/v1/overview</c>: searches and sorts all held locks.</summary>
+/// <summary>Maps <c>/v1/overview</c>, which searches and sorts all held locks.</summary>
 internal static class OverviewEndpoints
 {
     public static void MapOverview(this IEndpointRouteBuilder api) => api.MapGet("/overview", FindAsync).WithName("searchLocks")
-        .WithTags("Operators").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("search", "prefix", "sort", "size")).WithSummary("Searches, sorts and groups all held locks.")
-        .WithDescription("For dashboards. What is shown of a lock is read from the store, and which locks there are may be some seconds old.")
+        .WithTags("Operators").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("search", "prefix", "sort", "size"))
+        .WithSummary("Searches, sorts and groups all held locks.")
+        .WithDescription("Intended for dashboards. The state of each returned lock is read from the store, but the set of locks can be a few seconds old.")
         .Produces<OverviewAnswer>().Problems(StatusCodes.Status400BadRequest);
 
     private static async Task<IResult> FindAsync(

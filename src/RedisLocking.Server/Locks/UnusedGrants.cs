@@ -5,14 +5,15 @@ using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>Undoes grants whose handle no client has got. The lock is free at once, because no work was done that its MinHold could protect.</summary>
+/// <summary>Releases leases whose handle no client has received. MinHold is ignored, because no work was done under the lease.</summary>
 internal sealed class UnusedGrants(ILockProvider locks, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
-    /// <summary>Frees the lock, now or when the store answers again.</summary>
-    public Task GiveBackAsync(LeaseHandle handle) => cleanups.RunForLeaseAsync(handle, Describe(handle), locks.Attach(handle).Ttl, () => FreeAsync(handle));
+    /// <summary>Releases the lease, and retries in the background if the store is unavailable.</summary>
+    public Task GiveBackAsync(LeaseHandle handle) =>
+        cleanups.RunForLeaseAsync(handle, Describe(handle), locks.Attach(handle).Ttl, () => FreeAsync(handle));
 
-    /// <summary>Same, for a client that must know whether the lock is free.</summary>
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    /// <summary>Releases the lease like <see cref="GiveBackAsync"/>, but also throws if the store is unavailable.</summary>
+    /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
     public async Task GiveBackOrThrowAsync(LeaseHandle handle)
     {
         try
@@ -26,22 +27,30 @@ internal sealed class UnusedGrants(ILockProvider locks, Cleanups cleanups, LockE
         }
     }
 
-    private string Describe(LeaseHandle handle) => $"The release of an unused grant of lock '{locks.Attach(handle).Name}'";
+    private string Describe(LeaseHandle handle) => $"The release of an unused lease of lock '{locks.Attach(handle).Name}'";
 
     private async Task FreeAsync(LeaseHandle handle)
     {
         var lease = locks.Attach(handle);
         try
         {
-            if (HandleText.Read(handle) is not [{ MinHold: null }])
+            var hasMinHold = HandleText.Read(handle) is not [{ MinHold: null }];
+            if (hasMinHold)
+            {
                 await LockLease.GiveBackAsync(await lease.HoldAsync());
-            else if (!await lease.ReleaseAsync())
-                return;
+            }
+            else
+            {
+                var wasHeld = await lease.ReleaseAsync();
+                if (!wasHeld)
+                    return;
+            }
+
             events.ReportReleased(lease, time.GetUtcNow());
         }
         catch (LockLostException)
         {
-            // The lease has ended already.
+            // The lease is already released or lost.
         }
     }
 }

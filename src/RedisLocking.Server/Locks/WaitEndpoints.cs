@@ -6,12 +6,15 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary><c>/v1/waits</c>: who waits for whom.</summary>
+/// <summary>Maps <c>/v1/waits</c>, which lists the callers that wait for a lock while they hold others.</summary>
 internal static class WaitEndpoints
 {
     public static void MapWaits(this IEndpointRouteBuilder api) => api.MapGet("/waits", ListAsync).WithName("listWaits")
-        .WithTags("Operators").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix")).WithSummary("Lists the callers that wait for a lock while they hold others.")
-        .WithDescription("Lists callers of the .NET library on the same Redis, and no clients of this service. `prefix` applies to the lock that a caller waits for.")
+        .WithTags("Operators").RequireAuthorization(Scopes.Read).WithMetadata(new QueryNames("prefix"))
+        .WithSummary("Lists the callers that wait for a lock while they hold others.")
+        .WithDescription(
+            "Lists callers of the .NET library on the same Redis server, but not clients of this service. "
+            + "`prefix` applies to the lock that a caller waits for.")
         .Produces<WaitsAnswer>().Problems();
 
     private static async Task<IResult> ListAsync(HttpContext context, WaitSurvey survey, string? prefix = null)

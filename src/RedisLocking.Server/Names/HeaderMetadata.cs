@@ -1,7 +1,7 @@
 namespace RedisLocking.Server.Names;
 
-/// <summary>A header that an endpoint reads, for the OpenAPI document.</summary>
+/// <summary>Describes a request header of an endpoint in the OpenAPI document.</summary>
 internal sealed record RequestHeader(string Name, string Description, int? MaxLength = null);
 
-/// <summary>A header that an endpoint sends with these statuses, for the OpenAPI document.</summary>
+/// <summary>Describes a response header of an endpoint in the OpenAPI document, for the given status codes.</summary>
 internal sealed record ResponseHeader(string Name, string Description, params int[] Statuses);

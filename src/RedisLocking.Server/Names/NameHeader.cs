@@ -3,19 +3,19 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Names;
 
 /// <summary>
-/// The header in which a client repeats the name of the path. A proxy that takes a base path off decodes the path, merges its slashes and
-/// resolves its dots, which would give another name.
+/// Reads the header in which a client also sends the name from the path. A proxy that removes a path prefix can decode the path, merge slashes and resolve
+/// dot segments, which would change the name.
 /// </summary>
-/// <remarks>The header may differ from the path only in this way. Otherwise a caller could avoid the rules that a proxy has for paths.</remarks>
+/// <remarks>The header can differ from the path only in these ways. Otherwise, a caller could bypass a proxy's path-based rules.</remarks>
 internal static class NameHeader
 {
     public const string Name = "RedisLocking-Name";
 
     public static readonly RequestHeader Description = new(
-        Name, "The name or key of the path again, percent-encoded. It then stays the same behind a proxy that merges slashes or resolves dots.");
+        Name, "The same name or key as in the path, percent-encoded. It preserves the name behind a proxy that merges slashes or resolves dot segments.");
 
-    /// <summary>The name that the client has sent. Without the header, it is that of the path.</summary>
-    /// <exception cref="ProblemException">The header is invalid, or has another name than the path.</exception>
+    /// <summary>Returns the name that the client sent. Without the header, that's the name in the path.</summary>
+    /// <exception cref="ProblemException">The header is invalid, or doesn't match the path.</exception>
     public static string Restore(HttpRequest request, string inPath)
     {
         if (!request.Headers.TryGetValue(Name, out var header))
@@ -24,7 +24,7 @@ internal static class NameHeader
         return SegmentsOf(sent).SequenceEqual(SegmentsOf(inPath), StringComparer.Ordinal)
             ? sent
             : throw ProblemException.BadRequest(
-                $"The path has another name than the header {Name}. If a proxy has changed the name, let it pass the path on unchanged.");
+                $"The name in the path doesn't match the {Name} header. If a proxy changed the name, configure it to forward the path unchanged.");
     }
 
     private static string Decode(string header)
@@ -39,7 +39,7 @@ internal static class NameHeader
         }
     }
 
-    /// <summary>What remains of a name when slashes are merged and dots are resolved.</summary>
+    /// <summary>Returns the segments that remain after slashes are merged and dot segments are resolved.</summary>
     private static Stack<string> SegmentsOf(string name)
     {
         var segments = new Stack<string>();

@@ -4,14 +4,15 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Names;
 
 /// <summary>
-/// Reads the name at the end of the path, after the first two segments. It is decoded once from the original path, because routing keeps
-/// <c>%2F</c> and could not distinguish it from <c>%252F</c>.
+/// Reads the name that follows the first two segments of the path. The name is decoded once from the raw path, because routing leaves <c>%2F</c> encoded,
+/// so it can't be distinguished from <c>%252F</c>.
 /// </summary>
 internal static class PathName
 {
+    /// <summary>Reads and validates the name.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="what">What the path should name, for the message if it does not.</param>
-    /// <param name="make">Creates the result from the text, or throws an <see cref="ArgumentException"/> with the reason.</param>
+    /// <param name="what">What the name identifies, for error messages.</param>
+    /// <param name="make">Creates the result from the name, or throws an <see cref="ArgumentException"/> if the name is invalid.</param>
     /// <exception cref="ProblemException">The path has no valid name.</exception>
     public static T Read<T>(HttpContext context, string what, Func<string, T> make)
     {
@@ -29,14 +30,23 @@ internal static class PathName
         }
     }
 
-    /// <summary><c>/v1/locks/NAME</c> of <c>/v1/locks/NAME?query</c>, or of <c>http://host/base/v1/locks/NAME?query</c>: proxies may send the whole address (RFC 9112, 3.2.2).</summary>
+    /// <summary>
+    /// Returns the raw path without the path base and the query. Proxies can send an absolute URL such as <c>http://host/base/v1/locks/NAME?query</c> (RFC
+    /// 9112, section 3.2.2).
+    /// </summary>
     private static string PathOf(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         var end = target.IndexOf('?', StringComparison.Ordinal);
         var path = end < 0 ? target : target[..end];
-        if (!path.StartsWith('/') && path.IndexOf("://", StringComparison.Ordinal) is var scheme and > 0)
-            path = path.IndexOf('/', scheme + "://".Length) is var begin and > 0 ? path[begin..] : "/";
-        return path[Math.Min(path.Length, context.Request.PathBase.Value?.Length ?? 0)..];
+        var schemeEnd = path.StartsWith('/') ? -1 : path.IndexOf("://", StringComparison.Ordinal);
+        if (schemeEnd > 0)
+        {
+            var pathStart = path.IndexOf('/', schemeEnd + "://".Length);
+            path = pathStart > 0 ? path[pathStart..] : "/";
+        }
+
+        var pathBaseLength = context.Request.PathBase.Value?.Length ?? 0;
+        return path[Math.Min(path.Length, pathBaseLength)..];
     }
 }

@@ -4,20 +4,27 @@ using System.Text;
 
 namespace RedisLocking.Server.Names;
 
-/// <summary>Decodes percent-encoded UTF-8 strictly. Text that <c>Uri.UnescapeDataString</c> would leave unchanged is a mistake here, because it would give another name.</summary>
+/// <summary>
+/// Decodes percent-encoded UTF-8 strictly. An invalid sequence that <c>Uri.UnescapeDataString</c> would leave unchanged is rejected, because it would
+/// result in a different name.
+/// </summary>
 internal static class PercentText
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <exception cref="ArgumentException">A percent sign has no two hexadecimal digits after it, or the bytes are not UTF-8.</exception>
+    /// <exception cref="ArgumentException">A percent sign isn't followed by two hexadecimal digits, or the bytes aren't valid UTF-8.</exception>
     public static string Decode(ReadOnlySpan<char> text)
     {
         var bytes = new ArrayBufferWriter<byte>(Math.Max(1, text.Length));
         while (text.IndexOf('%') is var percent and >= 0)
         {
             StrictUtf8.GetBytes(text[..percent], bytes);
-            if (text.Length < percent + 3 || !byte.TryParse(text.Slice(percent + 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var one))
+            if (text.Length < percent + 3
+                || !byte.TryParse(text.Slice(percent + 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var one))
+            {
                 throw new ArgumentException("A '%' must be followed by two hexadecimal digits.");
+            }
+
             bytes.Write([one]);
             text = text[(percent + 3)..];
         }

@@ -2,13 +2,18 @@ using RedisLocking.Server.Settings;
 
 namespace RedisLocking.Server.Names;
 
-/// <summary>The path under which clients reach the service, if a proxy serves it below its own path.</summary>
+/// <summary>Determines the path prefix under which clients reach the service through a proxy.</summary>
 internal static class PublicPath
 {
-    /// <summary>The part of the path that the proxy has removed.</summary>
+    /// <summary>The header that contains the prefix that the proxy has removed.</summary>
     private const string Header = "X-Forwarded-Prefix";
 
-    /// <summary>The beginning of all links to the service. It may be empty.</summary>
-    public static string Of(HttpRequest request, string? configured) =>
-        request.Headers[Header].ToString() is { Length: > 0 } prefix && PlainPath.IsMatch(prefix) ? prefix.TrimEnd('/') : configured?.TrimEnd('/') ?? "";
+    /// <summary>Returns the prefix for links to the service, which can be empty.</summary>
+    public static string Of(HttpRequest request, string? configured)
+    {
+        var forwarded = request.Headers[Header].ToString();
+        var isValid = forwarded.Length > 0 && PlainPath.IsMatch(forwarded);
+        var prefix = isValid ? forwarded : configured;
+        return prefix?.TrimEnd('/') ?? "";
+    }
 }

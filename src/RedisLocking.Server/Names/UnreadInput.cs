@@ -5,13 +5,14 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Names;
 
-/// <summary>Points out input that has no effect: a query parameter such as <c>?ttl=5m</c>, or the body of a renewal.</summary>
+/// <summary>Adds a notice to the response and logs a warning if a request has input that is ignored, such as <c>?ttl=5m</c> or the body of a renewal.</summary>
 internal sealed class UnreadInput(TimeProvider time, ILogger<UnreadInput> logger)
 {
     private static readonly TimeSpan BetweenLogs = TimeSpan.FromMinutes(1);
 
-    // Timestamps. 0 means never.
-    private long _loggedQuery, _loggedBody;
+    // The timestamp of the last log message of each kind, or 0 if there was none.
+    private long _loggedQuery;
+    private long _loggedBody;
 
     public Task PointOutAsync(HttpContext context, RequestDelegate next)
     {
@@ -38,8 +39,11 @@ internal sealed class UnreadInput(TimeProvider time, ILogger<UnreadInput> logger
     private bool MayLog(ref long logged)
     {
         var last = Interlocked.Read(ref logged);
-        return (last == 0 || time.GetElapsedTime(last) >= BetweenLogs)
-            && Interlocked.CompareExchange(ref logged, Math.Max(time.GetTimestamp(), 1), last) == last;
+        var isDue = last == 0 || time.GetElapsedTime(last) >= BetweenLogs;
+        if (!isDue)
+            return false;
+        var replaced = Interlocked.CompareExchange(ref logged, Math.Max(time.GetTimestamp(), 1), last);
+        return replaced == last;
     }
 
     private void PointOut(HttpContext context, QueryNames known)
@@ -47,8 +51,8 @@ internal sealed class UnreadInput(TimeProvider time, ILogger<UnreadInput> logger
         if (context.Request.Query.Keys.FirstOrDefault(name => !known.Has(name)) is not { } unknown)
             return;
 
-        // The name goes into a header and a log message, so only a simple one is repeated.
-        var name = unknown.Length is > 0 and <= 32 && unknown.All(char.IsAsciiLetterOrDigit) ? $"'{unknown}'" : "of another name";
+        // The name is written to a header and to the log, so only a short alphanumeric name is included.
+        var name = unknown.Length is > 0 and <= 32 && unknown.All(char.IsAsciiLetterOrDigit) ? $"'{unknown}'" : "with an unusual name";
         Notices.Add(context, $"The query parameter {name} is unknown and has no effect. The options of a lock belong in the JSON body.");
         if (MayLog(ref _loggedQuery))
             logger.UnknownQueryParameter(context.User.Identity?.Name ?? "", context.Request.Method, name);

@@ -2,19 +2,22 @@ using System.Runtime.InteropServices;
 
 namespace RedisLocking.Server.Overview;
 
-/// <summary>The index entry of a held lock, with the values for searching and sorting.</summary>
+/// <summary>Represents the index entry of a held lock, with the values for searching and sorting.</summary>
 /// <param name="Name">The lock.</param>
 /// <param name="Holder">The owner labels and machines of the holders, one per line.</param>
-/// <param name="Since">When the first holder got the lock. The greatest date if this is unknown.</param>
+/// <param name="Since">The time when the first holder acquired the lock, or <see cref="DateTimeOffset.MaxValue"/> if it's unknown.</param>
 /// <param name="Holders">The number of holders.</param>
 /// <param name="Waiters">The number of waiters.</param>
-/// <param name="SeenAt">When this was read, by the clock of this replica.</param>
+/// <param name="SeenAt">The time when the lock was read, according to this service instance.</param>
 internal sealed record IndexedLock(string Name, string Holder, DateTimeOffset Since, int Holders, int Waiters, DateTimeOffset SeenAt)
 {
-    public static IndexedLock Of(LockInfo one, DateTimeOffset seenAt) =>
-        new(one.Name.Value, HolderText(one.Holders), one.Holders is [{ Since: { } since }, ..] ? since : DateTimeOffset.MaxValue, one.HolderCount, one.Waiters, seenAt);
+    public static IndexedLock Of(LockInfo info, DateTimeOffset seenAt)
+    {
+        var acquiredAt = info.Holders is [{ Since: { } since }, ..] ? since : DateTimeOffset.MaxValue;
+        return new(info.Name.Value, HolderText(info.Holders), acquiredAt, info.HolderCount, info.Waiters, seenAt);
+    }
 
-    // Most locks have one holder with a label or a machine. That text is then used without a copy.
+    // Most locks have one holder with either a label or a machine, so that string is reused without an allocation.
     private static string HolderText(IReadOnlyList<LockHolder> holders) => holders switch
     {
         [] => "",
@@ -24,8 +27,8 @@ internal sealed record IndexedLock(string Name, string Holder, DateTimeOffset Si
     };
 }
 
-/// <summary>The locks whose names begin with the same part.</summary>
-/// <param name="Prefix">The part, up to and including its <c>:</c> or <c>/</c>.</param>
+/// <summary>Represents the locks whose names have the same prefix.</summary>
+/// <param name="Prefix">The prefix, up to and including its <c>:</c> or <c>/</c>.</param>
 /// <param name="Locks">The number of held locks.</param>
 /// <param name="Waiters">The number of waiters for these locks.</param>
 [StructLayout(LayoutKind.Auto)]

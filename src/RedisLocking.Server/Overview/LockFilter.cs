@@ -1,13 +1,18 @@
 namespace RedisLocking.Server.Overview;
 
-/// <summary>Selects the locks that a caller wants to see and may see.</summary>
-/// <param name="Search">A part of the name, of an owner label or of a machine, in any letter case. Empty selects all locks.</param>
-/// <param name="Prefix">The beginning of the names.</param>
-/// <param name="Allowed">The prefixes of the caller's API key. Without prefixes, it may see all names.</param>
+/// <summary>Selects the locks that match a search and that the caller is allowed to see.</summary>
+/// <param name="Search">A case-insensitive substring of the name, an owner label or a machine. An empty string matches all locks.</param>
+/// <param name="Prefix">The prefix of the names.</param>
+/// <param name="Allowed">The prefixes of the caller's API key. An empty list allows all names.</param>
 internal sealed record LockFilter(string Search, string Prefix, IReadOnlyList<string> Allowed)
 {
-    public bool Includes(IndexedLock one) =>
-        one.Name.StartsWith(Prefix, StringComparison.Ordinal)
-        && (Search.Length == 0 || one.Name.Contains(Search, StringComparison.OrdinalIgnoreCase) || one.Holder.Contains(Search, StringComparison.OrdinalIgnoreCase))
-        && (Allowed.Count == 0 || Allowed.Any(prefix => one.Name.StartsWith(prefix, StringComparison.Ordinal)));
+    public bool Includes(IndexedLock entry) => entry.Name.StartsWith(Prefix, StringComparison.Ordinal) && MatchesSearch(entry) && IsAllowed(entry);
+
+    private bool MatchesSearch(IndexedLock entry) =>
+        Search.Length == 0
+        || entry.Name.Contains(Search, StringComparison.OrdinalIgnoreCase)
+        || entry.Holder.Contains(Search, StringComparison.OrdinalIgnoreCase);
+
+    private bool IsAllowed(IndexedLock entry) =>
+        Allowed.Count == 0 || Allowed.Any(prefix => entry.Name.StartsWith(prefix, StringComparison.Ordinal));
 }

@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace RedisLocking.Server.Overview;
 
-/// <summary>Groups locks by the first part of their names, or by the next part after a common prefix.</summary>
-/// <param name="start">The position at which the part begins.</param>
+/// <summary>Groups locks by the first segment of their names, or by the segment that follows a common prefix.</summary>
+/// <param name="start">The index at which the segment starts.</param>
 internal sealed class LockGroups(int start)
 {
     private readonly Dictionary<string, (int Locks, int Waiters)> _groups = new(StringComparer.Ordinal);
@@ -14,19 +14,23 @@ internal sealed class LockGroups(int start)
         sum = (sum.Locks + 1, sum.Waiters + one.Waiters);
     }
 
-    /// <summary>The groups with the most waiters, and then the most locks.</summary>
+    /// <summary>Returns the top groups, ordered by the number of waiters and then by the number of locks.</summary>
     public IReadOnlyList<LockGroup> Largest(int most) =>
         [.. _groups.Select(pair => new LockGroup(pair.Key, pair.Value.Locks, pair.Value.Waiters)).Order(Comparer<LockGroup>.Create(Compare)).Take(most)];
 
-    // A name without a separator is its own group.
+    // A name without a separator forms a separate group.
     private ReadOnlySpan<char> PartOf(string name)
     {
         var end = name.AsSpan(start).IndexOfAny(':', '/');
         return end < 0 ? name : name.AsSpan(0, start + end + 1);
     }
 
-    private static int Compare(LockGroup one, LockGroup other) =>
-        one.Waiters != other.Waiters ? other.Waiters.CompareTo(one.Waiters)
-        : one.Locks != other.Locks ? other.Locks.CompareTo(one.Locks)
-        : NameOrder.Compare(one.Prefix, other.Prefix);
+    private static int Compare(LockGroup left, LockGroup right)
+    {
+        if (left.Waiters != right.Waiters)
+            return right.Waiters.CompareTo(left.Waiters);
+        if (left.Locks != right.Locks)
+            return right.Locks.CompareTo(left.Locks);
+        return NameOrder.Compare(left.Prefix, right.Prefix);
+    }
 }

@@ -4,13 +4,13 @@ using RedisLocking.Server.Events;
 namespace RedisLocking.Server.Overview;
 
 /// <summary>
-/// Keeps the names and holders of all held locks in memory, so that searching and sorting need no call to the store. Polls of the store
-/// and events update it, so it may be outdated for a moment. The locks of a response are therefore read from the store.
+/// Caches the names and holders of all held locks, so that searching and sorting don't call the store. Polls and events update the index, so it can be
+/// briefly out of date. The locks in a response are therefore read from the store.
 /// </summary>
-/// <remarks>It is filled only while clients use it. It uses no lock of its own, because events are reported while requests are served.</remarks>
+/// <remarks>The index is populated only while clients use it. It's lock-free, because events are reported while requests are being served.</remarks>
 internal sealed class LockIndex(TimeProvider time) : ILockObserver
 {
-    /// <summary>The largest number of locks, which take about 50 MB. If there are more, only those that a poll finds first are kept.</summary>
+    /// <summary>The maximum number of locks, which use about 50 MB. If there are more, the index contains those that a poll finds first.</summary>
     public const int MostLocks = 250_000;
 
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
@@ -18,16 +18,16 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
     private readonly ConcurrentDictionary<string, IndexedLock> _locks = new(StringComparer.Ordinal);
     private long _wantedUntil;
 
-    /// <summary>When the last complete poll began. Null if none is complete yet.</summary>
+    /// <summary>Gets the start time of the last finished poll, or null if no poll has finished.</summary>
     public DateTimeOffset? ReadAt { get; private set; }
 
-    /// <summary>Whether that poll found no more locks than the index can keep.</summary>
+    /// <summary>Gets a value indicating whether the index contains all locks that the last poll found.</summary>
     public bool IsComplete { get; private set; }
 
-    /// <summary>Whether a client has used the index recently.</summary>
+    /// <summary>Gets a value indicating whether a client has used the index recently.</summary>
     public bool IsWanted => time.GetUtcNow().Ticks < Volatile.Read(ref _wantedUntil);
 
-    /// <summary>Called when a client uses the index.</summary>
+    /// <summary>Records that a client is using the index.</summary>
     public void Want() => Volatile.Write(ref _wantedUntil, (time.GetUtcNow() + Memory).Ticks);
 
     public void Observe(LockEvent one)
@@ -37,7 +37,9 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
         switch (one.Type)
         {
             case LockEventType.Granted or LockEventType.HandedOff when _locks.Count < MostLocks:
-                _locks.AddOrUpdate(one.Name, (_, grant) => Of(grant, before: null), (_, before, grant) => Of(grant, before), one);
+                _locks.AddOrUpdate(
+                    one.Name, (_, grant) => Of(grant, before: null), (_, before, grant) => Of(grant, before),
+                    one);
                 break;
 
             case LockEventType.Forced:
@@ -59,10 +61,10 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
     /// <summary>Removes a lock that has no holders and no waiters in the store.</summary>
     public void Forget(string name) => _locks.TryRemove(name, out _);
 
-    /// <summary>The number of waiters for each lock that has some.</summary>
+    /// <summary>Gets the number of waiters for each lock that has any.</summary>
     public IReadOnlyDictionary<string, int> WaitedFor { get; private set; } = new Dictionary<string, int>(StringComparer.Ordinal);
 
-    /// <summary>Updates all locks with waiters. All other locks have none.</summary>
+    /// <summary>Updates the locks that have waiters, and resets the waiter count of the locks that no longer have any.</summary>
     public void SeeWaitedFor(IReadOnlyCollection<LockInfo> locks)
     {
         foreach (var one in locks)
@@ -77,9 +79,9 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
         WaitedFor = waitedFor;
     }
 
-    /// <summary>Ends a poll. Removes all locks that neither the poll nor an event since its beginning has reported.</summary>
-    /// <param name="began">When the poll began.</param>
-    /// <param name="isComplete">Whether it has read all locks.</param>
+    /// <summary>Completes a poll. Removes the locks that neither the poll nor an event has reported since the poll started.</summary>
+    /// <param name="began">The time when the poll started.</param>
+    /// <param name="isComplete">Whether the poll read all locks.</param>
     public void Settle(DateTimeOffset began, bool isComplete)
     {
         foreach (var pair in _locks)
@@ -88,21 +90,24 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
                 _locks.TryRemove(pair);
         }
 
-        (ReadAt, IsComplete) = (began, isComplete);
+        ReadAt = began;
+        IsComplete = isComplete;
     }
 
     public void Clear()
     {
-        (ReadAt, IsComplete) = (null, false);
+        ReadAt = null;
+        IsComplete = false;
         _locks.Clear();
     }
 
-    /// <summary>Finds the locks that match a filter. Returns their number, the first ones in the given order, and their groups.</summary>
+    /// <summary>Finds the locks that match a filter. Returns their count, the first <paramref name="most"/> in the given order, and their groups.</summary>
     public FoundLocks Find(LockFilter filter, IComparer<IndexedLock> order, int most)
     {
-        // One pass, in which a better match replaces the last one. Sorting all matches would cost much more.
-        var (count, waiters) = (0, 0);
-        var first = new PriorityQueue<IndexedLock, IndexedLock>(Comparer<IndexedLock>.Create((one, other) => order.Compare(other, one)));
+        // Use a bounded heap whose root is the worst match so far. Sorting all matches would be much slower.
+        var count = 0;
+        var waiters = 0;
+        var first = new PriorityQueue<IndexedLock, IndexedLock>(Comparer<IndexedLock>.Create((left, right) => order.Compare(right, left)));
         var groups = new LockGroups(filter.Prefix.Length);
         foreach (var (_, one) in _locks)
         {
@@ -120,13 +125,17 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
         return new FoundLocks(count, waiters, [.. first.UnorderedItems.Select(item => item.Element).Order(order)], groups.Largest(most));
     }
 
-    private IndexedLock Of(LockEvent grant, IndexedLock? before) => new(
-        grant.Name, grant.Owner ?? "", before is null || grant.IsExclusive ? grant.At : before.Since, grant.IsExclusive ? 1 : (before?.Holders ?? 0) + 1, before?.Waiters ?? 0, time.GetUtcNow());
+    private IndexedLock Of(LockEvent grant, IndexedLock? before)
+    {
+        var since = before is null || grant.IsExclusive ? grant.At : before.Since;
+        var holders = grant.IsExclusive ? 1 : (before?.Holders ?? 0) + 1;
+        return new(grant.Name, grant.Owner ?? "", since, holders, before?.Waiters ?? 0, time.GetUtcNow());
+    }
 }
 
-/// <summary>The result of a search.</summary>
+/// <summary>Represents the result of a search.</summary>
 /// <param name="Count">The number of locks.</param>
 /// <param name="Waiters">The number of waiters for these locks.</param>
 /// <param name="First">The first locks in the order of the search.</param>
-/// <param name="Groups">The groups with the most waiters, and then the most locks.</param>
+/// <param name="Groups">The top groups, ordered by the number of waiters and then by the number of locks.</param>
 internal sealed record FoundLocks(int Count, int Waiters, IReadOnlyList<IndexedLock> First, IReadOnlyList<LockGroup> Groups);

@@ -3,11 +3,13 @@ namespace RedisLocking.Server.Overview;
 /// <summary>Finds locks in the index, and reads their current state from the store.</summary>
 internal sealed class LockOverview(ILockAdministration administration, LockSurvey survey, LockIndex index, WaitingRequests requests, TimeProvider time)
 {
-    /// <summary>How often it searches again to replace locks that were released in the meantime.</summary>
+    /// <summary>The maximum number of searches. A search is repeated to replace locks that were released in the meantime.</summary>
     private const int MostTries = 3;
 
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
-    public async Task<(FoundLocks Found, IReadOnlyList<LockInfo> Locks)> FindAsync(LockFilter filter, IComparer<IndexedLock> order, int most, CancellationToken cancellationToken)
+    /// <summary>Returns the result of a search, and the current state of its first locks.</summary>
+    /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
+    public async Task<(FoundLocks Found, IReadOnlyList<LockInfo> Locks)> FindAsync(
+        LockFilter filter, IComparer<IndexedLock> order, int most, CancellationToken cancellationToken)
     {
         await survey.FreshenAsync(cancellationToken);
         for (var tries = 1; ; tries++)
@@ -26,7 +28,7 @@ internal sealed class LockOverview(ILockAdministration administration, LockSurve
         if (looks.Count > 0 && looks.TrueForAll(look => !look.IsCompletedSuccessfully))
             await looks[0];
 
-        // A lock that cannot be read must not hide the others. Another program may have written to its key.
+        // A lock that can't be read, for example because another program wrote to its key, must not hide the others.
         var held = new List<LockInfo>();
         foreach (var (one, look) in locks.Zip(looks))
         {

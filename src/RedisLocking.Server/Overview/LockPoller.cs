@@ -3,7 +3,7 @@ using RedisLocking.Server.Events;
 
 namespace RedisLocking.Server.Overview;
 
-/// <summary>Polls all locks, to report expired leases and locks that were taken without this service.</summary>
+/// <summary>Polls all locks to report expired leases and locks that were acquired without this service.</summary>
 internal sealed class LockPoller(LockSurvey survey, EventFeed feed, TimeProvider time, ILogger<LockPoller> logger) : BackgroundService
 {
     private static readonly TimeSpan WhileListenedTo = TimeSpan.FromSeconds(1);

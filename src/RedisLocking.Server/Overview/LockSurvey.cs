@@ -3,16 +3,16 @@ using RedisLocking.Server.Events;
 
 namespace RedisLocking.Server.Overview;
 
-/// <summary>Reads the locks of the store for all clients together: for the index, and for events that no replica reported.</summary>
+/// <summary>Polls the store on behalf of all clients, to update the index and to detect events that no service instance reported.</summary>
 internal sealed class LockSurvey : IDisposable
 {
-    /// <summary>If there are more locks than this, the changes between two polls are not reported as events.</summary>
+    /// <summary>The maximum number of locks for which the differences between two polls are reported as events.</summary>
     private const int MostForEvents = 20_000;
 
     private static readonly TimeSpan BetweenPasses = TimeSpan.FromMilliseconds(900);
     private static readonly TimeSpan BetweenLooksAtQueues = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>How long a reader waits for a poll. After that it gets what was found so far.</summary>
+    /// <summary>How long a request waits for a poll before it continues with a partial result.</summary>
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(250);
 
     private readonly ILockAdministration _administration;
@@ -26,22 +26,28 @@ internal sealed class LockSurvey : IDisposable
     private readonly SharedWork _looksAtQueues;
     private bool _isTooMuch;
 
-    public LockSurvey(ILockAdministration administration, LockIndex index, LockEvents events, WaitingRequests requests, TimeProvider time, ILogger<LockSurvey> logger)
+    public LockSurvey(
+        ILockAdministration administration, LockIndex index, LockEvents events, WaitingRequests requests, TimeProvider time, ILogger<LockSurvey> logger)
     {
-        (_administration, _index, _events, _requests, _time, _logger) = (administration, index, events, requests, time, logger);
+        _administration = administration;
+        _index = index;
+        _events = events;
+        _requests = requests;
+        _time = time;
+        _logger = logger;
         _passes = new SharedWork(ReadAllAsync, BetweenPasses, time);
         _looksAtQueues = new SharedWork(ReadWaitedForAsync, BetweenLooksAtQueues, time);
     }
 
-    /// <summary>Completes when all locks were read recently.</summary>
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    /// <summary>Polls all locks, unless they were polled recently.</summary>
+    /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
     public Task PassAsync() => _passes.DoneAsync();
 
     /// <summary>
-    /// Updates the index. It always reads the locks with waiters, because this is fast. It reads the others as often as the store can
-    /// bear it.
+    /// Refreshes the index. It waits for the locks with waiters, which are fast to read. The other locks are polled at a rate that limits the load on the
+    /// store.
     /// </summary>
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
     public async Task FreshenAsync(CancellationToken cancellationToken)
     {
         _index.Want();
@@ -53,7 +59,7 @@ internal sealed class LockSurvey : IDisposable
         }
         catch (TimeoutException)
         {
-            // There are many locks. The poll continues.
+            // There are many locks. The poll continues in the background.
         }
     }
 
@@ -70,7 +76,8 @@ internal sealed class LockSurvey : IDisposable
         var count = 0;
         await foreach (var one in PagesAsync(_administration.ListAsync))
         {
-            if (++count <= MostForEvents)
+            count++;
+            if (count <= MostForEvents)
             {
                 first.Add(one);
                 continue;
@@ -91,7 +98,7 @@ internal sealed class LockSurvey : IDisposable
         {
             _isTooMuch = false;
             _events.Look(first, began, _time.GetUtcNow());
-            first.ForEach(_index.See); // After the events, which contain less about a lock.
+            first.ForEach(_index.See); // Update the index last, because the events contain less information about a lock.
         }
 
         if (_index.IsWanted)
@@ -102,7 +109,7 @@ internal sealed class LockSurvey : IDisposable
 
     private async Task ReadWaitedForAsync()
     {
-        var found = new Dictionary<LockName, LockInfo>(); // Two pages may contain the same lock.
+        var found = new Dictionary<LockName, LockInfo>(); // A lock can appear on two pages.
         await foreach (var one in PagesAsync(_administration.ListWaitedForAsync))
             found[one.Name] = one;
         _index.SeeWaitedFor(found.Values);

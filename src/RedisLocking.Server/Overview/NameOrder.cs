@@ -1,11 +1,11 @@
 namespace RedisLocking.Server.Overview;
 
-/// <summary>Compares names as people do: <c>order:9</c> comes before <c>order:10</c>, and letter case decides last.</summary>
+/// <summary>Compares names in natural order: <c>order:9</c> precedes <c>order:10</c>, and case only breaks ties.</summary>
 internal static class NameOrder
 {
     public static int Compare(string one, string other)
     {
-        // Names often begin with the same text. A number at its end is compared as a whole.
+        // Skip the common prefix, except for its trailing digits, because a number must be compared as a whole.
         var start = one.AsSpan().CommonPrefixLength(other);
         while (start > 0 && char.IsAsciiDigit(one[start - 1]))
             start--;

@@ -1,8 +1,8 @@
 namespace RedisLocking.Server.Overview;
 
 /// <summary>
-/// Work that loads the store. It runs once for all callers that need it at the same time. Afterwards it pauses for ten times as long as it
-/// took, so it never uses more than a tenth of the store's time.
+/// Runs an expensive store operation once for all concurrent callers. The result is then reused for at least ten times the duration of the operation, so
+/// the operation uses at most a tenth of the store's time.
 /// </summary>
 internal sealed class SharedWork(Func<Task> work, TimeSpan leastRest, TimeProvider time)
 {
@@ -13,15 +13,17 @@ internal sealed class SharedWork(Func<Task> work, TimeSpan leastRest, TimeProvid
     private long _restsSince;
     private TimeSpan _rest;
 
-    /// <summary>Completes when the work was done recently. After a failure, the next call starts it again.</summary>
-    /// <param name="isUrgent">Whether to start it during a pause.</param>
+    /// <summary>Runs the operation unless it's running or has succeeded recently. After a failure, the next call runs it again.</summary>
+    /// <param name="isUrgent">Whether to run the operation even if it has succeeded recently.</param>
     public Task DoneAsync(bool isUrgent = false)
     {
         lock (_gate)
         {
-            if (_last is { IsCompleted: false } || (!isUrgent && _last is { IsCompletedSuccessfully: true } && time.GetElapsedTime(_restsSince) < _rest))
-                return _last;
-            return _last = Task.Run(RunAsync);
+            var isRunning = _last is { IsCompleted: false };
+            var isFresh = !isUrgent && _last is { IsCompletedSuccessfully: true } && time.GetElapsedTime(_restsSince) < _rest;
+            if (!isRunning && !isFresh)
+                _last = Task.Run(RunAsync);
+            return _last!;
         }
     }
 

@@ -1,6 +1,6 @@
 namespace RedisLocking.Server.Overview;
 
-/// <summary>Reads the waits for all clients together, because one listing reads up to a thousand locks.</summary>
+/// <summary>Reads the waits once for all concurrent clients, because one listing reads up to a thousand locks.</summary>
 internal sealed class WaitSurvey
 {
     private static readonly TimeSpan BetweenReads = TimeSpan.FromMilliseconds(400);
@@ -11,7 +11,8 @@ internal sealed class WaitSurvey
     public WaitSurvey(ILockAdministration administration, TimeProvider time) =>
         _reads = new SharedWork(async () => _waits = await administration.ListWaitsAsync(CancellationToken.None), BetweenReads, time);
 
-    /// <exception cref="LockUnavailableException">The store did not answer.</exception>
+    /// <summary>Returns the waits, from a recent or a new read.</summary>
+    /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
     public async Task<IReadOnlyList<LockWait>> ReadAsync(CancellationToken cancellationToken)
     {
         await _reads.DoneAsync().WaitAsync(cancellationToken);

@@ -44,7 +44,8 @@ internal sealed class WaitingRequests(StoreKind store)
     {
         while (_counts.TryGetValue(key, out var count))
         {
-            if (count > 1 ? _counts.TryUpdate(key, count - 1, count) : _counts.TryRemove(KeyValuePair.Create(key, count)))
+            var isUpdated = count > 1 ? _counts.TryUpdate(key, count - 1, count) : _counts.TryRemove(KeyValuePair.Create(key, count));
+            if (isUpdated)
                 return;
         }
     }

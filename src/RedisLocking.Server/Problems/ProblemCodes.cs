@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace RedisLocking.Server.Problems;
 
-/// <summary>The codes of problems, for programs: the end of a problem's <c>type</c>.</summary>
+/// <summary>Defines the machine-readable problem codes. A code is the last segment of a problem's <c>type</c>.</summary>
 internal static class ProblemCodes
 {
     public const string BadRequest = "bad-request";
@@ -25,24 +25,25 @@ internal static class ProblemCodes
     public const string Unauthorized = "unauthorized";
     public const string Unavailable = "unavailable";
 
-    /// <summary>All codes.</summary>
+    /// <summary>Returns all codes.</summary>
     public static IEnumerable<string> All() =>
-        typeof(ProblemCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Where(field => field.IsLiteral).Select(field => (string)field.GetRawConstantValue()!);
+        typeof(ProblemCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Where(field => field.IsLiteral)
+            .Select(field => (string)field.GetRawConstantValue()!);
 
     public static string TypeOf(string code) => $"urn:redislocking:problem:{code}";
 
-    /// <summary>The details for responses of the framework, which have none.</summary>
+    /// <summary>Returns the detail for an error response from ASP.NET Core, which has none.</summary>
     public static string? DetailOfStatus(int status) => status switch
     {
         StatusCodes.Status400BadRequest => "A value in the query or in a header has the wrong type. The allowed values are in /openapi/v1.json.",
         StatusCodes.Status401Unauthorized => "Send an API key: Authorization: Bearer KEY.",
-        StatusCodes.Status403Forbidden => "The API key does not allow this.",
+        StatusCodes.Status403Forbidden => "The API key does not allow this operation.",
         StatusCodes.Status415UnsupportedMediaType => "The body must be JSON: send Content-Type: application/json (curl --json does).",
-        StatusCodes.Status429TooManyRequests => "More requests were sent than are allowed. Wait before the next one.",
+        StatusCodes.Status429TooManyRequests => "The request rate limit was exceeded. Wait before you retry.",
         _ => null,
     };
 
-    /// <summary>The code for a response of the framework.</summary>
+    /// <summary>Returns the code for an error response from ASP.NET Core.</summary>
     public static string OfStatus(int status) => status switch
     {
         StatusCodes.Status401Unauthorized => Unauthorized,

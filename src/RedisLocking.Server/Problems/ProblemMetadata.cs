@@ -1,12 +1,12 @@
 namespace RedisLocking.Server.Problems;
 
-/// <summary>What a status means at an endpoint, if it differs from its usual meaning. For the OpenAPI document.</summary>
+/// <summary>Overrides the default description of a status code for an endpoint in the OpenAPI document.</summary>
 internal sealed record ProblemText(int Status, string Text);
 
 /// <summary>Adds the problems of an endpoint to the OpenAPI document.</summary>
 internal static class ProblemMetadata
 {
-    // Every endpoint under /v1 may return these.
+    // Every endpoint under /v1 can return these status codes.
     private static readonly int[] Always =
     [
         StatusCodes.Status401Unauthorized, StatusCodes.Status403Forbidden, StatusCodes.Status429TooManyRequests, StatusCodes.Status503ServiceUnavailable,
@@ -16,7 +16,11 @@ internal static class ProblemMetadata
         where TBuilder : IEndpointConventionBuilder
     {
         foreach (var status in statuses.Concat(Always))
-            endpoint.WithMetadata(new Microsoft.AspNetCore.Http.ProducesResponseTypeMetadata(status, typeof(Microsoft.AspNetCore.Mvc.ProblemDetails), ["application/problem+json"]));
+        {
+            var type = typeof(Microsoft.AspNetCore.Mvc.ProblemDetails);
+            endpoint.WithMetadata(new ProducesResponseTypeMetadata(status, type, ["application/problem+json"]));
+        }
+
         return endpoint;
     }
 }

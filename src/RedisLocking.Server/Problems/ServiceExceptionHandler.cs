@@ -5,7 +5,9 @@ using RedisLocking.Server.Diagnostics;
 
 namespace RedisLocking.Server.Problems;
 
-/// <summary>Answers the exceptions of endpoints. Conflicts are not among them, because endpoints return them as ordinary responses.</summary>
+/// <summary>
+/// Converts the exceptions of endpoints to problem details responses. Lock conflicts aren't exceptions, because endpoints return them directly.
+/// </summary>
 internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<ServiceExceptionHandler> logger) : IExceptionHandler
 {
     private readonly ThrottledLogger _logger = new(logger, time);
@@ -56,7 +58,7 @@ internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<Service
                 _logger.StoreUnavailable(unavailable.Message);
                 return ServiceProblems.StoreUnavailable(context, unavailable.MayHaveHappened);
 
-            // The lease ended before the client could get it. The client may request the lock again.
+            // The lease was lost before the client received it. The client can retry.
             case LockLostException lost:
                 _logger.StoreUnavailable(lost.Message);
                 return ServiceProblems.Unavailable(context);
@@ -64,7 +66,7 @@ internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<Service
             case BadHttpRequestException bad:
                 return ServiceProblems.Of(bad.StatusCode, ProblemCodes.OfStatus(bad.StatusCode), title: null, bad.Message);
 
-            // The client has closed the connection.
+            // The client has disconnected.
             case OperationCanceledException when context.RequestAborted.IsCancellationRequested:
                 return TypedResults.StatusCode(StatusCodes.Status499ClientClosedRequest);
 

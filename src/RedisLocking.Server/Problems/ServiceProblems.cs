@@ -4,92 +4,144 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Server.Problems;
 
-/// <summary>The error responses, each with a fixed text (RFC 9457).</summary>
+/// <summary>Creates the problem details responses of the service (RFC 9457).</summary>
 internal static class ServiceProblems
 {
-    /// <summary>When to try again, if nothing more precise is known.</summary>
+    /// <summary>The default value of the Retry-After header.</summary>
     public static readonly TimeSpan UsualPause = TimeSpan.FromSeconds(1);
 
     public static ProblemHttpResult Conflict(HttpContext context) => Later(
-        context, StatusCodes.Status409Conflict, ProblemCodes.Conflict, "The lock is held", "Somebody else holds the lock, and held it for the whole wait of the request.");
+        context, StatusCodes.Status409Conflict, ProblemCodes.Conflict, "The lock is held", "Another caller held the lock for the entire wait of the request.");
 
     public static ProblemHttpResult SomebodyElseLeads(HttpContext context) => Later(
-        context, StatusCodes.Status409Conflict, ProblemCodes.Conflict, "Somebody else leads", "Somebody else leads, and led for the whole wait of the request.");
+        context,
+        StatusCodes.Status409Conflict,
+        ProblemCodes.Conflict,
+        "Another candidate is the leader",
+        "Another candidate was the leader for the entire wait of the request.");
 
     public static ProblemHttpResult Unavailable(HttpContext context) => Later(
-        context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "The locks are unavailable", "The store of the locks did not answer. It is unknown whether the request was carried out. Try again.");
+        context,
+        StatusCodes.Status503ServiceUnavailable,
+        ProblemCodes.Unavailable,
+        "The locks are unavailable",
+        "The lock store did not respond. It is unknown whether the request was applied. Try again.");
 
     public static ProblemHttpResult CommandRefused(HttpContext context) => Later(
-        context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "Redis refuses a command", "The request fails until Redis allows a command that it needs. The log of the service has the details.");
+        context,
+        StatusCodes.Status503ServiceUnavailable,
+        ProblemCodes.Unavailable,
+        "Redis rejected a command",
+        "The request fails until Redis allows a command that it requires. See the log of the service for details.");
 
-    /// <summary>The status is not 507, because clients of locks try again only after a 503, and leases that end make room by themselves.</summary>
+    /// <summary>
+    /// Creates the response for a lock that doesn't fit in the memory of Redis. The status is 503 instead of 507, because lock clients retry only after a
+    /// 503, and memory becomes available as leases end.
+    /// </summary>
     public static ProblemHttpResult NoRoomForLocks(HttpContext context) => Later(
         context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.StoreFull, "Redis is full",
-        $"Redis has reached its maxmemory and grants no lock. Leases can still be renewed and released. {ProblemException.CureOfFull}");
+        $"Redis has reached its maxmemory, so no lock can be acquired. Leases can still be renewed and released. {ProblemException.CureOfFull}");
 
     public static ProblemHttpResult Stopping(HttpContext context) => Later(
-        context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "This server is stopping", "The request was waiting, and has taken nothing. Try again, and another server will answer.");
+        context,
+        StatusCodes.Status503ServiceUnavailable,
+        ProblemCodes.Unavailable,
+        "The service instance is shutting down",
+        "The waiting request was canceled and acquired nothing. Try again, so that another instance processes it.");
 
     public static ProblemHttpResult TooManyWait(HttpContext context, int maxCount) => Later(
-        context, StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests, "Too many requests wait",
+        context, StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests, "Too many waiting requests",
         $"This service instance has reached its limit of {maxCount} waiting requests and streams, or the memory limit for them. " +
         "Try again later, or without a wait.");
 
     public static ProblemHttpResult TooManyListen(HttpContext context, int most) => Later(
-        context, StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests, "Too many listen", $"{most} clients already listen to the events of this server, which is the limit. Try again later.");
+        context,
+        StatusCodes.Status429TooManyRequests,
+        ProblemCodes.TooManyRequests,
+        "Too many event streams",
+        $"This service instance has reached its limit of {most} event streams. Try again later.");
 
-    /// <param name="message">The kind of the lock, and the requested kind.</param>
+    /// <summary>Creates the response for a lock that is held as a different lock type.</summary>
+    /// <param name="message">A message with the held and the requested lock type.</param>
     public static ProblemHttpResult OtherKind(string message) => Of(
-        StatusCodes.Status422UnprocessableEntity, ProblemCodes.OtherKind, "The lock is of another kind", message);
+        StatusCodes.Status422UnprocessableEntity, ProblemCodes.OtherKind, "The lock is held as a different type", message);
 
     public static ProblemHttpResult InProgress(HttpContext context) => Later(
-        context, StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The first request is not done yet",
-        "A request with this Idempotency-Key is in progress. Repeat your call to get the outcome.");
+        context, StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The first request is still in progress",
+        "A request with this Idempotency-Key is in progress. Retry to get its outcome.");
 
     public static ProblemHttpResult LeaseGone() => Of(
-        StatusCodes.Status410Gone, ProblemCodes.LeaseGone, "The lease has ended", "Its TTL has passed, it was released, or an administrator took the lock away. Somebody else may hold the lock now.");
+        StatusCodes.Status410Gone,
+        ProblemCodes.LeaseGone,
+        "The lease is no longer valid",
+        "The lease expired, was released, or was force-released by an administrator. Another caller might hold the lock.");
 
     public static ProblemHttpResult RequestOver() => Of(
-        StatusCodes.Status410Gone, ProblemCodes.LeaseGone, "The request is over",
-        "The lease of the first request with this Idempotency-Key has ended, or that request was withdrawn. A new request needs a new key.");
+        StatusCodes.Status410Gone, ProblemCodes.LeaseGone, "The request is no longer valid",
+        "The lease of the first request with this Idempotency-Key is no longer valid, or that request was withdrawn. Use a new key for a new request.");
 
-    public static ProblemHttpResult NotHeld() => Of(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "The lock is free", "Nobody holds the lock.");
+    public static ProblemHttpResult NotHeld() => Of(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "The lock is free", "The lock has no holder.");
 
     public static ProblemHttpResult OtherHolder() => Of(
-        StatusCodes.Status410Gone, ProblemCodes.LeaseGone, "The lease has ended", "The lease that the query names does not hold the lock. Nothing was taken away.");
+        StatusCodes.Status410Gone,
+        ProblemCodes.LeaseGone,
+        "The lease is no longer valid",
+        "The lease in the query does not hold the lock. Nothing was released.");
 
-    public static ProblemHttpResult NobodyLeads() => Of(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "Nobody leads", "Nobody leads the election, or its leader has not proclaimed a value yet.");
+    public static ProblemHttpResult NobodyLeads() => Of(
+        StatusCodes.Status404NotFound, ProblemCodes.NotFound, "There is no leader", "The election has no leader, or the leader has no value yet.");
 
     public static ProblemHttpResult OtherPrefix() => Of(
-        StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Not with this API key", "The API key does not allow this name.");
+        StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Access denied", "The API key does not allow this name.");
 
     public static ProblemHttpResult UnrestrictedKeyRequired() => Of(
-        StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Not with this API key",
+        StatusCodes.Status403Forbidden, ProblemCodes.Forbidden, "Access denied",
         "This operation affects all names, but the API key is restricted to prefixes. Use a key without prefixes.");
 
-    public static ProblemHttpResult NoValue() => Of(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "There is no value", "No value was stored there, or it was deleted.");
+    public static ProblemHttpResult NoValue() =>
+        Of(StatusCodes.Status404NotFound, ProblemCodes.NotFound, "There is no value", "No value was stored with this key, or it was deleted.");
 
-    /// <param name="version">The current version. 0 if there is no value.</param>
+    /// <summary>Creates the response for a failed version check.</summary>
+    /// <param name="version">The current version, or 0 if the value doesn't exist.</param>
     public static ProblemHttpResult Stale(long version) => Of(
-        StatusCodes.Status412PreconditionFailed, ProblemCodes.Stale, "The value has changed", "Somebody else has changed the value since it was read. Nothing was written. Read it again.", ("version", version));
+        StatusCodes.Status412PreconditionFailed,
+        ProblemCodes.Stale,
+        "The value has changed",
+        "The value was changed after it was read. Nothing was written. Read it again.",
+        ("version", version));
 
-    /// <param name="left">How many numbers are left.</param>
+    /// <summary>Creates the response for a sequence with too few numbers.</summary>
+    /// <param name="left">The count of remaining numbers.</param>
     public static ProblemHttpResult Exhausted(long left) => Of(
-        StatusCodes.Status409Conflict, ProblemCodes.Exhausted, "The sequence is exhausted", "The sequence has fewer numbers left. None was taken.", ("left", left));
+        StatusCodes.Status409Conflict,
+        ProblemCodes.Exhausted,
+        "The sequence is exhausted",
+        "The sequence has fewer numbers left than were requested. No numbers were taken.",
+        ("left", left));
 
     public static ProblemHttpResult NotLast() => Of(
-        StatusCodes.Status409Conflict, ProblemCodes.OutOfRange, "The numbers did not come back", "These are not the last numbers that were taken, or the sequence cycles. Nothing was changed.");
+        StatusCodes.Status409Conflict,
+        ProblemCodes.OutOfRange,
+        "The numbers were not returned",
+        "These are not the last numbers that were taken, or the sequence cycles. Nothing was changed.");
 
-    /// <param name="range">The range that the store has for the sequence.</param>
+    /// <summary>Creates the response for a query whose range doesn't match the sequence.</summary>
+    /// <param name="range">The stored range of the sequence.</param>
     public static ProblemHttpResult OtherRange(SequenceOptions range) => Of(
-        StatusCodes.Status409Conflict, ProblemCodes.OutOfRange, "The sequence has another range", $"The sequence has the range {range}, and the query names another one. Nothing was changed. Leave the range out.");
+        StatusCodes.Status409Conflict,
+        ProblemCodes.OutOfRange,
+        "The sequence has a different range",
+        $"The sequence has the range {range}, but the query specifies a different one. Nothing was changed. Omit the range from the query.");
 
-    /// <summary>The store of the values did not answer.</summary>
+    /// <summary>Creates the response for a versioned store that didn't respond.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="mayHaveHappened">Whether the request may have been carried out.</param>
+    /// <param name="mayHaveHappened">Whether the request might have been applied.</param>
     public static ProblemHttpResult StoreUnavailable(HttpContext context, bool mayHaveHappened) => Later(
         context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "The store is unavailable",
-        mayHaveHappened ? "The store did not answer. It is unknown whether the request was carried out, completely and once. Check this before you try again." : "The store did not answer. Nothing was changed. Try again.");
+        mayHaveHappened
+            ? "The store did not respond. It is unknown whether the request was applied. If it was, it was applied completely and once. "
+                + "Check this before you try again."
+            : "The store did not respond. Nothing was changed. Try again.");
 
     public static ProblemHttpResult Of(int status, string code, string? title, string detail, params ReadOnlySpan<(string Name, object? Value)> more)
     {

@@ -4,29 +4,31 @@ using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Reserve;
 
-/// <summary>Keeps room in Redis for locks: admits a write that grows the store only if it fits below the <see cref="MemoryLimit"/>.</summary>
+/// <summary>Reserves Redis memory for locks. A write that grows the store is admitted only if it fits below the <see cref="MemoryLimit"/>.</summary>
 /// <remarks>
-/// A reading of the memory misses later writes, also those of other replicas. So it admits only a small share of the room that it has
-/// found, or a single write, and then the memory is read again. A replica therefore exceeds the limit by one share or one write at most.
-/// Only a reading that began after a write arrived refuses it, so a delete makes room at once. In a Cluster, the fullest primary decides.
+/// A memory reading doesn't include later writes from this or other service instances. Each reading therefore admits only a small share of the available
+/// memory, or a single write, before the memory is read again. An instance thus exceeds the limit by at most one share or one write. A write is rejected
+/// only by a reading that started after the write arrived, so a delete takes effect immediately. In Redis Cluster, the primary with the least available
+/// memory determines the result.
 /// </remarks>
 /// <param name="limit">The limit.</param>
 /// <param name="read">Reads the memory, as <see cref="RedisMemory"/> does.</param>
-/// <param name="longestWait">How long a write may wait for readings and for other writes.</param>
+/// <param name="longestWait">The maximum time that a write waits for readings and for other writes.</param>
 /// <param name="time">The clock.</param>
-internal sealed class LockReserve(MemoryLimit limit, Func<CancellationToken, Task<IReadOnlyList<ServerMemory>>> read, TimeSpan longestWait, TimeProvider time) : IDisposable
+internal sealed class LockReserve(
+    MemoryLimit limit, Func<CancellationToken, Task<IReadOnlyList<ServerMemory>>> read, TimeSpan longestWait, TimeProvider time) : IDisposable
 {
-    // This many replicas can use their shares of the same room at once.
+    // The number of service instances that can use their shares of the available memory concurrently.
     private const int Shares = 16;
     private const long LargestShare = 4 * 1024 * 1024;
 
-    // An operator lists the values to find those to delete. So the index may exceed the limit by this part of it.
+    // The index can exceed the limit by one eighth, because an operator must list the values to find the ones to delete.
     private const int PartForIndex = 8;
 
     private static readonly TimeSpan LongestAge = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseForWrites = TimeSpan.FromMilliseconds(5);
 
-    // Writes are admitted one at a time and in their order. Their turn guards the next two fields.
+    // Writes are admitted one at a time, in order. This semaphore guards the next two fields.
     private readonly SemaphoreSlim _turn = new(1, 1);
     private Reading? _last;
     private long _unseenBytes;
@@ -35,12 +37,12 @@ internal sealed class LockReserve(MemoryLimit limit, Func<CancellationToken, Tas
     private long _unansweredBytes;
     private long _refused;
 
-    /// <summary>How many writes were refused at the limit.</summary>
+    /// <summary>Gets the number of writes that were rejected at the limit.</summary>
     public long Refused => Interlocked.Read(ref _refused);
 
-    /// <summary>Waits until a write may be sent.</summary>
-    /// <returns>Dispose it when Redis has answered the write. Null if the limit has no effect on this Redis.</returns>
-    /// <exception cref="ProblemException">There is no room, or Redis does not answer.</exception>
+    /// <summary>Waits until a write can be sent.</summary>
+    /// <returns>An object to dispose when Redis has replied to the write, or null if the limit has no effect on this Redis server.</returns>
+    /// <exception cref="ProblemException">The write doesn't fit, or Redis didn't respond.</exception>
     public async Task<IDisposable?> AdmitAsync(Growth growth, CancellationToken cancellationToken)
     {
         var readingsBefore = Interlocked.Read(ref _readings);
@@ -70,13 +72,14 @@ internal sealed class LockReserve(MemoryLimit limit, Func<CancellationToken, Tas
     {
         for (var hasRead = false; ; hasRead = true)
         {
-            // A reading that began after the write arrived counts for it, however long the reading took.
+            // A reading that started after the write arrived is valid for it, no matter how long the reading took.
             var isNew = _last?.Number > readingsBefore;
             if (_last is { Servers.Count: > 0 } last && (isNew || time.GetElapsedTime(last.Began) < LongestAge))
             {
                 if (last.Servers.Min(server => RoomOn(server, growth.IsIndex)) is not { } room)
                     return null;
-                if (_unseenBytes + growth.Bytes <= (_unseenBytes == 0 ? room : Math.Min(room / Shares, LargestShare)))
+                var allowance = _unseenBytes == 0 ? room : Math.Min(room / Shares, LargestShare);
+                if (_unseenBytes + growth.Bytes <= allowance)
                     return Admit(growth.Bytes);
                 if (isNew && growth.Bytes > room)
                     throw Refuse();
@@ -94,8 +97,10 @@ internal sealed class LockReserve(MemoryLimit limit, Func<CancellationToken, Tas
 
     private async Task ReadAsync(CancellationToken cancellationToken)
     {
-        // The reading may come before the writes that are on their way.
-        var (number, began, unanswered) = (Interlocked.Increment(ref _readings), time.GetTimestamp(), Interlocked.Read(ref _unansweredBytes));
+        // The reading might not include the writes that are in flight.
+        var number = Interlocked.Increment(ref _readings);
+        var began = time.GetTimestamp();
+        var unanswered = Interlocked.Read(ref _unansweredBytes);
         _last = new Reading(number, began, await read(cancellationToken));
         _unseenBytes = unanswered;
     }
@@ -116,7 +121,7 @@ internal sealed class LockReserve(MemoryLimit limit, Func<CancellationToken, Tas
     private ProblemException Refuse()
     {
         Interlocked.Increment(ref _refused);
-        return ProblemException.StoreFull($"Redis has reached {MemoryLimit.Name}, which keeps the rest of its memory for locks.");
+        return ProblemException.StoreFull($"Redis has reached {MemoryLimit.Name}, which reserves the rest of its memory for locks.");
     }
 
     private sealed record Reading(long Number, long Began, IReadOnlyList<ServerMemory> Servers);

@@ -5,12 +5,12 @@ using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Reserve;
 
-/// <summary>The setting <c>Store:MemoryLimit</c>: up to which use of Redis' memory the values may grow. The rest is reserved for locks.</summary>
+/// <summary>Represents the <c>Store:MemoryLimit</c> setting: the Redis memory usage up to which values can grow. The rest is reserved for locks.</summary>
 internal sealed partial class MemoryLimit
 {
     public const string Name = "Store:MemoryLimit";
 
-    public const string Form = "a share of Redis' maxmemory from 1% to 99%, such as 75%, or a size such as 150mb or 2gb";
+    public const string Form = "a percentage of the maxmemory of Redis from 1% to 99%, such as 75%, or a size such as 150mb or 2gb";
 
     public static readonly KnownSetting Setting = new("MemoryLimit", typeof(string));
 
@@ -19,9 +19,16 @@ internal sealed partial class MemoryLimit
     private readonly decimal _number;
     private readonly bool _isPercent;
 
-    private MemoryLimit(decimal number, bool isPercent) => (_number, _isPercent) = (number, isPercent);
+    private MemoryLimit(decimal number, bool isPercent)
+    {
+        _number = number;
+        _isPercent = isPercent;
+    }
 
-    /// <summary>Null if the text has not the allowed <see cref="Form"/>. Units are those of Redis and of Kubernetes: 1m is 1,000,000 bytes, and 1mb or 1Mi is 1,048,576.</summary>
+    /// <summary>
+    /// Parses a limit, or returns null if it's invalid. The units are the same as in Redis and Kubernetes: 1m is 1,000,000 bytes, and 1mb or 1Mi is
+    /// 1,048,576 bytes.
+    /// </summary>
     public static MemoryLimit? Parse(string text)
     {
         if (Syntax().Match(text) is not { Success: true, Groups: var parts })
@@ -34,17 +41,25 @@ internal sealed partial class MemoryLimit
         return bytes >= LeastBytes ? new MemoryLimit(bytes, isPercent: false) : null;
     }
 
-    /// <summary>The limit in bytes. Null if it is a share of an unknown <c>maxmemory</c>.</summary>
+    /// <summary>Returns the limit in bytes, or null if it's a percentage of an unknown <c>maxmemory</c>.</summary>
     public long? On(ServerMemory server) => (long?)(_isPercent ? server.Max * _number / 100 : _number);
 
-    /// <summary>Why the limit keeps no room for locks on a server, with the cure. Null if it does.</summary>
-    public string? WhyIneffective(ServerMemory server) =>
-        server.Used is null ? $"{Name} has no effect, because Redis at {server.Server} does not tell how much memory it uses. Allow its user +info."
-        : On(server) is not { } limit ? $"{Name} has no effect, because Redis at {server.Server} shows no maxmemory. Set one, or give the limit as a size such as 150mb."
-        : limit >= server.Max ? $"{Name} keeps no room for locks, because it is not below the maxmemory of Redis at {server.Server}. Lower it."
-        : null;
+    /// <summary>Returns a warning with advice if the limit reserves no memory for locks on a server, and otherwise null.</summary>
+    public string? WhyIneffective(ServerMemory server)
+    {
+        if (server.Used is null)
+            return $"{Name} has no effect, because Redis at {server.Server} does not report its memory usage. Allow its user +info.";
+        if (On(server) is not { } limit)
+            return $"{Name} has no effect, because Redis at {server.Server} reports no maxmemory. Set one, or specify the limit as a size such as 150mb.";
+        if (limit >= server.Max)
+            return $"{Name} reserves no memory for locks, because it is not below the maxmemory of Redis at {server.Server}. Lower it.";
+        return null;
+    }
 
-    // Three digits after a comma could be thousands.
-    [GeneratedRegex(@"^\s*(?<number>[0-9]{1,9}(\.[0-9]{1,3}|,[0-9]{1,2})?)\s*(%|(?<unit>[kmg])(?<binary>i?b|i)?)\s*$", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant, Timeout.Infinite)]
+    // At most two digits can follow a comma, because three could be a thousands separator.
+    [GeneratedRegex(
+        @"^\s*(?<number>[0-9]{1,9}(\.[0-9]{1,3}|,[0-9]{1,2})?)\s*(%|(?<unit>[kmg])(?<binary>i?b|i)?)\s*$",
+        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant,
+        Timeout.Infinite)]
     private static partial Regex Syntax();
 }

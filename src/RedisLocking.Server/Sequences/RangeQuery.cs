@@ -5,21 +5,23 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Sequences;
 
-/// <summary>The range of a sequence, from the query. Without it, the range that the store has for the sequence applies.</summary>
+/// <summary>The range of a sequence in the query. If it's omitted, the stored range of the sequence applies.</summary>
 /// <param name="Minimum">The first number, 0 or more. Default: 1.</param>
 /// <param name="Maximum">The last number. Default: 2^53 − 1.</param>
-/// <param name="Cycle">Whether the first number follows the last. Default: false, so the sequence ends there.</param>
+/// <param name="Cycle">Whether the sequence restarts after its last number. Default: false.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct RangeQuery(
-    [property: FromQuery(Name = "minimum")] long? Minimum, [property: FromQuery(Name = "maximum")] long? Maximum, [property: FromQuery(Name = "cycle")] bool? Cycle)
+    [property: FromQuery(Name = "minimum")] long? Minimum, [property: FromQuery(Name = "maximum")] long? Maximum,
+    [property: FromQuery(Name = "cycle")] bool? Cycle)
 {
-    /// <summary>The range. Null if the query has none.</summary>
+    /// <summary>Returns the range, or null if the query doesn't specify one.</summary>
     public SequenceOptions? Options()
     {
         return Minimum is null && Maximum is null && Cycle is null ? null : Options(Minimum, Maximum, Cycle);
     }
 
-    /// <exception cref="ProblemException">There is no such range.</exception>
+    /// <summary>Creates a range, with defaults for the values that are null.</summary>
+    /// <exception cref="ProblemException">The range is invalid.</exception>
     public static SequenceOptions Options(long? minimum, long? maximum, bool? cycle)
     {
         try

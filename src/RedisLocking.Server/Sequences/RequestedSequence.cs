@@ -4,13 +4,13 @@ using RedisLocking.Server.Names;
 
 namespace RedisLocking.Server.Sequences;
 
-/// <summary>The sequence in the path of a request.</summary>
+/// <summary>Binds the sequence name in the request path.</summary>
 internal sealed record RequestedSequence(string Name)
 {
     public static ValueTask<RequestedSequence> BindAsync(HttpContext context, ParameterInfo parameter)
     {
         _ = parameter;
         var store = context.RequestServices.GetRequiredService<IVersionedStore>();
-        return ValueTask.FromResult(new RequestedSequence(PathName.Read(context, "sequence's name", text => store.Sequence(text).Name)));
+        return ValueTask.FromResult(new RequestedSequence(PathName.Read(context, "sequence name", text => store.Sequence(text).Name)));
     }
 }

@@ -7,19 +7,19 @@ namespace RedisLocking.Server.Sequences;
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record NextBody
 {
-    /// <summary>How many numbers to take, 1 or more. For a cycling sequence, at most as many as it has. Default: 1.</summary>
+    /// <summary>The count of numbers to take, 1 or more. For a cycling sequence, it can't exceed the size of the range. Default: 1.</summary>
     [Range(1, int.MaxValue)]
     public int? Count { get; init; }
 }
 
-/// <summary>A request to set the next number of a sequence, or its range. It has one of the two.</summary>
+/// <summary>A request to set either the next number or the range of a sequence.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record SetBody
 {
     /// <summary>The next number, within the range.</summary>
     public long? Next { get; init; }
 
-    /// <summary>The range, which the store then applies to every request that names none.</summary>
+    /// <summary>The range to store. It applies to every request that doesn't specify a range.</summary>
     public RangeBody? Range { get; init; }
 }
 
@@ -33,20 +33,20 @@ internal sealed record RangeBody
     /// <summary>The last number. Default: 2^53 − 1.</summary>
     public long? Maximum { get; init; }
 
-    /// <summary>Whether the first number follows the last. Default: false, so the sequence ends there.</summary>
+    /// <summary>Whether the sequence restarts after its last number. Default: false.</summary>
     public bool? Cycle { get; init; }
 }
 
-/// <summary>A request to move a sequence, or to return numbers. It has one of the two.</summary>
+/// <summary>A request to either move a sequence or return numbers to it.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record AddBody
 {
-    /// <summary>How far to move. A negative number moves back, even if other callers have taken numbers in the meantime.</summary>
+    /// <summary>The distance to move. A negative number moves the sequence back, even if other callers have taken numbers in the meantime.</summary>
     public long? Add { get; init; }
 
     /// <summary>
-    /// Numbers that were taken and not used. They are given again, unless a later number was taken or the sequence cycles.
-    /// Never send a return again: if the answer was lost, another client may have taken the numbers since.
+    /// Numbers that were taken but not used. They're issued again, unless a later number was taken or the sequence cycles. Never retry a return: if the
+    /// response was lost, another client might have taken the numbers since.
     /// </summary>
     public ReturnBody? Return { get; init; }
 }
@@ -58,7 +58,7 @@ internal sealed record ReturnBody
     /// <summary>The first number.</summary>
     public required long First { get; init; }
 
-    /// <summary>How many numbers there are, 1 or more. Default: 1.</summary>
+    /// <summary>The count of numbers, 1 or more. Default: 1.</summary>
     [Range(1, int.MaxValue)]
     public int? Count { get; init; }
 }

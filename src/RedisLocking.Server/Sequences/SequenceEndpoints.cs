@@ -6,36 +6,46 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Sequences;
 
-/// <summary><c>/v1/sequences/{name}</c>: numbers that are each taken once. The query contains the range.</summary>
+/// <summary>Maps <c>/v1/sequences/{name}</c>, which issues unique numbers. The query can specify the range.</summary>
 internal static class SequenceEndpoints
 {
-    private const string NextOrRange = "a JSON object with next, a whole number, or range, an object with minimum, maximum and cycle";
-    private const string AddOrReturn = "a JSON object with add, a whole number, or return, an object with first and optionally count";
+    private const string NextOrRange = "a JSON object with next, an integer, or range, an object with minimum, maximum and cycle";
+    private const string AddOrReturn = "a JSON object with add, an integer, or return, an object with first and optionally count";
 
     public static void MapSequences(this IEndpointRouteBuilder api)
     {
-        var routes = api.MapGroup("").WithTags("Sequences").WithMetadata(new QueryNames("minimum", "maximum", "cycle")).AddEndpointFilter(RefuseOtherRangesAsync)
-            .WithMetadata(new ProblemText(StatusCodes.Status409Conflict, "`exhausted`: the sequence has fewer numbers left. `out-of-range`: it would leave its range."));
+        var routes = api.MapGroup("").WithTags("Sequences").WithMetadata(new QueryNames("minimum", "maximum", "cycle"))
+            .AddEndpointFilter(RefuseOtherRangesAsync)
+            .WithMetadata(
+                new ProblemText(
+                    StatusCodes.Status409Conflict, "`exhausted`: the sequence has too few numbers left. `out-of-range`: the sequence would leave its range."));
         routes.MapGet("/sequences/{**name}", PeekAsync).WithName("peekSequence").RequireAuthorization(Scopes.StoreRead)
             .WithSummary("Returns the next number without taking it.").Produces<SequenceAnswer>().Problems(StatusCodes.Status400BadRequest);
         routes.MapPost("/sequences/{**name}", NextAsync).WithName("takeNumbers").RequireAuthorization(Scopes.Store)
             .WithSummary("Takes the next numbers.")
-            .WithDescription("A request that is sent again takes other numbers.")
+            .WithDescription("This operation isn't idempotent. A retry takes different numbers.")
             .Accepts<NextBody>(isOptional: true, "application/json").Produces<RangeAnswer>()
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status507InsufficientStorage);
+            .Problems(
+                StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType,
+                StatusCodes.Status507InsufficientStorage);
         routes.MapPut("/sequences/{**name}", SetAsync).WithName("setSequence").RequireAuthorization(Scopes.Store)
             .WithSummary("Sets the next number or the range.").Accepts<SetBody>("application/json").Produces<SequenceAnswer>()
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status507InsufficientStorage);
+            .Problems(
+                StatusCodes.Status400BadRequest, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType,
+                StatusCodes.Status507InsufficientStorage);
         routes.MapPatch("/sequences/{**name}", AddAsync).WithName("moveSequence").RequireAuthorization(Scopes.Store)
-            .WithSummary("Moves a sequence forwards or backwards, or returns unused numbers.").Accepts<AddBody>("application/json").Produces<SequenceAnswer>()
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status507InsufficientStorage);
+            .WithSummary("Moves a sequence forward or backward, or returns unused numbers.").Accepts<AddBody>("application/json").Produces<SequenceAnswer>()
+            .Problems(
+                StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType,
+                StatusCodes.Status507InsufficientStorage);
     }
 
     private static async Task<IResult> PeekAsync(HttpContext context, RequestedSequence requested, [AsParameters] RangeQuery range, IVersionedStore store)
     {
         if (!context.User.MayUse(requested.Name))
             return ServiceProblems.OtherPrefix();
-        return TypedResults.Ok(new SequenceAnswer(requested.Name, await store.Sequence(requested.Name, range.Options()).PeekAsync(context.RequestAborted)));
+        var next = await store.Sequence(requested.Name, range.Options()).PeekAsync(context.RequestAborted);
+        return TypedResults.Ok(new SequenceAnswer(requested.Name, next));
     }
 
     private static async Task<IResult> NextAsync(HttpContext context, RequestedSequence requested, [AsParameters] RangeQuery range, IVersionedStore store)
@@ -43,7 +53,7 @@ internal static class SequenceEndpoints
         if (!context.User.MayUse(requested.Name))
             return ServiceProblems.OtherPrefix();
         var sequence = store.Sequence(requested.Name, range.Options());
-        var body = await JsonRequestBody.ReadAsync(context, SequencesJson.Default.NextBody, "a JSON object, optionally with count, a whole number");
+        var body = await JsonRequestBody.ReadAsync(context, SequencesJson.Default.NextBody, "a JSON object, optionally with count, an integer");
         try
         {
             var taken = await sequence.NextAsync(body?.Count ?? 1, context.RequestAborted);
@@ -55,7 +65,7 @@ internal static class SequenceEndpoints
         }
         catch (ArgumentOutOfRangeException)
         {
-            throw ProblemException.BadRequest("count must be 1 or more, and for a cycling sequence not more than it has.");
+            throw ProblemException.BadRequest("count must be 1 or more. For a cycling sequence, it must not exceed the size of the range.");
         }
     }
 
@@ -110,9 +120,8 @@ internal static class SequenceEndpoints
         if (unused is not { First: >= 0, Count: null or > 0 })
             throw ProblemException.BadRequest("return.first must be 0 or more, and return.count must be 1 or more.");
         var numbers = new SequenceRange(unused.First, unused.Count ?? 1, sequence.Options);
-        return await sequence.TryReturnAsync(numbers, context.RequestAborted)
-            ? TypedResults.Ok(new SequenceAnswer(requested.Name, unused.First))
-            : ServiceProblems.NotLast();
+        var isReturned = await sequence.TryReturnAsync(numbers, context.RequestAborted);
+        return isReturned ? TypedResults.Ok(new SequenceAnswer(requested.Name, unused.First)) : ServiceProblems.NotLast();
     }
 
     private static async ValueTask<object?> RefuseOtherRangesAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)

@@ -8,20 +8,20 @@ using RedisLocking.Server.Streaming;
 namespace RedisLocking.Server.Shutdown;
 
 /// <summary>
-/// Stops the service without lost requests. First it reports that it is not ready, and continues to serve while it sends its clients away.
-/// Then it ends all waits, and the server finishes the remaining requests. Leases are in the store, and stay valid.
+/// Shuts the service down gracefully. First, the service reports that it isn't ready, and continues to serve requests while it closes client connections.
+/// Then it cancels all waits, and the web server completes the remaining requests. Leases remain valid, because they're in the store.
 /// </summary>
 internal sealed class Draining(WaiterLimit waiting, IOptions<ServiceOptions> options, TimeProvider time, ILogger<Draining> logger)
     : IHostedLifecycleService, IDisposable
 {
     private readonly CancellationTokenSource _begun = new();
 
-    /// <summary>Whether the service is stopping.</summary>
+    /// <summary>Gets a value indicating whether the service is shutting down.</summary>
     public bool HasBegun => _begun.IsCancellationRequested;
 
     /// <summary>
-    /// Asks clients to close their connections once the service is stopping, because a load balancer sends only new connections elsewhere.
-    /// An idle connection of HTTP/1.1 stays open, because its client may be sending a request just then.
+    /// Middleware that signals clients to close their connections during shutdown, because a load balancer redirects only new connections. An idle HTTP/1.1
+    /// connection remains open, because its client might be sending a request at that moment.
     /// </summary>
     public async Task SendAwayAsync(HttpContext context, RequestDelegate next)
     {
@@ -32,7 +32,7 @@ internal sealed class Draining(WaiterLimit waiting, IOptions<ServiceOptions> opt
             return;
         }
 
-        // GOAWAY lets the requests of the connection finish, also its waiters and streams.
+        // GOAWAY lets the current requests of the connection finish, including waiters and streams.
         var connection = context.Features.Get<IConnectionLifetimeNotificationFeature>();
         await using var closing = _begun.Token.UnsafeRegister(static state => (state as IConnectionLifetimeNotificationFeature)?.RequestClose(), connection);
         await next(context);
@@ -61,7 +61,7 @@ internal sealed class Draining(WaiterLimit waiting, IOptions<ServiceOptions> opt
 
     public void Dispose() => _begun.Dispose();
 
-    // A stream sends its headers long before it ends, and the service ends it only when it stops.
+    // A stream always gets the header, because it sends its headers long before shutdown, which is when the service closes it.
     private Task CloseAfterAnswerAsync(object state)
     {
         if (state is HttpResponse response && (HasBegun || response.ContentType is ServerSentEvents.ContentType))

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace RedisLocking.Server.Shutdown;
 
-/// <summary>Reports that the service is not ready once it is stopping, so that it gets no more requests.</summary>
+/// <summary>Reports that the service isn't ready while it's shutting down, so that it receives no more requests.</summary>
 internal sealed class ReadyCheck(Draining draining) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>

@@ -4,18 +4,25 @@ using RedisLocking.Server.Configuration;
 
 namespace RedisLocking.Server.Status;
 
-/// <summary>The argument <c>healthcheck</c>: asks the running service whether it is alive. An image without any other client can use it as its health check.</summary>
+/// <summary>
+/// Implements the <c>healthcheck</c> argument, which checks whether the running service is alive. It lets a container image without an HTTP client have a
+/// health check.
+/// </summary>
 internal static class HealthCommand
 {
     private const string DefaultAddress = "http://*:8080";
 
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(4);
 
-    /// <summary>Asks at an address from the environment variables of the service.</summary>
-    /// <returns>0 if the service is alive.</returns>
-    public static Task<int> RunAsync() => AskAsync(HealthOf(new ConfigurationBuilder().AddEnvironmentVariables("ASPNETCORE_").AddEnvironmentVariables().Build()));
+    /// <summary>Checks the service at the address in its environment variables.</summary>
+    /// <returns>0 if the service is alive, and otherwise 1.</returns>
+    public static Task<int> RunAsync()
+    {
+        var configuration = new ConfigurationBuilder().AddEnvironmentVariables("ASPNETCORE_").AddEnvironmentVariables().Build();
+        return AskAsync(HealthOf(configuration));
+    }
 
-    /// <summary>The address of the health check on the same machine, without TLS if possible.</summary>
+    /// <summary>Returns the URL of the health check on this machine, without TLS if possible.</summary>
     public static Uri HealthOf(IConfiguration configuration)
     {
         var addresses = ListenAddresses.Of(configuration).Select(BindingAddress.Parse).Where(address => !address.IsUnixPipe && !address.IsNamedPipe)
@@ -25,9 +32,9 @@ internal static class HealthCommand
         return new Uri($"{address.Scheme}://{host}:{address.Port}/healthz");
     }
 
-    /// <summary>Asks the service.</summary>
-    /// <returns>0 if the service is alive.</returns>
-    [SuppressMessage("Security", "CA5359", Justification = "The certificate is issued for the name that clients use, and the question holds no secret.")]
+    /// <summary>Checks the service at the given URL.</summary>
+    /// <returns>0 if the service is alive, and otherwise 1.</returns>
+    [SuppressMessage("Security", "CA5359", Justification = "The certificate is issued for the name that clients use, and the request contains no secret.")]
     public static async Task<int> AskAsync(Uri health)
     {
         using var handler = new SocketsHttpHandler
@@ -44,7 +51,7 @@ internal static class HealthCommand
         }
         catch (Exception silence) when (silence is HttpRequestException or OperationCanceledException)
         {
-            await Console.Error.WriteLineAsync($"The service does not answer at {health}: {silence.Message}");
+            await Console.Error.WriteLineAsync($"The service did not respond at {health}: {silence.Message}");
             return 1;
         }
     }

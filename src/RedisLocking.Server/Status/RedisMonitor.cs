@@ -7,8 +7,8 @@ using RedisLocking.Server.Telemetry;
 namespace RedisLocking.Server.Status;
 
 /// <summary>
-/// Measures whether Redis answers and how full it is, and warns if the <see cref="MemoryLimit"/> has no effect. Without a limit and
-/// without a listener to the gauges, it sends no command.
+/// Measures the availability and memory usage of Redis, and logs a warning if the <see cref="MemoryLimit"/> has no effect. It sends no commands if there is
+/// no limit and no listener for the gauges.
 /// </summary>
 internal sealed class RedisMonitor : BackgroundService
 {
@@ -23,20 +23,32 @@ internal sealed class RedisMonitor : BackgroundService
     private volatile Measurement<int>[] _up = [];
     private volatile IReadOnlyList<ServerMemory> _servers = [];
 
-    public RedisMonitor(StoreHealth health, RedisMemory memory, IMeterFactory meters, TimeProvider time, ILogger<RedisMonitor> logger, MemoryLimit? limit = null, LockReserve? reserve = null)
+    public RedisMonitor(
+        StoreHealth health, RedisMemory memory, IMeterFactory meters, TimeProvider time, ILogger<RedisMonitor> logger, MemoryLimit? limit = null,
+        LockReserve? reserve = null)
     {
-        (_health, _memory, _limit, _time, _logger) = (health, memory, limit, time, logger);
+        _health = health;
+        _memory = memory;
+        _limit = limit;
+        _time = time;
+        _logger = logger;
         var meter = meters.Create(ServiceMetrics.MeterName);
         _gauges =
         [
-            meter.CreateObservableGauge<int>("redislocking.service.redis.up", () => _up, description: "1 if Redis would renew a lease, and 0 if not."),
-            meter.CreateObservableGauge("redislocking.service.redis.memory.used", () => OfEachServer(server => server.Used), "By", "The memory that a primary counts towards its maxmemory."),
-            meter.CreateObservableGauge("redislocking.service.redis.memory.max", () => OfEachServer(server => server.Max), "By", "The maxmemory of a primary."),
+            meter.CreateObservableGauge<int>("redislocking.service.redis.up", () => _up, description: "1 if Redis can renew a lease, and otherwise 0."),
+            meter.CreateObservableGauge(
+                "redislocking.service.redis.memory.used",
+                () => OfEachServer(server => server.Used),
+                "By",
+                "The memory that a primary counts toward its maxmemory."),
+            meter.CreateObservableGauge(
+                "redislocking.service.redis.memory.max", () => OfEachServer(server => server.Max), "By", "The maxmemory of a primary."),
         ];
-        meter.CreateObservableCounter("redislocking.service.writes.refused", () => reserve?.Refused ?? 0, "{request}", "Writes that were refused at Store:MemoryLimit.");
+        meter.CreateObservableCounter(
+            "redislocking.service.writes.refused", () => reserve?.Refused ?? 0, "{request}", "Writes that were rejected at Store:MemoryLimit.");
     }
 
-    /// <summary>Why the limit keeps no room for locks. Null if it does, or if there is none.</summary>
+    /// <summary>Gets the reason why the limit reserves no memory for locks, or null if it does or if there is no limit.</summary>
     public string? Warning { get; private set; }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -54,7 +66,8 @@ internal sealed class RedisMonitor : BackgroundService
     {
         var fault = _health.FindFaultAsync();
         _servers = await _memory.ReadAsync(stopping);
-        _up = [new(await fault.WaitAsync(stopping) is null ? 1 : 0)];
+        var isUp = await fault.WaitAsync(stopping) is null;
+        _up = [new(isUp ? 1 : 0)];
         if (_limit is null || _servers.Count == 0)
             return;
         var warning = _servers.Select(_limit.WhyIneffective).FirstOrDefault(why => why is not null);

@@ -4,24 +4,27 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Server.Status;
 
 /// <summary>
-/// Checks whether the store would renew a lease. It takes no lock, because a Redis that grants none, such as a full one, must stay in
-/// reach of the holders. Only one check runs at a time, and its result is used for a second.
+/// Checks whether the store can renew a lease. The check doesn't acquire a lock, because holders must still be able to reach a Redis server that rejects
+/// acquisitions, such as a full one. One check runs at a time, and its result is cached for a second.
 /// </summary>
 internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHealthCheck
 {
     private static readonly TimeSpan Counts = TimeSpan.FromSeconds(1);
     private static readonly RedisScript Probe = RedisScript.LoadFrom(typeof(StoreHealth).Assembly, "Status/probe.lua");
 
-    // Each replica has its own hash slot, so that a Cluster that lacks one shard does not take all of them away.
+    // Each service instance probes a random hash slot, so that the loss of one cluster shard doesn't make all instances unready.
     private readonly LockName _name = $"probe:{Guid.NewGuid():N}";
     private readonly Lock _gate = new();
     private Task<string?>? _last;
     private long _began;
 
-    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        await FindFaultAsync().WaitAsync(cancellationToken) is { } fault ? HealthCheckResult.Unhealthy($"The store would not renew a lease: {fault}") : HealthCheckResult.Healthy();
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        var fault = await FindFaultAsync().WaitAsync(cancellationToken);
+        return fault is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy($"The store cannot renew a lease: {fault}");
+    }
 
-    /// <summary>Whether the store answers within a second.</summary>
+    /// <summary>Returns whether the check succeeds within a second.</summary>
     public async Task<bool> IsAnsweringAsync(CancellationToken cancellationToken)
     {
         try
@@ -34,26 +37,30 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
         }
     }
 
-    /// <summary>Why a renewal would fail. Null if it would not.</summary>
+    /// <summary>Returns the reason why a renewal would fail, or null if it would succeed.</summary>
     public Task<string?> FindFaultAsync()
     {
         lock (_gate)
         {
-            if (_last is { IsCompleted: false } || (_last is not null && time.GetElapsedTime(_began) < Counts))
-                return _last;
+            var isRunning = _last is { IsCompleted: false };
+            var isFresh = _last is not null && time.GetElapsedTime(_began) < Counts;
+            if (isRunning || isFresh)
+                return _last!;
             _began = time.GetTimestamp();
-            return _last = Task.Run(ProbeAsync);
+            _last = Task.Run(ProbeAsync);
+            return _last;
         }
     }
 
-    // On the connection of the locks, so that it follows a failover before a holder needs it.
+    // The probe uses the lock provider's connection, so that the connection follows a failover before a holder needs it.
     private async Task<string?> ProbeAsync()
     {
         if (locks is not RedisLockProvider { Scripts: var scripts })
             return null;
         try
         {
-            await scripts.CreateCall(Probe, scripts.Runner.Keys.Of(_name).Lock).RunAsync([], CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            var call = scripts.CreateCall(Probe, scripts.Runner.Keys.Of(_name).Lock);
+            await call.RunAsync([], CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             return null;
         }
         catch (StoreFailure failure)

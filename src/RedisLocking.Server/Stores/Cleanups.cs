@@ -2,16 +2,20 @@ using RedisLocking.Server.Diagnostics;
 
 namespace RedisLocking.Server.Stores;
 
-/// <summary>Repeats a release, or the removal of a record, that has failed in an outage. Otherwise it would block others until it expires.</summary>
+/// <summary>
+/// Retries a release or a record removal that failed during an outage. The lease or record would otherwise block other callers until it expires.
+/// </summary>
 internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IHostedLifecycleService, IDisposable
 {
     /// <summary>The maximum number of pending cleanups. Leases and records are counted separately, so records can't displace a release.</summary>
     public const int MaxPending = 10_000;
 
-    // A failover takes seconds. A longer outage need not get a call for each cleanup every second.
-    private static readonly TimeSpan ShortPause = TimeSpan.FromSeconds(1), LongPause = TimeSpan.FromSeconds(10), ShortOutage = TimeSpan.FromMinutes(2);
+    // A failover takes seconds, so retry quickly at first. During a longer outage, retry less often.
+    private static readonly TimeSpan ShortPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ShortOutage = TimeSpan.FromMinutes(2);
 
-    // It is real time, because an injected clock may stand still.
+    // How long shutdown waits for pending cleanups. It's measured with the system clock, because an injected clock might be frozen.
     private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(5);
 
     private readonly ThrottledLogger _logger = new(logger, time);
@@ -45,10 +49,11 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     /// <param name="step">The step, which must be idempotent.</param>
     public void RetryForLease(object key, string what, TimeSpan lasts, Func<Task> step) => Schedule(_leases, key, what, lasts, step);
 
-    // All requests have ended by now, and the connections are still open.
+    // All requests have completed by now, and the connections are still open.
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        await Task.WhenAll(GetPending()).WaitAsync(LastChance, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(GetPending()).WaitAsync(LastChance, TimeProvider.System, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var remaining = GetPending().Count(cleanup => !cleanup.IsCompleted);
         if (remaining > 0)
             _logger.CleanupsLeft(remaining);
@@ -118,7 +123,8 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
 
     private async Task RepeatAsync(string what, TimeSpan lasts, Func<Task> step)
     {
-        var (began, stopped) = (time.GetTimestamp(), _stopped.Token);
+        var began = time.GetTimestamp();
+        var stopped = _stopped.Token;
         while (time.GetElapsedTime(began) is var elapsed && elapsed < lasts)
         {
             await Task.Delay(elapsed < ShortOutage ? ShortPause : LongPause, time, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

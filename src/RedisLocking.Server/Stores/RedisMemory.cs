@@ -5,13 +5,14 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Server.Stores;
 
-/// <summary>Reads how much memory the Redis of the locks uses. It needs only <c>INFO</c>, which rented servers allow too.</summary>
+/// <summary>Reads the memory usage of the Redis server of the locks. It needs only <c>INFO</c>, which managed Redis services also allow.</summary>
 internal sealed class RedisMemory(StoreConnection connection)
 {
-    /// <summary>The primaries that have answered in time. Empty if none has.</summary>
+    /// <summary>Returns the memory usage of each primary that replies in time.</summary>
     public async Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
     {
-        var (primaries, _) = await connection.TryAskAsync(async () => ClientView.Primaries(await connection.OpenAsync(cancellationToken)).ToList(), cancellationToken);
+        var (primaries, _) = await connection.TryAskAsync(
+            async () => ClientView.Primaries(await connection.OpenAsync(cancellationToken)).ToList(), cancellationToken);
         var servers = await Task.WhenAll((primaries ?? []).Select(server => ReadAsync(server, cancellationToken)));
         cancellationToken.ThrowIfCancellationRequested();
         return [.. servers.OfType<ServerMemory>()];
@@ -23,7 +24,7 @@ internal sealed class RedisMemory(StoreConnection connection)
         if (failure is not (null or RedisCommandException) && !ServerErrors.IsRefusedCommand(failure.Message))
             return null;
 
-        // Redis leaves out the buffers for replicas and for its log when it compares with maxmemory.
+        // Redis excludes its replication and AOF buffers when it compares the usage with maxmemory.
         var used = Number("used_memory") - (Number("mem_not_counted_for_evict") ?? 0);
         return new ServerMemory(EndPointText.Of(server.EndPoint), used, Number("maxmemory") is > 0 and var max ? max : null);
 
@@ -31,8 +32,8 @@ internal sealed class RedisMemory(StoreConnection connection)
     }
 }
 
-/// <summary>The memory of one primary, in bytes.</summary>
-/// <param name="Server">Its host and port.</param>
-/// <param name="Used">Null if the server does not tell.</param>
-/// <param name="Max">Its <c>maxmemory</c>. Null if it has none, or does not tell.</param>
+/// <summary>Represents the memory of one primary, in bytes.</summary>
+/// <param name="Server">The host and port of the primary.</param>
+/// <param name="Used">The memory in use, or null if the server doesn't report it.</param>
+/// <param name="Max">The <c>maxmemory</c> setting, or null if the server has no limit or doesn't report it.</param>
 internal sealed record ServerMemory(string Server, long? Used, long? Max);

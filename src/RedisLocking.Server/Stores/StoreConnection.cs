@@ -7,7 +7,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Server.Stores;
 
-/// <summary>The service's own connection to the Redis of the locks. It is used for the messages between replicas, for recorded answers, and to read its memory.</summary>
+/// <summary>
+/// Represents the service's dedicated connection to the Redis server of the locks. It's used for messages between service instances, for idempotency
+/// records, and to read the memory usage.
+/// </summary>
 internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
 {
     private readonly RedisConnection _connection;
@@ -25,34 +28,37 @@ internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
         _connection = RedisConnection.To(options.Value.ConnectionString!, clock, loggers.CreateLogger(LockLog.Category), options.Value.Credentials);
         Scripts = new ScriptResender(new ScriptRunner(_connection, new KeySpace(KeyPrefix), clock), _deadline);
 
-        // A replica of the service that only listens makes no call that could show it a failover.
+        // Check the role periodically, because an instance that only subscribes makes no call that would reveal a failover.
         _roleChecks = time.CreateTimer(_ => _connection.CheckRole(), state: null, RoleCheck.Interval * 2, RoleCheck.Interval * 2);
     }
 
-    /// <summary>Runs scripts that may be sent again.</summary>
+    /// <summary>Gets the runner for idempotent scripts, which it can resend.</summary>
     public ScriptResender Scripts { get; }
 
     public IEnumerable<ScriptRunner> Runners => [Scripts.Runner];
 
-    /// <summary>The beginning of the service's keys and channels, which is that of the locks.</summary>
+    /// <summary>Gets the prefix of the service's keys and channels, which is the same as for the locks.</summary>
     public string KeyPrefix { get; }
 
-    /// <summary>The logical database of the locks.</summary>
+    /// <summary>Gets the logical database of the locks.</summary>
     public int Database => _connection.Database;
 
-    /// <summary>The channel prefix of the connection string.</summary>
+    /// <summary>Gets the channel prefix from the connection string.</summary>
     public string ChannelPrefix { get; }
 
-    /// <summary>Adds an action that runs when the connection was opened, and again for each connection that replaces it. Call it before the first call.</summary>
+    /// <summary>
+    /// Registers an action that runs when the connection is opened, and again for each replacement. Register it before the connection is first used.
+    /// </summary>
     public void WhenOpened(Action<IConnectionMultiplexer> act) => _connection.WhenOpened(act);
 
-    /// <summary>The connection. It is opened if needed.</summary>
+    /// <summary>Returns the connection, and opens it if necessary.</summary>
     /// <exception cref="TimeoutException">The connection was not opened within the operation deadline.</exception>
     /// <exception cref="RedisException">The connection could not be opened.</exception>
-    /// <exception cref="NoPrimaryException">The Sentinels named no server.</exception>
-    public Task<IConnectionMultiplexer> OpenAsync(CancellationToken cancellationToken) => _connection.OpenAsync().WaitAsync(_deadline, _time, cancellationToken);
+    /// <exception cref="NoPrimaryException">The Sentinels reported no primary.</exception>
+    public Task<IConnectionMultiplexer> OpenAsync(CancellationToken cancellationToken) =>
+        _connection.OpenAsync().WaitAsync(_deadline, _time, cancellationToken);
 
-    /// <summary>Whether the exception means that Redis did not answer, or that there is no server.</summary>
+    /// <summary>Returns whether an exception means that the call to Redis failed, or that there is no primary.</summary>
     public static bool IsUnavailable(Exception failure) => failure is StoreFailure or RedisException or TimeoutException or NoPrimaryException;
 
     /// <summary>Runs a call to Redis.</summary>
@@ -61,11 +67,11 @@ internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
     {
         var redis = await OpenAsync(cancellationToken);
 
-        // The client has no timeout of its own, and continues on its reader thread.
+        // The Redis client has no timeout of its own. Yield, so that the caller doesn't continue on the client's reader thread.
         return await ask(redis).WaitAsync(_deadline, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
-    /// <summary>Asks a question. Returns its answer within the operation deadline, or the failure.</summary>
+    /// <summary>Runs a query, and returns its result or the exception. It waits no longer than the operation deadline.</summary>
     public async Task<(T? Answer, Exception? Failure)> TryAskAsync<T>(Func<Task<T>> ask, CancellationToken cancellationToken) =>
         await ServerQuestion.AskAsync(ask, _deadline, Scripts.Runner.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 

@@ -3,7 +3,7 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Server.Stores;
 
-/// <summary>Stops the start if a value and a lock with the same name would have the same key.</summary>
+/// <summary>Fails startup if a value and a lock with the same name would have the same Redis key.</summary>
 internal sealed class StorePrefixValidator(IOptions<RedisLockOptions> locks) : IValidateOptions<RedisStoreOptions>
 {
     public ValidateOptionsResult Validate(string? name, RedisStoreOptions options) => options.KeyPrefix == locks.Value.KeyPrefix

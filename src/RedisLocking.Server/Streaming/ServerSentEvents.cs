@@ -5,7 +5,7 @@ using RedisLocking.Server.Bodies;
 
 namespace RedisLocking.Server.Streaming;
 
-/// <summary>Sends server-sent events, with regular comments while there are none.</summary>
+/// <summary>Writes a stream of server-sent events, with periodic heartbeat comments.</summary>
 internal static class ServerSentEvents
 {
     public const string ContentType = "text/event-stream";
@@ -16,25 +16,30 @@ internal static class ServerSentEvents
     /// <summary>How long a write can be blocked before the listener is disconnected.</summary>
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The interval of the comments. They show proxies that the stream is alive.</summary>
+    /// <summary>The interval of the heartbeat comments, which keep proxies from closing an idle stream.</summary>
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(15);
 
-    /// <summary>Whether the client asks for events and not for a single answer.</summary>
+    /// <summary>Returns whether the request accepts an event stream.</summary>
     public static bool IsWanted(HttpRequest request) =>
         request.GetTypedHeaders().Accept.Any(one => one.Quality != 0 && one.MediaType.Equals(ContentType, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Creates an event. A client that connects again sends the last id that it got.</summary>
-    public static byte[] Message<T>(string type, T data, JsonTypeInfo<T> json, string? id = null) =>
-        [.. Encoding.UTF8.GetBytes($"{(id is null ? "" : $"id: {id}\n")}event: {type}\ndata: "), .. JsonSerializer.SerializeToUtf8Bytes(data, json), .. "\n\n"u8]; // JSON escapes line breaks, so the data is one line.
+    /// <summary>Formats an event. A client that reconnects sends the last ID that it received.</summary>
+    public static byte[] Message<T>(string type, T data, JsonTypeInfo<T> json, string? id = null)
+    {
+        var idLine = id is null ? "" : $"id: {id}\n";
 
-    /// <summary>Sets the id that a client sends when it connects again. Clients show no event for it.</summary>
+        // JSON escapes line breaks, so the data is a single line.
+        return [.. Encoding.UTF8.GetBytes($"{idLine}event: {type}\ndata: "), .. JsonSerializer.SerializeToUtf8Bytes(data, json), .. "\n\n"u8];
+    }
+
+    /// <summary>Formats a message that only sets the ID that a client sends when it reconnects. Clients raise no event for it.</summary>
     public static byte[] Position(string id) => Encoding.UTF8.GetBytes($"id: {id}\n\n");
 
     /// <summary>Sends the events until there are no more.</summary>
     /// <param name="response">The response, which has not started yet.</param>
     /// <param name="messages">The events.</param>
-    /// <param name="time">The clock for the comments.</param>
-    /// <param name="leaving">Cancelled when the listener has disconnected or the service stops. This ends the response without an error.</param>
+    /// <param name="time">The clock for heartbeats and write timeouts.</param>
+    /// <param name="leaving">Canceled when the client disconnects or the service shuts down. The response then completes without an error.</param>
     public static async Task SendAsync(HttpResponse response, IAsyncEnumerable<byte[]> messages, TimeProvider time, CancellationToken leaving)
     {
         response.ContentType = ContentType;
@@ -51,7 +56,7 @@ internal static class ServerSentEvents
             more = next.MoveNextAsync().AsTask();
             while (true)
             {
-                // Events that are available at the same time are sent together.
+                // Flush only when no event is ready, so that available events are sent together.
                 if (!more.IsCompleted)
                     await response.Body.FlushAsync(leaving);
                 if (await Task.WhenAny(more, beat) == more)
@@ -71,11 +76,11 @@ internal static class ServerSentEvents
         }
         catch (OperationCanceledException) when (leaving.IsCancellationRequested)
         {
-            // The listener has disconnected, or the service is stopping, and the listener will connect to another replica.
+            // The client has disconnected, or the service is shutting down and the client will reconnect to another instance.
         }
         finally
         {
-            // The pending read must end before the source of the events is disposed.
+            // The pending read must complete before the enumerator is disposed.
             await stop.CancelAsync();
             await ((Task)more).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await next.DisposeAsync();

@@ -1,14 +1,15 @@
 namespace RedisLocking.Server.Telemetry;
 
-/// <summary>The meters and the sources of spans that the service exports. The instrumentation of ASP.NET Core adds the spans of requests.</summary>
+/// <summary>Lists the meters and activity sources that the service exports. The ASP.NET Core instrumentation adds the request spans.</summary>
 internal static class MeteredSources
 {
-    /// <summary>The meter of the process. The others come from the factory of the application.</summary>
+    /// <summary>The process-wide runtime meter. The other meters come from the application's meter factory.</summary>
     public const string Runtime = "System.Runtime";
 
     public static readonly string[] Meters =
     [
-        "RedisLocking", "RedisLocking.Optimistic", ServiceMetrics.MeterName, "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.RateLimiting", "Microsoft.AspNetCore.Server.Kestrel", Runtime,
+        "RedisLocking", "RedisLocking.Optimistic", ServiceMetrics.MeterName, "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.RateLimiting",
+        "Microsoft.AspNetCore.Server.Kestrel", Runtime,
     ];
 
     public static readonly string[] Activities = ["RedisLocking"];

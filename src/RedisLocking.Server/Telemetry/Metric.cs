@@ -2,13 +2,13 @@ using System.Diagnostics.Metrics;
 
 namespace RedisLocking.Server.Telemetry;
 
-/// <summary>The measurements of one instrument.</summary>
+/// <summary>Aggregates the measurements of one instrument.</summary>
 internal sealed class Metric
 {
-    /// <summary>The number of different sets of tags. Measurements with further sets are counted in one series without these tags.</summary>
+    /// <summary>The maximum number of distinct tag sets. Measurements with additional tag sets are aggregated in one overflow series.</summary>
     public const int MostSeries = 1_000;
 
-    // The default of OpenTelemetry for histograms without advice.
+    // OpenTelemetry's default bucket boundaries for histograms without advice.
     private static readonly double[] UsualBounds = [0, 5, 10, 25, 50, 75, 100, 250, 500, 750, 1000, 2500, 5000, 7500, 10000];
 
     private static readonly KeyValuePair<string, object?>[] Overflow = [new("otel_metric_overflow", "true")];
@@ -61,16 +61,20 @@ internal sealed class Metric
         }
     }
 
-    /// <summary>Removes the series without a measurement since the last call. The last value of a former primary must not keep an alert firing.</summary>
+    /// <summary>
+    /// Removes the series that had no measurement since the last call, so that the last value of a previous primary doesn't keep an alert firing.
+    /// </summary>
     public void KeepOnlyMeasured()
     {
         lock (_gate)
         {
-            if (_series.RemoveAll(series => !series.IsMeasured && series != _overflow) > 0)
+            var removedCount = _series.RemoveAll(series => !series.IsMeasured && series != _overflow);
+            if (removedCount > 0)
             {
                 foreach (var (code, same) in _byHash)
                 {
-                    if (same.RemoveAll(series => !series.IsMeasured) > 0 && same.Count == 0)
+                    same.RemoveAll(series => !series.IsMeasured);
+                    if (same.Count == 0)
                         _byHash.Remove(code);
                 }
             }
@@ -79,7 +83,7 @@ internal sealed class Metric
         }
     }
 
-    /// <summary>Reads all series. They do not change in the meantime.</summary>
+    /// <summary>Calls an action for each series. The series don't change during the call.</summary>
     public void Read(Action<MetricSeries> show)
     {
         lock (_gate)
@@ -120,7 +124,7 @@ internal sealed class Metric
     }
 }
 
-/// <summary>How measurements are combined.</summary>
+/// <summary>Specifies how measurements are aggregated.</summary>
 internal enum MetricType
 {
     /// <summary>The sum of the measurements. None is negative.</summary>
@@ -135,6 +139,6 @@ internal enum MetricType
     /// <summary>The last measurement.</summary>
     Gauge,
 
-    /// <summary>The number of measurements of each size.</summary>
+    /// <summary>The number of measurements in each bucket.</summary>
     Histogram,
 }

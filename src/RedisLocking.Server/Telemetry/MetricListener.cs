@@ -16,7 +16,8 @@ internal sealed class MetricListener : IDisposable
         var wanted = meters.ToHashSet(StringComparer.Ordinal);
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (wanted.Contains(instrument.Meter.Name) && (instrument.Meter.Scope == factory || instrument.Meter.Name == MeteredSources.Runtime) && TypeOf(instrument) is { } type)
+            var isOwnMeter = instrument.Meter.Scope == factory || instrument.Meter.Name == MeteredSources.Runtime;
+            if (wanted.Contains(instrument.Meter.Name) && isOwnMeter && TypeOf(instrument) is { } type)
                 listener.EnableMeasurementEvents(instrument, _metrics.GetOrAdd(instrument, new Metric(instrument, type, BoundsOf(instrument))));
         };
         Listen<byte>();
@@ -29,7 +30,7 @@ internal sealed class MetricListener : IDisposable
         _listener.Start();
     }
 
-    /// <summary>The current metrics, ordered by name.</summary>
+    /// <summary>Returns the current metrics, ordered by name.</summary>
     public IReadOnlyList<Metric> Collect()
     {
         lock (_collecting)

@@ -1,6 +1,6 @@
 namespace RedisLocking.Server.Telemetry;
 
-/// <summary>The measurements of one instrument with one set of tags.</summary>
+/// <summary>Aggregates the measurements of one instrument with one set of tags.</summary>
 /// <param name="tags">The tags of the measurements.</param>
 /// <param name="bounds">The upper bounds of the buckets. Null if it is not a histogram.</param>
 internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, IReadOnlyList<double>? bounds)
@@ -9,13 +9,13 @@ internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, IReadOn
 
     public IReadOnlyList<KeyValuePair<string, object?>> Tags => tags;
 
-    /// <summary>The sum, or the last value.</summary>
+    /// <summary>Gets the sum or the last value.</summary>
     public double Value { get; private set; }
 
-    /// <summary>The number of measurements in each bucket. The last bucket is above all bounds.</summary>
+    /// <summary>Gets the number of measurements in each bucket. The last bucket is above all bounds.</summary>
     public IReadOnlyList<long>? Counts => _counts;
 
-    /// <summary>Whether it has had a measurement since the last collection.</summary>
+    /// <summary>Gets or sets a value indicating whether the series has had a measurement since the last collection.</summary>
     public bool IsMeasured { get; set; }
 
     public void Add(double value) => Value += value;

@@ -9,17 +9,18 @@ using RedisLocking.Server.Settings;
 
 namespace RedisLocking.Server.Telemetry;
 
-/// <summary>Serves <c>/metrics</c> on its own port, <c>Metrics:Port</c>. This port serves nothing else, and the other ports do not serve metrics.</summary>
+/// <summary>Serves <c>/metrics</c> on a dedicated port, <c>Metrics:Port</c>. That port serves nothing else, and no other port serves metrics.</summary>
 internal static class MetricsPort
 {
     public const string Section = "Metrics";
 
-    private const string Port = "Port", Address = "Address";
+    private const string Port = "Port";
+    private const string Address = "Address";
     private const string FrameworkDefault = "http://localhost:5000";
 
     public static IReadOnlyList<KnownSetting> Settings { get; } = [new(Port, typeof(int)), new(Address, typeof(string))];
 
-    /// <summary>The port. Null if there is none.</summary>
+    /// <summary>Returns the configured port, or null if there is none.</summary>
     /// <exception cref="OptionsValidationException">The value is not a port.</exception>
     public static int? Of(IConfiguration configuration)
     {
@@ -31,7 +32,7 @@ internal static class MetricsPort
             : throw new OptionsValidationException(name, typeof(MetricsPort), [$"{name} must be from 1 to 65535, or not set; it is '{text}'."]);
     }
 
-    /// <summary>Adds the port to the configured addresses. An address that is added in code would replace them.</summary>
+    /// <summary>Adds the port to the configured addresses. Calling Kestrel's <c>Listen</c> would replace them.</summary>
     /// <exception cref="OptionsValidationException"><c>Metrics:Address</c> is not an address.</exception>
     public static void ListenOn(this WebApplicationBuilder builder, int port)
     {
@@ -42,28 +43,31 @@ internal static class MetricsPort
             builder.WebHost.UseUrls([.. ListenAddresses.Of(builder.Configuration).DefaultIfEmpty(FrameworkDefault), address]);
     }
 
-    /// <summary>Answers all requests on this port. Call it first, because metrics need no other middleware.</summary>
+    /// <summary>Handles all requests on the metrics port. Call it first, because metrics need no other middleware.</summary>
     public static void UseMetrics(this WebApplication app, int port)
     {
         app.MapWhen(context => context.Connection.LocalPort == port, metrics => metrics.Run(AnswerAsync));
         if (IsWiderThanService(app.Configuration, port))
             app.Logger.MetricsOnAllAddresses(port);
 
-        // Created now, so that it collects from the start and not from the first request.
+        // Create the listener now, so that it collects measurements from startup instead of from the first scrape.
         app.Services.GetRequiredService<MetricListener>();
     }
 
-    /// <summary>Whether the port listens on all addresses by default, although the service listens only on certain ones.</summary>
+    /// <summary>Returns whether the metrics port listens on all addresses by default, although the service listens only on specific ones.</summary>
     public static bool IsWiderThanService(IConfiguration configuration, int port) =>
         HostOf(configuration) is null
         && ListenAddresses.Of(configuration).Select(BindingAddress.Parse).Where(address => address.Port != port).All(IsLimited);
 
-    // Kestrel listens on all addresses for every other name.
+    // For any host name other than localhost, Kestrel listens on all addresses.
     private static bool IsLimited(BindingAddress address) =>
         address.IsUnixPipe || address.IsNamedPipe || address.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
         || (IPAddress.TryParse(address.Host, out var one) && !one.Equals(IPAddress.Any) && !one.Equals(IPAddress.IPv6Any));
 
-    /// <summary><c>Metrics:Address</c> as the host of a URL. Null if it is not set. Other names are refused, because they would mean all addresses.</summary>
+    /// <summary>
+    /// Returns <c>Metrics:Address</c> as the host of a URL, or null if it isn't set. Host names other than localhost are rejected, because Kestrel would
+    /// listen on all addresses.
+    /// </summary>
     private static string? HostOf(IConfiguration configuration)
     {
         var name = $"{Section}:{Address}";
@@ -79,7 +83,7 @@ internal static class MetricsPort
 
     private static Task AnswerAsync(HttpContext context)
     {
-        // A scrape is not a request of a client.
+        // Exclude scrapes from the HTTP request metrics.
         if (context.Features.Get<IHttpMetricsTagsFeature>() is { } measured)
             measured.MetricsDisabled = true;
         if (context.Request.Path != "/metrics" || !HttpMethods.IsGet(context.Request.Method))
@@ -89,6 +93,7 @@ internal static class MetricsPort
         }
 
         context.Response.ContentType = PrometheusText.ContentType;
-        return context.Response.WriteAsync(PrometheusText.Write(context.RequestServices.GetRequiredService<MetricListener>().Collect()), context.RequestAborted);
+        var metrics = context.RequestServices.GetRequiredService<MetricListener>().Collect();
+        return context.Response.WriteAsync(PrometheusText.Write(metrics), context.RequestAborted);
     }
 }

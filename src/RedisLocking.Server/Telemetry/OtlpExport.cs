@@ -4,7 +4,7 @@ using OpenTelemetry.Trace;
 
 namespace RedisLocking.Server.Telemetry;
 
-/// <summary>Sends metrics and traces by OTLP if the environment variables of OpenTelemetry contain an endpoint for them.</summary>
+/// <summary>Exports metrics and traces over OTLP if the OpenTelemetry environment variables specify an endpoint for them.</summary>
 internal static class OtlpExport
 {
     private const string ServiceName = "redislocking";
@@ -17,7 +17,7 @@ internal static class OtlpExport
             Add(services, metrics, traces);
     }
 
-    // A separate method, so that the assemblies of OpenTelemetry are loaded only if they are used.
+    // This is a separate method, so that the OpenTelemetry assemblies are loaded only if they're used.
     private static void Add(IServiceCollection services, OtlpSignal metrics, OtlpSignal traces)
     {
         // OTEL_SERVICE_NAME is read after the default name, so it takes precedence.
@@ -33,6 +33,6 @@ internal static class OtlpExport
         }
     }
 
-    // Probes and scrapes would be most of the spans of a quiet service.
+    // Otherwise, health checks and scrapes would produce most of the spans of an idle service.
     private static bool IsOfClient(HttpContext context) => context.Request.Path.Value is not ("/healthz" or "/readyz" or "/metrics");
 }

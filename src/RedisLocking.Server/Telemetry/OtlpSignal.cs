@@ -5,8 +5,8 @@ using OpenTelemetry.Exporter;
 namespace RedisLocking.Server.Telemetry;
 
 /// <summary>
-/// The settings for one signal. <c>OTEL_EXPORTER_OTLP_TRACES_ENDPOINT</c> takes precedence over <c>OTEL_EXPORTER_OTLP_ENDPOINT</c>, and
-/// likewise for the others. The exporter itself reads only the variables for all signals.
+/// Reads the OTLP settings of one signal. A signal-specific variable such as <c>OTEL_EXPORTER_OTLP_TRACES_ENDPOINT</c> takes precedence over the general
+/// one, <c>OTEL_EXPORTER_OTLP_ENDPOINT</c>. The exporter reads only the general variables.
 /// </summary>
 /// <param name="signal">The name of the signal in the variables.</param>
 /// <param name="configuration">The configuration, with the environment variables.</param>
@@ -26,7 +26,11 @@ internal sealed class OtlpSignal(string signal, IConfiguration configuration)
         if (Find("HEADERS") is { } headers)
             options.Headers = headers;
         if (Find("TIMEOUT") is { } timeout)
-            options.TimeoutMilliseconds = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds) ? milliseconds : throw Wrong("TIMEOUT", "a number of milliseconds");
+        {
+            var isValid = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds);
+            options.TimeoutMilliseconds = isValid ? milliseconds : throw Wrong("TIMEOUT", "a number of milliseconds");
+        }
+
         if (Find("PROTOCOL") is { } protocol)
         {
             options.Protocol = protocol switch

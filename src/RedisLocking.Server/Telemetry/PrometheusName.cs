@@ -3,10 +3,13 @@ using System.Text;
 
 namespace RedisLocking.Server.Telemetry;
 
-/// <summary>Translates names for Prometheus like OpenTelemetry (specification "Prometheus and OpenMetrics Compatibility").</summary>
+/// <summary>Translates names for Prometheus, as specified in OpenTelemetry's "Prometheus and OpenMetrics Compatibility".</summary>
 internal static class PrometheusName
 {
-    /// <summary>The name of a metric. <c>redislocking.wait.duration</c> in <c>s</c> becomes <c>redislocking_wait_duration_seconds</c>, and a counter ends with <c>_total</c>.</summary>
+    /// <summary>
+    /// Returns the name of a metric. For example, <c>redislocking.wait.duration</c> with the unit <c>s</c> becomes
+    /// <c>redislocking_wait_duration_seconds</c>. The name of a counter ends with <c>_total</c>.
+    /// </summary>
     public static string Of(Instrument instrument, bool isCounter)
     {
         var name = Legal(instrument.Name);
@@ -15,7 +18,7 @@ internal static class PrometheusName
         return isCounter && !name.EndsWith("_total", StringComparison.Ordinal) ? name + "_total" : name;
     }
 
-    /// <summary>Replaces all characters except letters, digits and underscores. The name does not begin with a digit.</summary>
+    /// <summary>Replaces a leading digit and each run of characters other than ASCII letters and digits with an underscore.</summary>
     public static string Legal(string name)
     {
         var legal = new StringBuilder(name.Length);
@@ -30,7 +33,7 @@ internal static class PrometheusName
         return legal.ToString();
     }
 
-    // A text in braces says what is counted, and is not a unit.
+    // An annotation in braces, such as {request}, describes what is counted and isn't a unit.
     private static string? UnitOf(string? unit) => unit switch
     {
         "s" => "seconds",

@@ -12,7 +12,7 @@ internal static class PrometheusText
     {
         var text = new StringBuilder();
 
-        // Instruments with the same name are one metric. If their types differ, the first type is used.
+        // Instruments with the same name are merged into one metric. Those whose type differs from the first one are skipped.
         foreach (var same in metrics.GroupBy(metric => metric.Name, StringComparer.Ordinal))
         {
             var first = same.First();
@@ -49,8 +49,13 @@ internal static class PrometheusText
         Line(text, metric.Name + "_count", labels, sum);
     }
 
-    private static List<string> Labels(MetricSeries series) =>
-        [.. series.Tags.Select(tag => $"{PrometheusName.Legal(tag.Key)}=\"{Escape(Convert.ToString(tag.Value, CultureInfo.InvariantCulture) ?? "", quotes: true)}\"")];
+    private static List<string> Labels(MetricSeries series) => [.. series.Tags.Select(FormatLabel)];
+
+    private static string FormatLabel(KeyValuePair<string, object?> tag)
+    {
+        var value = Convert.ToString(tag.Value, CultureInfo.InvariantCulture) ?? "";
+        return $"{PrometheusName.Legal(tag.Key)}=\"{Escape(value, quotes: true)}\"";
+    }
 
     private static void Line(StringBuilder text, string name, List<string> labels, double value)
     {

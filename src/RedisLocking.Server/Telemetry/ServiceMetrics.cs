@@ -5,7 +5,7 @@ using RedisLocking.Server.Limits;
 
 namespace RedisLocking.Server.Telemetry;
 
-/// <summary>The service's own measurements, in addition to those of the engine and the framework.</summary>
+/// <summary>Defines the metrics of the service, in addition to the metrics of the lock provider and ASP.NET Core.</summary>
 internal sealed class ServiceMetrics
 {
     public const string MeterName = "RedisLocking.Server";
@@ -17,13 +17,28 @@ internal sealed class ServiceMetrics
         var started = time.GetTimestamp();
         var meter = factory.Create(MeterName);
         meter.CreateObservableGauge("redislocking.service.waiting", () => waiting.Count, "{request}", "Requests that currently wait for locks.");
-        meter.CreateObservableCounter("redislocking.service.waiting.refused", () => waiting.Refused, "{request}", "Requests that were refused because too many waited.");
-        meter.CreateObservableCounter("redislocking.service.unavailable", () => Volatile.Read(ref _unavailable), "{request}", "Requests that got a 503 because Redis did not answer, or refused.");
-        meter.CreateObservableGauge("redislocking.service.keys_file.wrong", () => keys.Mistake is null ? 0 : 1, "{file}", "1 while the file of API keys has a mistake, so that the previous keys stay in use.");
-        meter.CreateObservableGauge("redislocking.service.uptime", () => time.GetElapsedTime(started).TotalSeconds, "s", "The time since the counters of this replica started at 0.");
+        meter.CreateObservableCounter(
+            "redislocking.service.waiting.refused", () => waiting.Refused, "{request}", "Requests that were rejected because too many were waiting.");
+        meter.CreateObservableCounter(
+            "redislocking.service.unavailable",
+            () => Volatile.Read(ref _unavailable),
+            "{request}",
+            "Requests that failed with 503 because Redis did not respond or rejected a command.");
+        meter.CreateObservableGauge(
+            "redislocking.service.keys_file.wrong", () => keys.Mistake is null
+                ? 0
+                : 1, "{file}", "1 while the API key file is invalid and the previous keys remain in use.");
+        meter.CreateObservableGauge(
+            "redislocking.service.uptime",
+            () => time.GetElapsedTime(started).TotalSeconds,
+            "s",
+            "The time since the counters of this service instance started at 0.");
     }
 
-    /// <summary>Middleware that counts the requests which fail with a 503. A replica that stops answers its waiters without an exception, so they do not count.</summary>
+    /// <summary>
+    /// Middleware that counts the requests that fail with 503. Waiters that are canceled at shutdown aren't counted, because their response doesn't come
+    /// from an exception.
+    /// </summary>
     public async Task CountUnavailableAsync(HttpContext context, RequestDelegate next)
     {
         await next(context);

@@ -6,8 +6,8 @@ namespace RedisLocking.Server.Transactions;
 
 /// <summary>The result of a transaction.</summary>
 /// <param name="Succeeded">True if all comparisons were true and <c>then</c> was executed. False if <c>else</c> was.</param>
-/// <param name="Revision">The revision of the store after the transaction. If the transaction changed something, it is its own revision.</param>
-/// <param name="Results">The results of the executed operations, in their order.</param>
+/// <param name="Revision">The revision of the store after the transaction. If the transaction changed anything, this is its revision.</param>
+/// <param name="Results">The results of the executed operations, in order.</param>
 internal sealed record TransactionAnswer(bool Succeeded, long Revision, IReadOnlyList<OperationAnswer> Results)
 {
     public static TransactionAnswer Of(TransactionReply reply, TransactionRequest request) => new(
@@ -26,7 +26,7 @@ internal abstract record OperationAnswer
 {
     public static OperationAnswer Of(Operation operation, OperationReply reply) => operation.Kind switch
     {
-        OperationKind.Get => new GetAnswer(operation.Key, reply.Entry is { } entry ? new EntryAnswer(new StoredJson(entry.Value), entry.Version, entry.CreateRevision, entry.ModifyRevision) : null),
+        OperationKind.Get => new GetAnswer(operation.Key, reply.Entry is { } entry ? EntryAnswer.Of(entry) : null),
         OperationKind.Put => new PutAnswer(operation.Key, reply.Entry!.Version, reply.Entry.CreateRevision, reply.Entry.ModifyRevision),
         OperationKind.Delete => new DeleteAnswer(operation.Key, reply.DeletedVersion),
         OperationKind.GetGroup => new GroupAnswer(operation.Key, reply.GroupVersion),
@@ -45,7 +45,10 @@ internal sealed record GetAnswer(string Key, EntryAnswer? Entry) : OperationAnsw
 /// <param name="Version">The version. A key never has the same version twice.</param>
 /// <param name="CreateRevision">The revision of the transaction that created it.</param>
 /// <param name="ModifyRevision">The revision of the transaction that changed it last.</param>
-internal sealed record EntryAnswer(StoredJson Value, long Version, long CreateRevision, long ModifyRevision);
+internal sealed record EntryAnswer(StoredJson Value, long Version, long CreateRevision, long ModifyRevision)
+{
+    public static EntryAnswer Of(StoredEntry entry) => new(new StoredJson(entry.Value), entry.Version, entry.CreateRevision, entry.ModifyRevision);
+}
 
 /// <summary>The result of writing a value.</summary>
 /// <param name="Key">The key of the value.</param>

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Transactions;
 
-/// <summary>A transaction. If all comparisons are true, it executes one list of operations, otherwise another one, in one step.</summary>
+/// <summary>A transaction, which atomically executes one list of operations if all comparisons are true, and another list otherwise.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record TransactionBody
 {
@@ -36,7 +36,7 @@ internal sealed record ComparisonBody
     [AllowedValues("equal", "notEqual", "greater", "less")]
     public string? Operator { get; init; }
 
-    /// <summary>The number to compare with. A value can also be compared with a text, and be <c>equal</c> or <c>notEqual</c> to any JSON.</summary>
+    /// <summary>The number to compare with. For the target <c>value</c>, it can also be a string, or any JSON with <c>equal</c> or <c>notEqual</c>.</summary>
     public JsonElement Operand { get; init; }
 }
 
@@ -44,24 +44,30 @@ internal sealed record ComparisonBody
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record OperationBody
 {
-    /// <summary><c>get</c>, <c>put</c> or <c>delete</c> for a value, <c>group</c> to read the version of a group, <c>next</c> to take numbers of a sequence, or <c>transaction</c> to execute another transaction.</summary>
+    /// <summary>
+    /// <c>get</c>, <c>put</c> or <c>delete</c> for a value, <c>group</c> to read the version of a group, <c>next</c> to take numbers from a sequence, or
+    /// <c>transaction</c> to execute a nested transaction.
+    /// </summary>
     [AllowedValues("get", "put", "delete", "group", "next", "transaction")]
     public string? Op { get; init; }
 
     /// <summary>The key of the value, or the name of the group or the sequence.</summary>
     public string? Key { get; init; }
 
-    /// <summary>How many numbers to take, 1 or more. Only for <c>next</c>. Default: 1.</summary>
+    /// <summary>The count of numbers to take, 1 or more. Only for <c>next</c>. Default: 1.</summary>
     [Range(1, int.MaxValue)]
     public int? Count { get; init; }
 
     /// <summary>The new value: any JSON, up to 1 MB.</summary>
     public JsonElement Value { get; init; }
 
-    /// <summary>After which time a value that is put ends: a number and a unit, such as <c>30s</c>. Without ttl and lease, it stays until it is deleted.</summary>
+    /// <summary>
+    /// The time after which the value expires: a number and a unit, such as <c>30s</c>. Only for <c>put</c>. Without ttl or lease, the value doesn't
+    /// expire.
+    /// </summary>
     public string? Ttl { get; init; }
 
-    /// <summary>The handle of a lease with which a value that is put ends.</summary>
+    /// <summary>The handle of a lease. The value is deleted when that lease ends. Only for <c>put</c>.</summary>
     public string? Lease { get; init; }
 
     /// <summary>The nested transaction.</summary>

@@ -8,30 +8,36 @@ using RedisLocking.Server.Values;
 
 namespace RedisLocking.Server.Transactions;
 
-/// <summary><c>POST /v1/kv</c>: reads and changes several values in one step.</summary>
+/// <summary>Maps <c>POST /v1/kv</c>, which reads and changes multiple values atomically.</summary>
 internal static class TransactionEndpoint
 {
-    /// <summary>The largest transaction: 4 MB, including its values.</summary>
+    /// <summary>The maximum size of a transaction, including its values.</summary>
     private const int MaxBodySize = 4 * 1024 * 1024;
 
     private const string Allowed = "a JSON object, optionally with the arrays compare, then and else";
 
-    private static readonly ProblemText NotComparable = new(StatusCodes.Status422UnprocessableEntity, "`not-comparable`: the operand is of another type than the value. Nothing was changed.");
+    private static readonly ProblemText NotComparable = new(
+        StatusCodes.Status422UnprocessableEntity, "`not-comparable`: the operand and the value have different types. Nothing was changed.");
 
     public static void MapTransactions(this IEndpointRouteBuilder api) =>
-        api.MapPost("/kv", ExecuteAsync).WithName("executeTransaction").WithTags("Values").RequireAuthorization(Scopes.Store).WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
-            .WithSummary("Compares, reads, writes and deletes values, and takes numbers of sequences, in one step.")
+        api.MapPost("/kv", ExecuteAsync).WithName("executeTransaction").WithTags("Values").RequireAuthorization(Scopes.Store)
+            .WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
+            .WithSummary("Atomically compares, reads, writes and deletes values, and takes numbers from sequences.")
             .WithDescription("If all comparisons are true, `then` is executed, otherwise `else`.")
             .WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText, NotComparable)
             .Accepts<TransactionBody>("application/json").Produces<TransactionAnswer>()
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity, StatusCodes.Status507InsufficientStorage);
+            .Problems(
+                StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge,
+                StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity, StatusCodes.Status507InsufficientStorage);
 
     private static async Task<IResult> ExecuteAsync(HttpContext context, IVersionedStore store, BodyMemory memory)
     {
-        var transaction = new TransactionReading(context).Read(await JsonRequestBody.RequireAsync(context, TransactionsJson.Default.TransactionBody, Allowed));
+        var body = await JsonRequestBody.RequireAsync(context, TransactionsJson.Default.TransactionBody, Allowed);
+        var transaction = new TransactionReading(context).Read(body);
         if (!context.User.MayExecute(transaction))
             return ServiceProblems.OtherPrefix();
-        if (GetsOf(transaction) is > 0 and var gets)
+        var gets = GetsOf(transaction);
+        if (gets > 0)
             await memory.EnterAnswerAsync(context, Math.Min((long)gets * StoreLimits.MaxValueBytes, MeteredRoutes.MaxReadBytes));
         try
         {
@@ -44,10 +50,15 @@ internal static class TransactionEndpoint
         }
     }
 
-    /// <summary>The most values in the answer.</summary>
+    /// <summary>Returns the maximum number of values that the response can contain.</summary>
     private static int GetsOf(TransactionRequest transaction) => Math.Max(transaction.Then.Sum(GetsOf), transaction.Else.Sum(GetsOf));
 
-    private static int GetsOf(Operation operation) => operation.Transaction is { } nested ? GetsOf(nested) : operation.Kind == OperationKind.Get ? 1 : 0;
+    private static int GetsOf(Operation operation)
+    {
+        if (operation.Transaction is { } nested)
+            return GetsOf(nested);
+        return operation.Kind == OperationKind.Get ? 1 : 0;
+    }
 
     private static async Task<TransactionReply> CommitAsync(IVersionedStore store, TransactionRequest transaction, CancellationToken cancellationToken)
     {

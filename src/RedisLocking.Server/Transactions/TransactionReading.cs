@@ -7,9 +7,10 @@ using RedisLocking.Server.Values;
 
 namespace RedisLocking.Server.Transactions;
 
-/// <summary>Converts a body to a transaction. The message about a mistake contains its place, such as <c>then[2].transaction.compare[0]</c>.</summary>
+/// <summary>Converts a request body to a transaction. An error message includes the location, such as <c>then[2].transaction.compare[0]</c>.</summary>
 internal sealed class TransactionReading(HttpContext context)
 {
+    /// <summary>Converts a transaction, including its nested transactions.</summary>
     /// <exception cref="ProblemException">The body is not a transaction, or exceeds the limits.</exception>
     public TransactionRequest Read(TransactionBody body, string where = "")
     {
@@ -24,21 +25,38 @@ internal sealed class TransactionReading(HttpContext context)
         body is { Key: { } key } && TargetOf(body) is { } target && OperatorOf(body.Operator) is { } @operator
             ? Made(where, () => new Comparison(target, key, @operator, OperandOf(body.Operand, target, where)))
             : throw ProblemException.BadRequest(
-                $"{where} must be a comparison: a target (\"version\", \"createRevision\", \"modifyRevision\", \"changeCount\", \"group\", \"sequence\" or \"value\"), a key, an operator (\"equal\", \"notEqual\", \"greater\" or \"less\"), and an operand: a number, for a value also any other JSON.");
+                $"{where} must be a comparison: "
+                + "a target (\"version\", \"createRevision\", \"modifyRevision\", \"changeCount\", \"group\", \"sequence\" or \"value\"), a key, "
+                + "an operator (\"equal\", \"notEqual\", \"greater\" or \"less\"), and an operand, which is a number or, for a value, any JSON.");
 
     private Operation Read(OperationBody? body, string where) => body switch
     {
-        { Op: not "put", Ttl: not null } or { Op: not "put", Lease: not null } => throw ProblemException.BadRequest($"{where}: only a value that is put has a ttl or a lease."),
-        { Op: "next", Key: { } name, Value.ValueKind: JsonValueKind.Undefined, Transaction: null } => Made(where, () => Operation.Next(name, body.Count is null or > 0 ? body.Count ?? 1 : throw new ArgumentException("count must be 1 or more."))),
+        { Op: not "put", Ttl: not null } or { Op: not "put", Lease: not null } =>
+            throw ProblemException.BadRequest($"{where}: only a put can have a ttl or a lease."),
+        { Op: "next", Key: { } name, Value.ValueKind: JsonValueKind.Undefined, Transaction: null } =>
+            Made(where, () => CreateNext(name, body.Count ?? 1)),
         { Count: not null } => throw ProblemException.BadRequest($"{where} has a count, which only \"next\" can have."),
         { Op: "get", Key: { } key, Value.ValueKind: JsonValueKind.Undefined, Transaction: null } => Made(where, () => Operation.Get(key)),
-        { Op: "put", Key: { } key, Value: { ValueKind: not JsonValueKind.Undefined } value, Transaction: null } => Made(where, () => Operation.Put(key, StoredJson.Of(value, $"{where}.value"), expectedVersion: null, RequestedLifetime.Read(context, body.Ttl, body.Lease, $"{where}: "))),
+        { Op: "put", Key: { } key, Value.ValueKind: not JsonValueKind.Undefined, Transaction: null } =>
+            Made(where, () => CreatePut(key, body, where)),
         { Op: "delete", Key: { } key, Value.ValueKind: JsonValueKind.Undefined, Transaction: null } => Made(where, () => Operation.Delete(key)),
         { Op: "group", Key: { } name, Value.ValueKind: JsonValueKind.Undefined, Transaction: null } => Made(where, () => Operation.GetGroup(name)),
-        { Op: "transaction", Key: null, Value.ValueKind: JsonValueKind.Undefined, Transaction: { } nested } => Operation.Nested(Read(nested, $"{where}.transaction")),
+        { Op: "transaction", Key: null, Value.ValueKind: JsonValueKind.Undefined, Transaction: { } nested } =>
+            Operation.Nested(Read(nested, $"{where}.transaction")),
         _ => throw ProblemException.BadRequest(
-            $"{where} must be an operation: an op (\"get\", \"delete\", \"group\" or \"next\") and a key; \"put\", a key and a value; or \"transaction\" and a transaction. It must contain nothing else."),
+            $"{where} must be an operation: an op (\"get\", \"delete\", \"group\" or \"next\") and a key; \"put\", a key and a value; "
+            + "or \"transaction\" and a transaction. It must contain nothing else."),
     };
+
+    private Operation CreatePut(string key, OperationBody body, string where)
+    {
+        var value = StoredJson.Of(body.Value, $"{where}.value");
+        var lifetime = RequestedLifetime.Read(context, body.Ttl, body.Lease, $"{where}: ");
+        return Operation.Put(key, value, expectedVersion: null, lifetime);
+    }
+
+    private static Operation CreateNext(string name, int count) =>
+        count > 0 ? Operation.Next(name, count) : throw new ArgumentException("count must be 1 or more.");
 
     private static ComparisonTarget? TargetOf(ComparisonBody body) => (body.Target, body.Operand.ValueKind) switch
     {

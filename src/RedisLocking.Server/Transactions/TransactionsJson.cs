@@ -3,7 +3,10 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Server.Transactions;
 
-/// <summary>The JSON types for transactions. There may be 16 levels of transactions, and 64 levels in a value of the innermost. Duplicate fields in a request are a mistake.</summary>
+/// <summary>
+/// The JSON types for transactions. The maximum depth allows 16 nested transactions, with 64 levels in a value of the innermost one. Duplicate properties
+/// in a request are rejected.
+/// </summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, AllowDuplicateProperties = false, NumberHandling = JsonNumberHandling.Strict, MaxDepth = 128)]
 [JsonSerializable(typeof(TransactionBody))]
 [JsonSerializable(typeof(TransactionAnswer))]

@@ -3,15 +3,18 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Values;
 
-/// <summary>Reads the history of the store, whose refusals become responses.</summary>
+/// <summary>Converts the exceptions of history operations to problem details responses.</summary>
 internal static class HistoryProblems
 {
-    public static readonly ProblemText ConflictText = new(StatusCodes.Status409Conflict, "`no-history`: the store keeps no history.");
+    public static readonly ProblemText ConflictText = new(StatusCodes.Status409Conflict, "`no-history`: the history isn't enabled.");
 
     public static readonly ProblemText GoneText = new(
-        StatusCodes.Status410Gone, "`compacted`: the history does not go back so far. `oldestRevision` is where it begins. `lease-gone`: the lease has ended, and nothing was written.");
+        StatusCodes.Status410Gone,
+        "`compacted`: the revision is no longer in the history, which starts at `oldestRevision`. "
+        + "`lease-gone`: the lease is no longer valid, and nothing was written.");
 
-    /// <exception cref="ProblemException">The store has no history, or it does not go back so far.</exception>
+    /// <summary>Runs a history operation.</summary>
+    /// <exception cref="ProblemException">The history isn't enabled, or no longer contains the revision.</exception>
     public static async ValueTask<T> ReadAsync<T>(Func<ValueTask<T>> read)
     {
         try
@@ -24,11 +27,12 @@ internal static class HistoryProblems
         }
         catch (InvalidOperationException none) when (none is not ObjectDisposedException)
         {
-            throw new ProblemException(StatusCodes.Status409Conflict, ProblemCodes.NoHistory, "The store has no history. An administrator can begin it with PUT /v1/changes.");
+            throw new ProblemException(
+                StatusCodes.Status409Conflict, ProblemCodes.NoHistory, "The store has no history. An administrator can enable it with PUT /v1/changes.");
         }
         catch (ArgumentException apart)
         {
-            // The values are in several hash slots of a Cluster.
+            // The values are in multiple hash slots of a Redis Cluster.
             throw ProblemException.BadRequest(apart);
         }
     }

@@ -3,17 +3,22 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Values;
 
-/// <summary>The condition under which a request changes a value. One of the two headers is required, so that no client overwrites a value that it has not read.</summary>
+/// <summary>
+/// Reads the precondition of a request that changes a value. <c>If-Match</c> or <c>If-None-Match</c> is required, so that a client can't overwrite a value
+/// that it hasn't read.
+/// </summary>
 internal static class Precondition
 {
-    private const string Missing = "Read the value, and send its ETag in the header If-Match";
+    private const string Missing = "Read the value, and send its ETag in the If-Match header";
 
-    /// <summary>For a request that changes an existing value: <c>If-Match</c> with its tag, or with an asterisk for any value.</summary>
+    /// <summary>Reads the condition for an existing value: <c>If-Match</c> with its ETag, or with an asterisk for any version.</summary>
     /// <exception cref="ProblemException">The header is missing.</exception>
     public static async ValueTask<Comparison> OfPresentAsync(HttpContext context, string key) =>
         await IfMatchAsync(context, key) ?? throw Required($"{Missing}.");
 
-    /// <summary>Same, or <c>If-None-Match</c> with an asterisk if there must be no value yet.</summary>
+    /// <summary>
+    /// Reads the condition for a new or existing value: <c>If-Match</c>, or <c>If-None-Match</c> with an asterisk if the value must not exist.
+    /// </summary>
     /// <exception cref="ProblemException">Both headers are missing, both are present, or one is invalid.</exception>
     public static async ValueTask<Comparison> OfAnyAsync(HttpContext context, string key)
     {
@@ -22,10 +27,11 @@ internal static class Precondition
         if (ifNoneMatch.Count == 0)
             return ifMatch ?? throw Required($"{Missing}, or an asterisk in If-None-Match if there is no value yet.");
         if (ifMatch is not null)
-            throw ProblemException.BadRequest("Send If-Match or If-None-Match, and not both.");
+            throw ProblemException.BadRequest("Send either If-Match or If-None-Match, but not both.");
         return ifNoneMatch == "*"
             ? Compare.Absent(key)
-            : throw ProblemException.BadRequest("The header If-None-Match of a request that changes a value must be an asterisk. It means that there must be no value yet.");
+            : throw ProblemException.BadRequest(
+                "In a request that changes a value, If-None-Match must be an asterisk, which means that the value must not exist yet.");
     }
 
     private static async ValueTask<Comparison?> IfMatchAsync(HttpContext context, string key)
@@ -36,5 +42,6 @@ internal static class Precondition
         return ifMatch.Expected.ExactVersion is { } version ? Compare.Version(key).Equal(version) : Compare.Exists(key);
     }
 
-    private static ProblemException Required(string message) => new(StatusCodes.Status428PreconditionRequired, ProblemCodes.PreconditionRequired, message);
+    private static ProblemException Required(string message) =>
+        new(StatusCodes.Status428PreconditionRequired, ProblemCodes.PreconditionRequired, message);
 }

@@ -7,13 +7,13 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Values;
 
-/// <summary>Several values, from the query: those with a prefix, the members of a group, or one. Without any of these, all values.</summary>
+/// <summary>Binds the query parameters that select values: a prefix, a group, or one key. If all are omitted, all values are selected.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct RangeOfValues(
     [property: FromQuery(Name = "prefix")] string? Prefix, [property: FromQuery(Name = "group")] string? Group, [property: FromQuery(Name = "key")] string? Key)
 {
-    /// <summary>The range, if the caller may use it. Some of its values may still belong to groups that the caller may not use.</summary>
-    /// <exception cref="ProblemException">The query names several ranges, an invalid one, or one that the API key does not allow.</exception>
+    /// <summary>Returns the range if the caller can access it. The range can still contain values in groups that the caller can't access.</summary>
+    /// <exception cref="ProblemException">The query specifies multiple ranges, an invalid range, or a range that the API key doesn't allow.</exception>
     public KeyRange For(ClaimsPrincipal caller)
     {
         if (new[] { Prefix, Group, Key }.Count(text => text is not null) > 1)
@@ -21,7 +21,7 @@ internal readonly record struct RangeOfValues(
         KeyRange range;
         try
         {
-            range = Group is not null ? KeyRange.Group(Group) : Key is not null ? KeyRange.Key(Key) : string.IsNullOrEmpty(Prefix) ? KeyRange.All : KeyRange.Prefix(Prefix);
+            range = CreateRange();
         }
         catch (ArgumentException mistake)
         {
@@ -32,6 +32,15 @@ internal readonly record struct RangeOfValues(
         if (caller.MayUse(name))
             return range;
         throw name.Length == 0 ? PrefixRequired(caller) : ProblemException.OtherPrefix();
+    }
+
+    private KeyRange CreateRange()
+    {
+        if (Group is not null)
+            return KeyRange.Group(Group);
+        if (Key is not null)
+            return KeyRange.Key(Key);
+        return string.IsNullOrEmpty(Prefix) ? KeyRange.All : KeyRange.Prefix(Prefix);
     }
 
     private static ProblemException PrefixRequired(ClaimsPrincipal caller)

@@ -4,7 +4,7 @@ using RedisLocking.Server.Names;
 
 namespace RedisLocking.Server.Values;
 
-/// <summary>The key in the path of a request.</summary>
+/// <summary>Binds the key in the request path.</summary>
 internal sealed record RequestedKey(string Key)
 {
     public static ValueTask<RequestedKey> BindAsync(HttpContext context, ParameterInfo parameter)

@@ -6,41 +6,47 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Values;
 
-/// <summary>The lifetime of a value, as a request names it: a time, or the handle of a lease.</summary>
+/// <summary>Reads the lifetime of a value from a request: a TTL, or the handle of a lease.</summary>
 internal static class RequestedLifetime
 {
-    /// <summary>The header with the handle. It is not in the query, because a handle is a secret.</summary>
+    /// <summary>The header that contains the lease handle. A handle is a secret, so it isn't sent in the query.</summary>
     public const string LeaseHeader = "RedisLocking-Lease";
 
-    /// <summary>The lifetime of the value in the body of a request.</summary>
+    /// <summary>Reads the lifetime from the <c>ttl</c> query parameter or the lease header.</summary>
     /// <inheritdoc cref="Read(HttpContext, string?, string?, string)"/>
     public static Lifetime? Read(HttpContext context, string? ttl)
     {
-        // A client or a proxy may join repeated headers with commas, as this does. No handle has one.
+        // Duplicate headers are joined with commas, by a proxy or by this conversion. A handle never contains a comma.
         string? lease = context.Request.Headers[LeaseHeader];
         return lease?.Contains(',', StringComparison.Ordinal) == true
-            ? throw ProblemException.BadRequest($"Send the header {LeaseHeader} only once. A value ends with one lease.")
+            ? throw ProblemException.BadRequest($"Send the header {LeaseHeader} only once. A value can be attached to only one lease.")
             : Read(context, ttl, lease, "");
     }
 
-    /// <summary>Returns null if the value stays until it is deleted.</summary>
+    /// <summary>Returns the lifetime, or null if the value doesn't expire.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="ttl">The time.</param>
-    /// <param name="lease">The handle.</param>
-    /// <param name="where">The place of both in the request, for a message.</param>
-    /// <exception cref="ProblemException">There are both, one is invalid, or the API key does not allow the lock.</exception>
+    /// <param name="ttl">The TTL.</param>
+    /// <param name="lease">The lease handle.</param>
+    /// <param name="where">The location of both in the request, for error messages.</param>
+    /// <exception cref="ProblemException">Both are specified, one is invalid, or the API key doesn't allow the lock.</exception>
     public static Lifetime? Read(HttpContext context, string? ttl, string? lease, string where)
     {
         if (ttl is null && lease is null)
             return null;
         if (ttl is not null && lease is not null)
-            throw ProblemException.BadRequest($"{where}A value ends after its ttl, or with a lease, and not with both.");
+            throw ProblemException.BadRequest($"{where}A value can have a ttl or a lease, but not both.");
         try
         {
             if (ttl is not null)
-                return TypedDuration.TryParse(ttl, out var duration) ? Lifetime.Of(duration) : throw ProblemException.BadRequest($"{where}ttl must be {TypedDuration.Form}.");
+            {
+                if (!TypedDuration.TryParse(ttl, out var duration))
+                    throw ProblemException.BadRequest($"{where}ttl must be {TypedDuration.Form}.");
+                return Lifetime.Of(duration);
+            }
+
             var place = where.Length == 0 ? $"The header {LeaseHeader}" : $"{where}lease";
-            var found = LeaseEndpoints.Find(context.RequestServices.GetRequiredService<ILockProvider>(), lease!, $"{place} must be the handle of a lease.");
+            var found = LeaseEndpoints.Find(
+                context.RequestServices.GetRequiredService<ILockProvider>(), lease!, $"{place} must be the handle of a lease.");
             return context.User.MayUse(found.Name.Value) ? Lifetime.Of(found) : throw ProblemException.OtherPrefix();
         }
         catch (ArgumentException mistake)
@@ -49,8 +55,8 @@ internal static class RequestedLifetime
         }
     }
 
-    /// <summary>Executes a transaction that may write values with a lifetime.</summary>
-    /// <exception cref="ProblemException">A lease has ended, or its lock is not where the values are.</exception>
+    /// <summary>Executes a transaction that can write values with a lifetime.</summary>
+    /// <exception cref="ProblemException">A lease is no longer valid, or its lock isn't stored together with the values.</exception>
     public static async ValueTask<TransactionReply> CommitAsync(Func<ValueTask<TransactionReply>> execute)
     {
         try
@@ -63,7 +69,7 @@ internal static class RequestedLifetime
         }
         catch (ArgumentException apart)
         {
-            // The keys are in two hash slots of a Cluster. This is known only now.
+            // The keys are in different hash slots of a Redis Cluster, which can't be detected earlier.
             throw ProblemException.BadRequest(apart);
         }
     }

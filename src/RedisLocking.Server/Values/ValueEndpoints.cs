@@ -10,32 +10,39 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Values;
 
-/// <summary><c>/v1/kv/{key}</c>: a value, with its version as <c>ETag</c>.</summary>
+/// <summary>Maps <c>/v1/kv/{key}</c>, which reads and changes a value. The <c>ETag</c> is the version of the value.</summary>
 internal static class ValueEndpoints
 {
     private static readonly RequestHeader IfMatchHeader = new(HeaderNames.IfMatch, "The ETag of the value that was read, or an asterisk for any value.");
-    private static readonly RequestHeader IfNoneMatchHeader = new(HeaderNames.IfNoneMatch, "Instead of If-Match: an asterisk, if there must be no value yet.");
-    private static readonly RequestHeader LeaseHeader = new(RequestedLifetime.LeaseHeader, "Instead of ttl: the handle of a lease, with which the value ends.");
+    private static readonly RequestHeader IfNoneMatchHeader = new(
+        HeaderNames.IfNoneMatch, "Instead of If-Match: an asterisk, if the value must not exist yet.");
+    private static readonly RequestHeader LeaseHeader = new(
+        RequestedLifetime.LeaseHeader, "Instead of ttl: the handle of a lease. The value is deleted when that lease ends.");
 
     public static void MapValues(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Values").WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText);
         routes.MapGet("/kv/{**key}", FindAsync).WithName("getValue").RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("revision"))
-            .WithSummary("Reads a value, as it is or as it was at a revision.")
-            .WithDescription("The header `ETag` has the version, which a change needs in `If-Match`.")
+            .WithSummary("Reads the current value, or the value at a revision.")
+            .WithDescription("The `ETag` header contains the version. Send it in `If-Match` to change the value.")
             .WithMetadata(ETagWith(StatusCodes.Status200OK, StatusCodes.Status304NotModified))
             .Produces<JsonElement>().Produces(StatusCodes.Status304NotModified)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
-        routes.MapPut("/kv/{**key}", PutAsync).WithName("putValue").RequireAuthorization(Scopes.Store).WithMetadata(new RequestSizeLimitAttribute(StoreLimits.MaxValueBytes), new QueryNames("ttl"))
+        routes.MapPut("/kv/{**key}", PutAsync).WithName("putValue").RequireAuthorization(Scopes.Store)
+            .WithMetadata(new RequestSizeLimitAttribute(StoreLimits.MaxValueBytes), new QueryNames("ttl"))
             .WithSummary("Writes a value, if it has not changed since it was read.")
-            .WithDescription("It needs the header `If-Match` or `If-None-Match`.")
-            .WithMetadata(IfMatchHeader, IfNoneMatchHeader, LeaseHeader, ETagWith(StatusCodes.Status201Created, StatusCodes.Status204NoContent, StatusCodes.Status412PreconditionFailed))
+            .WithDescription("Requires the `If-Match` or `If-None-Match` header.")
+            .WithMetadata(
+                IfMatchHeader, IfNoneMatchHeader, LeaseHeader,
+                ETagWith(StatusCodes.Status201Created, StatusCodes.Status204NoContent, StatusCodes.Status412PreconditionFailed))
             .Accepts<JsonElement>("application/json")
             .Produces(StatusCodes.Status201Created).Produces(StatusCodes.Status204NoContent)
-            .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status410Gone, StatusCodes.Status412PreconditionFailed, StatusCodes.Status413PayloadTooLarge, StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status428PreconditionRequired, StatusCodes.Status507InsufficientStorage);
+            .Problems(
+                StatusCodes.Status400BadRequest, StatusCodes.Status410Gone, StatusCodes.Status412PreconditionFailed, StatusCodes.Status413PayloadTooLarge,
+                StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status428PreconditionRequired, StatusCodes.Status507InsufficientStorage);
         routes.MapDelete("/kv/{**key}", DeleteAsync).WithName("deleteValue").RequireAuthorization(Scopes.Store)
             .WithSummary("Deletes a value, if it has not changed since it was read.")
-            .WithDescription("It needs the header `If-Match`.")
+            .WithDescription("Requires the `If-Match` header.")
             .WithMetadata(IfMatchHeader, ETagWith(StatusCodes.Status412PreconditionFailed))
             .Produces(StatusCodes.Status204NoContent)
             .Problems(StatusCodes.Status400BadRequest, StatusCodes.Status412PreconditionFailed, StatusCodes.Status428PreconditionRequired);
@@ -46,9 +53,11 @@ internal static class ValueEndpoints
         if (!context.User.MayUseValue(requested.Key))
             return ServiceProblems.OtherPrefix();
 
-        // The size of the value is known only after it was read. If it is small, the memory is released before it is sent.
+        // The size of the value is unknown until it's read, so reserve the maximum. For a small value, release the reservation before sending.
         var taken = await memory.EnterAnswerAsync(context, StoreLimits.MaxValueBytes);
-        var found = revision is null ? await ReadAsync(store, requested.Key, context.RequestAborted) : await ReadAsOfAsync(store, requested.Key, revision.Value, context.RequestAborted);
+        var found = revision is null
+            ? await ReadAsync(store, requested.Key, context.RequestAborted)
+            : await ReadAsOfAsync(store, requested.Key, revision.Value, context.RequestAborted);
         if (found is not { Value.Length: > BodyMemory.Small })
             taken.Dispose();
         return found is { } entry
@@ -59,9 +68,13 @@ internal static class ValueEndpoints
     private static async Task<StoredEntry?> ReadAsync(IVersionedStore store, string key, CancellationToken cancellationToken) =>
         (await store.ExecuteAsync(new TransactionRequest([], [Operation.Get(key)], []), cancellationToken)).Replies[0].Entry;
 
-    private static async Task<StoredEntry?> ReadAsOfAsync(IVersionedStore store, string key, long revision, CancellationToken cancellationToken) => revision is >= 0 and <= StoreLimits.MaxNumber
-        ? (await HistoryProblems.ReadAsync(() => store.History.ReadAsync([key], revision, cancellationToken)))[0]
-        : throw ProblemException.BadRequest("revision must be the revision of a change, or a time in microseconds since 1970.");
+    private static async Task<StoredEntry?> ReadAsOfAsync(IVersionedStore store, string key, long revision, CancellationToken cancellationToken)
+    {
+        if (revision is < 0 or > StoreLimits.MaxNumber)
+            throw ProblemException.BadRequest("revision must be the revision of a change, or a time in microseconds since 1970.");
+        var entries = await HistoryProblems.ReadAsync(() => store.History.ReadAsync([key], revision, cancellationToken));
+        return entries[0];
+    }
 
     private static async Task<IResult> PutAsync(HttpContext context, RequestedKey requested, IVersionedStore store, BodyMemory memory, string? ttl = null)
     {
@@ -87,14 +100,17 @@ internal static class ValueEndpoints
         return refusal ?? TypedResults.NoContent();
     }
 
-    /// <summary>Changes a value. If the condition is false, returns the response with the current version instead.</summary>
-    private static async Task<(OperationReply? Done, IResult? Refusal)> ChangeAsync(HttpContext context, IVersionedStore store, BodyMemory memory, Comparison condition, Operation change)
+    /// <summary>Changes a value. If the condition is false, returns a 412 response with the current version instead.</summary>
+    private static async Task<(OperationReply? Done, IResult? Refusal)> ChangeAsync(
+        HttpContext context, IVersionedStore store, BodyMemory memory, Comparison condition, Operation change)
     {
-        var reply = await RequestedLifetime.CommitAsync(() => store.ExecuteAsync(new TransactionRequest([condition], [change], []), context.RequestAborted));
+        var transaction = new TransactionRequest([condition], [change], []);
+        var reply = await RequestedLifetime.CommitAsync(() => store.ExecuteAsync(transaction, context.RequestAborted));
         if (reply.Succeeded)
             return (reply.Replies[0], null);
 
-        // The version comes with the whole value. As a part of the write, that would be an answer without a budget, and Redis would keep it in the record of the call.
+        // Read the version in a separate call, because it comes with the whole value. As part of the write, that reply would bypass the memory budget, and
+        // Redis would store it in the record of the call.
         using var taken = await memory.EnterAnswerAsync(context, StoreLimits.MaxValueBytes);
         var version = (await ReadAsync(store, change.Key, context.RequestAborted))?.Version ?? 0;
         if (version > 0)
@@ -114,7 +130,8 @@ internal static class ValueEndpoints
         }
     }
 
-    private static ResponseHeader ETagWith(params int[] statuses) => new(HeaderNames.ETag, "The version of the value, in quotes, for If-Match.", statuses);
+    private static ResponseHeader ETagWith(params int[] statuses) =>
+        new(HeaderNames.ETag, "The version of the value, in quotes, for If-Match.", statuses);
 
     private static EntityTagHeaderValue TagOf(long version) => new(string.Create(CultureInfo.InvariantCulture, $"\"{version}\""));
 }

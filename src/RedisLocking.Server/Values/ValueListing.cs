@@ -6,19 +6,22 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Values;
 
-/// <summary><c>GET /v1/kv</c>: lists values.</summary>
+/// <summary>Maps <c>GET /v1/kv</c>, which lists values.</summary>
 internal static class ValueListing
 {
-    // A page ends after about 1 MB, and its last value may have as much.
+    // A page is closed after about 1 MB, and its last value can add another 1 MB.
     private const int MostBytes = 2 * StoreLimits.MaxValueBytes;
 
     public static void MapValueListing(this IEndpointRouteBuilder api) =>
-        api.MapGet("/kv", ListAsync).WithName("listValues").WithTags("Values").RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("prefix", "group", "key", "after", "size"))
-            .WithSummary("Lists the values with a prefix, or those of a group.")
-            .WithDescription("The values come in the order of the bytes of their keys. The first listing builds an index, which takes longer the more keys the store has.")
+        api.MapGet("/kv", ListAsync).WithName("listValues").WithTags("Values").RequireAuthorization(Scopes.StoreRead)
+            .WithMetadata(new QueryNames("prefix", "group", "key", "after", "size"))
+            .WithSummary("Lists the values with a prefix, or the members of a group.")
+            .WithDescription(
+                "The values are ordered by the bytes of their keys. The first listing builds an index, which takes longer if the store has many keys.")
             .Produces<ValuePageAnswer>().Problems(StatusCodes.Status400BadRequest, StatusCodes.Status507InsufficientStorage);
 
-    private static async Task<IResult> ListAsync(HttpContext context, [AsParameters] RangeOfValues values, IVersionedStore store, BodyMemory memory, string? after = null, int size = 100)
+    private static async Task<IResult> ListAsync(
+        HttpContext context, [AsParameters] RangeOfValues values, IVersionedStore store, BodyMemory memory, string? after = null, int size = 100)
     {
         if (size is < 1 or > StoreLimits.MaxOperations)
             throw ProblemException.BadRequest($"size must be from 1 to {StoreLimits.MaxOperations}; it is {size}.");
@@ -29,14 +32,16 @@ internal static class ValueListing
             var page = await ReadAsync(store, range, after, size, context.RequestAborted);
             var visible = page.Entries.Where(entry => context.User.MayUseValue(entry.Key)).Select(ValueAnswer.Of).ToList();
 
-            // The key of a value that the caller may not use must not become the next position. So a page without others is skipped.
+            // Skip a page without visible values, so that the cursor never reveals a key that the caller can't access.
             if (visible.Count == 0 && page.HasMore)
             {
                 after = page.Entries[^1].Key;
                 continue;
             }
 
-            return TypedResults.Ok(new ValuePageAnswer(visible, context.User.IsLimited() ? null : page.Count, page.HasMore ? visible[^1].Key : null, page.Revision));
+            var count = context.User.IsLimited() ? (long?)null : page.Count;
+            var next = page.HasMore ? visible[^1].Key : null;
+            return TypedResults.Ok(new ValuePageAnswer(visible, count, next, page.Revision));
         }
     }
 
@@ -48,17 +53,17 @@ internal static class ValueListing
         }
         catch (ArgumentException mistake)
         {
-            // The position belongs to another range, or the values are in several hash slots of a Cluster.
+            // The position belongs to another range, or the values are in multiple hash slots of a Redis Cluster.
             throw ProblemException.BadRequest(mistake);
         }
     }
 }
 
-/// <summary>A page of values, in the order of the bytes of their keys.</summary>
+/// <summary>A page of values, ordered by the bytes of their keys.</summary>
 /// <param name="Values">The values.</param>
-/// <param name="Count">How many values there are with the prefix or in the group. Null for an API key with prefixes.</param>
-/// <param name="Next">The <c>after</c> of the next page. Null at the end.</param>
-/// <param name="Revision">The revision at which the page was read. To follow the changes after a listing, use that of its first page.</param>
+/// <param name="Count">The total number of values with the prefix or in the group. Null for an API key with prefixes.</param>
+/// <param name="Next">The <c>after</c> value for the next page, or null for the last page.</param>
+/// <param name="Revision">The revision at which the page was read. To follow the changes after a listing, use the revision of its first page.</param>
 internal sealed record ValuePageAnswer(IReadOnlyList<ValueAnswer> Values, long? Count, string? Next, long Revision);
 
 /// <summary>A value with its key, version and revisions.</summary>
